@@ -2,10 +2,10 @@
 #![allow(clippy::disallowed_methods)] // a benchmark measures real time
 
 use kafka_playground::lab::player::Player;
-use kafka_playground::scene::compose::{Composer, NodeIndex, Picture};
+use kafka_playground::scene::compose::{Composer, FrameInput, NodeIndex};
 use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, flights};
-use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan};
-use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
+use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
@@ -26,7 +26,7 @@ fn median(mut work: impl FnMut()) -> Duration {
 }
 
 /// Generates `count` in-flight messages of all kinds between all nodes, spread evenly along their routes.
-fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
+fn synthetic_flights(view: &ClusterView, count: u64) -> Vec<FlightView> {
     let brokers: Vec<NodeId> = view.brokers.iter().map(|b| NodeId(b.id)).collect();
     let producer = view.producers[0].node;
     let consumers: Vec<NodeId> = view.consumers().map(|c| c.node).collect();
@@ -36,7 +36,8 @@ fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
             let pick = |list: &[NodeId], salt: u64| list[((id / 7 + salt) % list.len() as u64) as usize];
             let (broker, other) = (pick(&brokers, 0), pick(&brokers, 1));
             let partition = partitions[(id % partitions.len() as u64) as usize].clone();
-            let load = |offset| vec![RecordSpan { partition: partition.clone(), offset, records: 1, committed: false, has_yours: false }];
+            let load =
+                |offset| vec![RecordSpan { partition: partition.clone(), offset, records: 1, committed: false, has_manual_record: false }];
             let (from, to, payload) = match id % 7 {
                 0 => (producer, broker, Payload::Produce(load(None))),
                 1 => (broker, producer, Payload::ProduceResponse { error: false }),
@@ -46,7 +47,17 @@ fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
                 5 => (broker, NodeId(view.controllers[0].id), Payload::Heartbeat),
                 _ => (pick(&consumers, 1), broker, Payload::Group { rebalances: false }),
             };
-            FlightView { id, from, to, sent_at: 0, arrives_at: 1_000 + (id % 997) as i64, held: false, unread: false, late: false, payload }
+            FlightView {
+                id,
+                from,
+                to,
+                sent_at: 0,
+                arrives_at: 1_000 + (id % 997) as i64,
+                held: false,
+                will_be_discarded: false,
+                late: false,
+                payload,
+            }
         })
         .collect()
 }
@@ -55,35 +66,35 @@ fn main() {
     let mut player = Player::open(include_str!("../tests/busy.txt")).expect("a scene with traffic");
     player.lab.advance_to(player.lab.now() + 30_000_000, usize::MAX);
     let lab = &player.lab;
-    let mut memory = Memory::default();
+    let mut memory = SceneHistory::default();
     memory.follow(lab.facts());
     let standing = view(lab.world(), &memory, &ViewOptions::default());
-    let counts = Counts::of(&standing);
-    let layout = Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: counts.clone() });
+    let counts = SceneCounts::of(&standing);
+    let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() });
     let node_index = NodeIndex::of(&standing);
     println!("read the view          {:>9.1?}", median(|| drop(view(lab.world(), &memory, &ViewOptions::default()))));
     println!(
         "lay out                {:>9.1?}",
-        median(|| drop(Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: counts.clone() })))
+        median(|| drop(Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() })))
     );
     println!("read the flights       {:>9.1?}", median(|| drop(flights(lab.world()))));
     for count in [100, 300, 1_000, 10_000, 100_000] {
-        let flights = crowd(&standing, count);
+        let flights = synthetic_flights(&standing, count);
         let mut composer = Composer::default();
         let mut at = 0;
         let time = median(|| {
             at += 13;
-            let picture = Picture {
+            let picture = FrameInput {
                 view: &standing,
                 layout: &layout,
                 node_index: &node_index,
                 flights: &flights,
                 pulses: &[],
-                moved: &[],
+                leader_arrows: &[],
                 at,
                 selected: None,
                 hidden: &[],
-                still: false,
+                reduced_motion: false,
                 paused: false,
             };
             drop(composer.compose(&picture));

@@ -10,7 +10,7 @@ fn main() {
 
 #[cfg(target_arch = "wasm32")]
 fn main() {
-    app::panic_report::watch();
+    app::panic_report::install_hook();
     let place = web_sys::window().and_then(|w| w.document()).and_then(|d| d.get_element_by_id("app"));
     // When loaded only as a module, the program may have no element to render into.
     if let Some(place) = place {

@@ -35,7 +35,7 @@ mod story;
 
 use driver::{Browser, Options, Site, key};
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::lab::{Lab, golden, runner};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::world::canon;
@@ -45,16 +45,16 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// A script that returns true once the wasm program has rendered the cluster. The placeholder picture in lab.html does not count.
-const STANDS: &str = "return !!window.playground && hits('b').length === 3";
+const IS_READY_SCRIPT: &str = "return !!window.playground && hits('b').length === 3";
 const SECOND: i64 = 1_000_000;
 /// A script that returns the text of each step in the open "Why?" chain, without its time.
-const CHAIN: &str =
+const CHAIN_STEPS_SCRIPT: &str =
     "return all('listitem', '', one('list', 'Why?')).map((step) => step.querySelector('time').previousElementSibling.textContent)";
 /// A script that makes the program panic, by re-entering it while it paints.
-const BREAK: &str = "for (const name of ['fillRect', 'clearRect', 'setTransform']) CanvasRenderingContext2D.prototype[name] = () => playground.seek(0); \
+const PANIC_SCRIPT: &str = "for (const name of ['fillRect', 'clearRect', 'setTransform']) CanvasRenderingContext2D.prototype[name] = () => playground.seek(0); \
                      playground.play()";
 
-type Outcome = Result<(), String>;
+type TestResult = Result<(), String>;
 
 fn site() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("target/page")
@@ -65,7 +65,7 @@ fn open(options: &Options) -> Result<(Browser, Site), String> {
     let site = Site::serve(&site())?;
     let browser = Browser::start(options)?;
     browser.go(&site.lab())?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     Ok((browser, site))
 }
 
@@ -77,7 +77,7 @@ fn open_paused() -> Result<(Browser, Site), String> {
 }
 
 /// Clicks a button in the "Tools" menu, in either language.
-fn tool(browser: &Browser, name: &str) -> Outcome {
+fn click_tool(browser: &Browser, name: &str) -> TestResult {
     let menu = "(section('Tools') ?? section('도구'))";
     browser.js(&format!("if (!{menu}) (one('button', 'Tools') ?? one('button', '도구')).click()"))?;
     browser.wait_for(&format!("return !!one('button', {name:?}, {menu})"))?;
@@ -85,20 +85,20 @@ fn tool(browser: &Browser, name: &str) -> Outcome {
 }
 
 /// Expands "Details", "Events" or "Timeline".
-fn unfold(browser: &Browser, part: &str) -> Outcome {
+fn unfold(browser: &Browser, part: &str) -> TestResult {
     browser.js(&format!("const toggle = one('button', '{part}'); if (toggle.ariaPressed === 'false') toggle.click()"))?;
     browser.wait_for(&format!("return one('button', '{part}').ariaPressed === 'true'")).map(|_| ())
 }
 
 /// Runs a line in the console.
-fn type_line(browser: &Browser, line: &str) -> Outcome {
+fn type_line(browser: &Browser, line: &str) -> TestResult {
     unfold(browser, "Events")?;
     let submit = "const field = one('textbox', 'A line of the scenario language'); field.value = arguments[0]; field.form.requestSubmit()";
     browser.js_with(submit, &[json!(line)]).map(|_| ())
 }
 
 /// Makes the opening scene's producer send a record every three seconds.
-fn keep_sending(browser: &Browser) -> Outcome {
+fn keep_sending(browser: &Browser) -> TestResult {
     browser.click("one('checkbox', '', hits('producer')[0])")?;
     browser.wait_for("return one('checkbox', '', hits('producer')[0]).checked").map(|_| ())
 }
@@ -112,14 +112,14 @@ fn time(browser: &Browser) -> Result<i64, String> {
 }
 
 /// Advances simulated time by `seconds`, and returns the new time in microseconds.
-fn pass(browser: &Browser, seconds: i64) -> Result<i64, String> {
+fn advance_seconds(browser: &Browser, seconds: i64) -> Result<i64, String> {
     let until = time(browser)? + seconds * SECOND;
     browser.js_with("playground.seek(arguments[0])", &[json!(until)])?;
     let now = time(browser)?;
     if now == until { Ok(until) } else { Err(format!("seeking to {until} ended at {now}")) }
 }
 
-fn ensure(holds: bool, what: impl FnOnce() -> String) -> Outcome {
+fn ensure(holds: bool, what: impl FnOnce() -> String) -> TestResult {
     if holds { Ok(()) } else { Err(what()) }
 }
 
@@ -129,10 +129,11 @@ fn facts(browser: &Browser) -> Result<Vec<String>, String> {
 }
 
 /// Compares every fact up to the playhead, and the state there, with those of a native run.
-fn is_as_natively(browser: &Browser, native: &mut Lab) -> Outcome {
+fn ensure_matches_native(browser: &Browser, native: &mut Lab) -> TestResult {
     native.seek(EPOCH + time(browser)?);
     let said = facts(browser)?;
-    let expected: Vec<String> = native.all_facts().iter().take(native.happened()).map(|e| canon::line(native.world(), e)).collect();
+    let expected: Vec<String> =
+        native.all_facts().iter().take(native.fact_count_at_playhead()).map(|e| canon::line(native.world(), e)).collect();
     let differs = expected.iter().zip(&said).position(|(a, b)| a != b);
     ensure(differs.is_none() && expected.len() == said.len(), || {
         let at = differs.unwrap_or(expected.len().min(said.len()));
@@ -148,7 +149,7 @@ fn number(state: &Value, pointer: &str) -> i64 {
 }
 
 #[test]
-fn loads_cleanly_from_its_own_origin() -> Outcome {
+fn loads_cleanly_from_its_own_origin() -> TestResult {
     // Why: console errors, content security policy violations and requests to other hosts each break the page for some users.
     let (browser, site) = open(&Options::default())?;
     ensure(browser.js("return hits('p').length")? == json!(4), || "the page doesn't show four partitions".into())?;
@@ -166,7 +167,7 @@ fn loads_cleanly_from_its_own_origin() -> Outcome {
 }
 
 #[test]
-fn scenarios_hold_in_wasm() -> Outcome {
+fn scenarios_pass_in_wasm() -> TestResult {
     // Why: the native tests only cover the page if wasm gives the same results.
     let (browser, _site) = open_paused()?;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
@@ -199,16 +200,16 @@ fn scenarios_hold_in_wasm() -> Outcome {
 }
 
 #[test]
-fn wasm_lives_the_same_run() -> Outcome {
+fn wasm_run_matches_native_run() -> TestResult {
     // Why: shared links and all comparisons with native runs rely on wasm and native runs being identical.
     let (browser, _site) = open_paused()?;
     let here = browser.js("return playground.fingerprint()")?;
-    let native = format!("{:016x}", golden::golden_run());
+    let native = format!("{:016x}", golden::golden_fingerprint());
     ensure(here == json!(native), || format!("the browser's fingerprint is {here}, the native one {native}"))
 }
 
 #[test]
-fn a_cluster_in_the_console_is_another_run() -> Outcome {
+fn a_cluster_command_in_the_console_starts_a_new_run() -> TestResult {
     // Why: users get three controllers or ZooKeeper with a `cluster` command, which must not discard their current run.
     let (browser, _site) = open_paused()?;
     let submit = |line: &str| type_line(&browser, line);
@@ -224,7 +225,7 @@ fn a_cluster_in_the_console_is_another_run() -> Outcome {
 }
 
 #[test]
-fn what_if_measures_and_then_does() -> Outcome {
+fn what_if_measures_each_failure_and_applies_the_chosen_one() -> TestResult {
     // Why: users want to know what happens to their clients if these brokers die now. The table shows that, and a click applies exactly
     // that row's failure.
     let (browser, _site) = open_paused()?;
@@ -251,21 +252,21 @@ fn what_if_measures_and_then_does() -> Outcome {
 struct Acts(Vec<(i64, &'static str)>);
 
 #[test]
-fn main_job() -> Outcome {
+fn failover_by_clicks_loses_no_acknowledged_record() -> TestResult {
     // Why: this is the page's main use case: send a record, see it arrive, kill the leader, see a new one elected, and lose nothing.
     let (browser, _site) = open_paused()?;
     // Move past the instant where the opening scene ends: events due at that instant may or may not have run.
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     let mut acts = Acts(Vec::new());
 
     acts.0.push((time(&browser)?, "rate p1 orders 1/3s key=lemon,apple,lime,banana,cherry,mango,plum,fig"));
     keep_sending(&browser)?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
 
     // Send a record. The key on the card is apple, which belongs to orders-1.
     acts.0.push((time(&browser)?, "send p1 orders key=apple value=1"));
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.wait_for("return /orders-1@\\d+/.test(one('list', 'Outcomes')?.textContent)")?;
     let after_send = state(&browser)?;
     let end = number(&after_send, "/brokers/2/logs/orders-1/highWatermark");
@@ -282,7 +283,7 @@ fn main_job() -> Outcome {
     acts.0.push((time(&browser)?, "kill 2"));
     browser.click("hit('power/2')")?;
     browser.wait_for("return hit('power/2').ariaChecked === 'false'")?;
-    pass(&browser, 13)?;
+    advance_seconds(&browser, 13)?;
     let failed_over = state(&browser)?;
     let next = number(&failed_over, "/topics/orders/1/leader");
     ensure(next != 2 && next > 0, || format!("broker {next} leads orders-1 after 2 was killed"))?;
@@ -292,12 +293,12 @@ fn main_job() -> Outcome {
     // Send again, to the new leader. Two brokers are enough for acks=all with min.insync.replicas=2.
     acts.0.push((time(&browser)?, "send p1 orders key=apple value=2"));
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 3)?;
+    advance_seconds(&browser, 3)?;
 
     // Start the broker again. It rejoins the ISR.
     acts.0.push((time(&browser)?, "start 2"));
     browser.click("hit('power/2')")?;
-    pass(&browser, 12)?;
+    advance_seconds(&browser, 12)?;
     let healed = state(&browser)?;
     for partition in 0..4 {
         let isr = &healed["topics"]["orders"][partition]["isr"];
@@ -309,7 +310,7 @@ fn main_job() -> Outcome {
     // No acknowledged record is lost: each is below the high watermark on every replica, and the second group has read it.
     browser.click("one('checkbox', 'Keep sending')")?;
     acts.0.push((time(&browser)?, "rate p1 off"));
-    pass(&browser, 5)?;
+    advance_seconds(&browser, 5)?;
     let said = facts(&browser)?;
     let acknowledged: BTreeSet<(String, i64)> = said
         .iter()
@@ -338,21 +339,21 @@ fn main_job() -> Outcome {
     browser.wait_for("return document.querySelector('header').textContent.includes('All healthy')")?;
 
     // The same actions give exactly the same facts natively.
-    let mut native = Player::open(OPENING).map_err(|(line, e)| format!("line {line} of the opening: {e}"))?;
+    let mut native = Player::open(DEFAULT_SCENARIO).map_err(|(line, e)| format!("line {line} of the opening: {e}"))?;
     for (at, line) in &acts.0 {
         native.lab.seek(EPOCH + at);
-        native.line(line).map_err(|e| format!("{line}: {e}"))?;
+        native.execute_line(line).map_err(|e| format!("{line}: {e}"))?;
     }
-    is_as_natively(&browser, &mut native.lab)
+    ensure_matches_native(&browser, &mut native.lab)
 }
 
 #[test]
-fn keyboard_alone() -> Outcome {
+fn the_lab_works_by_keyboard_alone() -> TestResult {
     // Why: people who can't use a pointer must be able to do everything.
     let (browser, _site) = open_paused()?;
     let at = time(&browser)?;
     browser.press(&["s"])?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.wait_for("return /orders-1@\\d+/.test(one('list', 'Outcomes')?.textContent)")?;
     // Space plays and pauses.
     browser.press(&[" "])?;
@@ -431,7 +432,7 @@ fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
 }
 
 #[test]
-fn languages_and_themes() -> Outcome {
+fn language_and_theme_follow_the_browser_until_chosen() -> TestResult {
     // Why: the page follows the browser's language and theme, but remembers the user's own choice.
     let (browser, _site) = open(&Options { language: "ko-KR", dark: true, ..Options::default() })?;
     ensure(browser.js("return document.documentElement.lang")? == json!("ko"), || {
@@ -447,16 +448,16 @@ fn languages_and_themes() -> Outcome {
     browser.click("one('button', 'English')")?;
     browser.wait_for("return document.documentElement.lang === 'en' && !/[가-힣]/.test(hits('producer')[0].textContent)")?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     ensure(browser.js("return document.documentElement.lang")? == json!("en"), || "a reload forgot the chosen language".into())?;
     let said = browser.console()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
 #[test]
-fn less_motion_starts_paused() -> Outcome {
+fn reduced_motion_starts_paused() -> TestResult {
     // Why: for people who prefer reduced motion, nothing moves until they press Play.
-    let (browser, _site) = open(&Options { still: true, ..Options::default() })?;
+    let (browser, _site) = open(&Options { reduced_motion: true, ..Options::default() })?;
     browser.click("one('button', 'Send')")?;
     let (before, playing) = (time(&browser)?, state(&browser)?["playing"].clone());
     ensure(playing == json!(false), || "playback is running".into())?;
@@ -465,7 +466,7 @@ fn less_motion_starts_paused() -> Outcome {
 }
 
 #[test]
-fn the_api_answers_when_the_playhead_is_there() -> Outcome {
+fn an_api_call_resolves_when_the_playhead_reaches_its_result() -> TestResult {
     // Why: waiting for an answer must neither block the page nor skip time, and an error must say what was found and expected.
     let (browser, _site) = open_paused()?;
     let at = time(&browser)?;
@@ -491,13 +492,13 @@ fn the_api_answers_when_the_playhead_is_there() -> Outcome {
     ensure(here == again, || format!("seeking back and forth changed\n{here}\nto\n{again}"))?;
     // Leaving a run rejects the promises that are still pending.
     browser.js("window.left = null; playground.apply('wait 3s').then(() => { window.left = 'answered' }, (error) => { window.left = error.message })")?;
-    tool(&browser, "Start over")?;
+    click_tool(&browser, "Start over")?;
     let left = browser.wait_for("return window.left")?;
     ensure(left.as_str().is_some_and(|why| why.contains("was left")), || format!("after leaving the run, the pending call returned {left}"))
 }
 
 #[test]
-fn the_log_follows_the_playhead() -> Outcome {
+fn the_log_follows_the_playhead() -> TestResult {
     // Why: after seeking, the user wants to see the newest fact.
     let (browser, _site) = open_paused()?;
     unfold(&browser, "Events")?;
@@ -505,21 +506,21 @@ fn the_log_follows_the_playhead() -> Outcome {
     let below = "const list = one('region', 'Events', one('region', 'Events')); \
                  return [...list.querySelectorAll('li')].at(-1).getBoundingClientRect().bottom - list.getBoundingClientRect().bottom";
     for seconds in [1, 30, 60] {
-        pass(&browser, seconds)?;
+        advance_seconds(&browser, seconds)?;
         browser.js("return new Promise((done) => setTimeout(done, 300))")?;
         let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
         ensure((-300.0..4.0).contains(&hidden), || format!("{hidden} px of newer facts are out of sight after {seconds} s"))?;
     }
     // If the user has scrolled up, the scroll position is kept.
     browser.js("one('region', 'Events', one('region', 'Events')).scrollBy(0, -100_000)")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.js("return new Promise((done) => setTimeout(done, 300))")?;
     let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
     ensure(hidden > 100.0, || "the log lost the user's scroll position".into())
 }
 
 #[test]
-fn opens_without_a_network() -> Outcome {
+fn opens_without_a_network() -> TestResult {
     // Why: once loaded, the page must work offline.
     let (browser, site) = open(&Options::default())?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
@@ -530,7 +531,7 @@ fn opens_without_a_network() -> Outcome {
     ensure(gone == json!(true), || format!("{address} still answers"))?;
     let _ = browser.console()?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     let began = time(&browser)?;
     browser.click("one('button', 'Send')")?;
     browser.wait_for(&format!("return playground.state().time > {began}"))?;
@@ -538,7 +539,7 @@ fn opens_without_a_network() -> Outcome {
 }
 
 #[test]
-fn says_when_the_program_cannot_be_loaded() -> Outcome {
+fn shows_an_error_when_the_program_cannot_be_loaded() -> TestResult {
     // Why: without a message, users would keep waiting in front of the placeholder picture.
     let site = Site::serve(&site())?;
     let browser = Browser::start(&Options::default())?;
@@ -548,7 +549,7 @@ fn says_when_the_program_cannot_be_loaded() -> Outcome {
 }
 
 #[test]
-fn fits_every_width() -> Outcome {
+fn fits_every_width() -> TestResult {
     // Why: users should not have to scroll sideways, on a phone or at 400% zoom.
     for language in ["en-US", "ko-KR"] {
         let (browser, _site) = open(&Options { language, ..Options::default() })?;
@@ -566,7 +567,7 @@ fn fits_every_width() -> Outcome {
 }
 
 #[test]
-fn flights_are_messages() -> Outcome {
+fn draws_exactly_the_messages_in_flight() -> TestResult {
     // Why: the page must draw exactly the messages that the simulation has in flight.
     let (browser, _site) = open_paused()?;
     keep_sending(&browser)?;
@@ -587,7 +588,7 @@ fn flights_are_messages() -> Outcome {
 }
 
 #[test]
-fn partitions_print_as_in_the_state() -> Outcome {
+fn the_state_uses_kafka_partition_names() -> TestResult {
     // Why: scripts look up partitions by Kafka's name for them.
     let (browser, _site) = open_paused()?;
     let name = TopicPartition { topic: "orders".into(), partition: 3 }.to_string();
@@ -595,13 +596,13 @@ fn partitions_print_as_in_the_state() -> Outcome {
 }
 
 #[test]
-fn a_panic_shows_what_replays_it() -> Outcome {
+fn a_panic_shows_a_scenario_that_reproduces_it() -> TestResult {
     // Why: after a panic, users need to know what happened, and we need a scenario that reproduces it.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('send p1 orders key=apple value=1')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.js("playground.apply('kill 2')")?;
-    browser.js(BREAK)?;
+    browser.js(PANIC_SCRIPT)?;
     let shown = "const place = document.getElementById('trouble'); return !place.hidden && place.querySelector('pre').textContent";
     let text = browser.wait_for(shown)?;
     let text = text.as_str().unwrap_or("");
@@ -615,13 +616,13 @@ fn a_panic_shows_what_replays_it() -> Outcome {
 }
 
 #[test]
-fn a_fail_over_says_what_is_safe() -> Outcome {
+fn a_failover_marks_surviving_records_as_safe() -> TestResult {
     // Why: users want to know whether an acknowledged record survived the failover. The scene shows this beside the record.
     let (browser, _site) = open_paused()?;
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.js("playground.apply('kill 2')")?;
-    pass(&browser, 12)?;
+    advance_seconds(&browser, 12)?;
     // Go back to the election.
     browser.js("const elected = playground.facts(0).filter((fact) => / LeaderElected orders-1 /.test(fact.text)).at(-1); \
          playground.seek(Math.round(parseFloat(elected.text) * 1_000_000) + 3_000)")?;
@@ -631,7 +632,7 @@ fn a_fail_over_says_what_is_safe() -> Outcome {
 }
 
 #[test]
-fn what_was_explained_can_be_read_again() -> Outcome {
+fn earlier_captions_can_be_read_again() -> TestResult {
     // Why: users who missed a caption, do not know one of its terms, or rewound the run must find their way without help.
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.apply('kill 3')")?;
@@ -648,19 +649,19 @@ fn what_was_explained_can_be_read_again() -> Outcome {
 }
 
 #[test]
-fn a_write_that_waits_says_for_what() -> Outcome {
+fn a_retried_write_explains_why_it_is_waiting() -> TestResult {
     // Why: the partition's leader is alive, so the scene alone does not explain why the write is waiting.
     let (browser, _site) = open_paused()?;
     for broker in [2, 3] {
         browser.click(&format!("hit('power/{broker}')"))?;
-        pass(&browser, 12)?;
+        advance_seconds(&browser, 12)?;
     }
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.wait_for("return all('button', '', one('list', 'Outcomes')).at(-1)?.textContent === 'retried'")?;
     browser.click("all('button', 'retried', one('list', 'Outcomes')).at(-1)")?;
     browser.wait_for("return /refuses writes with acks=all.*min.insync.replicas is 2/.test(one('region', 'Selected')?.textContent)")?;
-    let chain = browser.js(CHAIN)?;
+    let chain = browser.js(CHAIN_STEPS_SCRIPT)?;
     let lines: Vec<&str> = chain.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     for part in ["You kill 2", "You kill 3", "You send a record with key apple and acks=all"] {
         ensure(lines.contains(&part), || format!("{part:?} is missing in {lines:#?}"))?;
@@ -669,11 +670,11 @@ fn a_write_that_waits_says_for_what() -> Outcome {
 }
 
 #[test]
-fn a_lost_record_is_told_and_explained() -> Outcome {
+fn a_lost_record_is_reported_and_explained() -> TestResult {
     // Why: this is the risk of acks=1. The page must not call the record safe, and "Why?" must lead to the clicks that lost it.
     let (browser, _site) = open_paused()?;
     browser.js("const acks = one('combobox', 'acks'); acks.value = '1'; acks.dispatchEvent(new Event('change', { bubbles: true }))")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.wait_for("return one('combobox', 'acks').value === '1'")?;
     // Broker 2 leads orders-1, the partition of the card's key. No follower can copy from it any more.
     browser.js("for (const link of hits('l')) \
@@ -681,7 +682,7 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
              link.dispatchEvent(new KeyboardEvent('keydown', { key: 'x', bubbles: true }))")?;
     browser.wait_for("return hits('l').filter((link) => link.ariaLabel.endsWith(': cut')).length === 2")?;
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.click("hit('power/2')")?;
     browser.wait_for("return hit('power/2').ariaChecked === 'false'")?;
     let leader = |browser: &Browser| Ok::<_, String>(number(&state(browser)?, "/topics/orders/1/leader"));
@@ -696,7 +697,7 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
     browser.click("one('button', '1 lost after ack')")?;
     browser.click("one('button', 'orders-1@', one('complementary', 'Details'))")?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('Lost after acknowledgement')")?;
-    let chain = browser.js(CHAIN)?;
+    let chain = browser.js(CHAIN_STEPS_SCRIPT)?;
     let lines: Vec<&str> = chain.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     for part in ["You cut 1 2", "You cut 2 3", "You send a record with key apple and acks=1", "You kill 2"] {
         ensure(lines.contains(&part), || format!("{part:?} is missing in {lines:#?}"))?;
@@ -715,12 +716,12 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
     browser.click("all('button', '', one('list', 'Why?')).at(-1)")?;
     browser.click("hit('power/2')")?;
     browser.js("playground.apply('heal'); playground.pause()")?;
-    pass(&browser, 20)?;
+    advance_seconds(&browser, 20)?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('No broker has it now')").map(|_| ())
 }
 
 #[test]
-fn the_sheet_grows_without_dragging() -> Outcome {
+fn the_sheet_grows_without_dragging() -> TestResult {
     // Why: on a phone, the panels are in a sheet below the scene. People who can't swipe need buttons to enlarge it, and to close it again.
     let (browser, _site) = open_paused()?;
     browser.resize(360, 780)?;
@@ -751,13 +752,13 @@ fn the_sheet_grows_without_dragging() -> Outcome {
 }
 
 #[test]
-fn every_way_leads_back_to_the_cluster() -> Outcome {
+fn back_and_the_cluster_button_return_to_the_cluster() -> TestResult {
     // Why: on a phone the views have no tabs. Users used to get stuck in the Keys view, and Back left the site.
     let (browser, _site) = open_paused()?;
     browser.resize(360, 780)?;
     let is_shown = |there: bool| format!("return !!section('Where do my keys go?') === {there}");
     for back in ["history.back()", "one('button', 'Cluster').click()"] {
-        tool(&browser, "Keys")?;
+        click_tool(&browser, "Keys")?;
         browser.wait_for(&is_shown(true))?;
         ensure(browser.js("return !section('Tools')")? == json!(true), || "the menu covers the view".into())?;
         browser.js(back)?;
@@ -767,11 +768,11 @@ fn every_way_leads_back_to_the_cluster() -> Outcome {
 }
 
 #[test]
-fn the_lens_opens_what_is_too_small() -> Outcome {
+fn the_overview_magnifies_partitions_that_are_too_narrow() -> TestResult {
     // Why: with three hundred partitions a column is a pixel wide, but every replica must be within reach of pointer and keyboard.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('topic big partitions=300 replication=3')")?;
-    pass(&browser, 4)?;
+    advance_seconds(&browser, 4)?;
     browser.wait_for("return !!document.querySelector('[data-overview]')")?;
     browser.js("const field = document.querySelector('[data-overview] rect'), b = field.getBoundingClientRect(); \
          field.dispatchEvent(new MouseEvent('click', { bubbles: true, clientX: b.left + b.width * 0.6, clientY: b.top + 2 }))")?;
@@ -786,7 +787,7 @@ fn the_lens_opens_what_is_too_small() -> Outcome {
 }
 
 #[test]
-fn every_fault_has_a_key_and_a_row() -> Outcome {
+fn every_fault_has_a_shortcut_and_a_button() -> TestResult {
     // Why: most people never use the console, so the panels must offer every fault.
     let (browser, _site) = open_paused()?;
     let on = |count: usize| {
@@ -802,10 +803,10 @@ fn every_fault_has_a_key_and_a_row() -> Outcome {
     browser.wait_for("return all('rowheader').filter((broker) => broker.ariaLabel?.includes(', paused,')).length === 1")?;
     browser.press(&["p", "l"])?;
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
-    pass(&browser, 12)?;
+    advance_seconds(&browser, 12)?;
     browser.press(&["k"])?;
     browser.wait_for("return playground.state().brokers['1'].running === true")?;
-    pass(&browser, 12)?;
+    advance_seconds(&browser, 12)?;
     browser.press(&["d"])?;
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
     // A link: slow, lossy, cut one way, then the other, healed. Buttons and shortcuts have the same effect.
@@ -826,7 +827,7 @@ fn every_fault_has_a_key_and_a_row() -> Outcome {
 }
 
 #[test]
-fn a_click_on_a_link_only_selects_it() -> Outcome {
+fn a_click_on_a_link_only_selects_it() -> TestResult {
     // Why: users click a thin line to find out what it is, and do not expect that to cut the link.
     let (browser, _site) = open_paused()?;
     browser.js("hit('l/1/2').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
@@ -837,16 +838,16 @@ fn a_click_on_a_link_only_selects_it() -> Outcome {
 }
 
 #[test]
-fn the_control_plane_has_a_view() -> Outcome {
+fn the_control_plane_has_a_view() -> TestResult {
     // Why: operators first ask which controller is active, how far each node has read the metadata log, and which session is about to
     // expire.
     let (browser, _site) = open_paused()?;
     browser.js("hits('c')[0].dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return all('rowheader', '', one('table', 'metadata log')).length === 4 && all('listitem', '', one('list', 'Sessions')).length === 3")?;
     browser.js("playground.apply('pause 3')")?;
-    pass(&browser, 6)?;
+    advance_seconds(&browser, 6)?;
     browser.wait_for("return /What comes next.*broker-3/.test(one('region', 'Selected')?.textContent)")?;
-    pass(&browser, 6)?;
+    advance_seconds(&browser, 6)?;
     browser.wait_for("return one('list', 'Last decisions')?.textContent.includes('broker-3')")?;
     // A partition's panel says which replicas are eligible to lead.
     browser.click("hits('p')[0]")?;
@@ -855,13 +856,13 @@ fn the_control_plane_has_a_view() -> Outcome {
 }
 
 #[test]
-fn metrics_stand_over_the_timeline() -> Outcome {
+fn metrics_are_charted_above_the_timeline() -> TestResult {
     // Why: people know these names and numbers from their Kafka dashboards.
     let (browser, _site) = open_paused()?;
-    tool(&browser, "Metrics")?;
+    click_tool(&browser, "Metrics")?;
     browser.wait_for("return document.querySelectorAll('[data-chart]').length === 4")?;
     browser.js("playground.apply('kill 2')")?;
-    pass(&browser, 13)?;
+    advance_seconds(&browser, 13)?;
     browser.wait_for(
         "const [chart] = document.querySelectorAll('[data-chart]'); return chart.textContent.startsWith('4') && !!chart.querySelector('rect')",
     )?;
@@ -876,23 +877,23 @@ fn metrics_stand_over_the_timeline() -> Outcome {
 }
 
 #[test]
-fn a_card_sends_to_the_topic_that_it_names() -> Outcome {
+fn a_card_sends_to_the_topic_that_it_names() -> TestResult {
     // Why: a cluster often has several topics, and the largest button of the page must not always send to the first.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('topic payments partitions=3 replication=3')")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     let choose = "const to = one('combobox', 'topic', hits('producer')[0]); \
         to.value = 'payments'; to.dispatchEvent(new Event('change', { bubbles: true }))";
     browser.wait_for("return !!one('combobox', 'topic', hits('producer')[0])")?;
     browser.js(choose)?;
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     let is_sent = facts(&browser)?.iter().any(|fact| fact.contains("RecordSent payments-"));
     ensure(is_sent, || "nothing was sent to payments".into())
 }
 
 #[test]
-fn a_pasted_cluster_is_loaded() -> Outcome {
+fn a_pasted_cluster_is_loaded() -> TestResult {
     // Why: people try their own cluster. An error in the pasted text must say what to correct, and must not keep the rest from being loaded.
     let (browser, _site) = open_paused()?;
     browser.press(&["i"])?;

@@ -8,12 +8,12 @@ use crate::stock_clients::{batch, produce_to};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::registration::PartitionRegistration;
 use kafka_playground::kafka::protocol::Api;
-use kafka_playground::kafka::record::{Record, RecordBatch, RecordId, Records, TopicPartition};
+use kafka_playground::kafka::record::{BatchRecords, Record, RecordBatch, RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::director::Director;
-use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::narrator::{Narrator, Reading};
+use kafka_playground::scene::memory::SceneHistory;
+use kafka_playground::scene::narrator::{Narrator, ReadingTime};
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
@@ -26,14 +26,14 @@ use std::thread;
 
 const RUNS: u64 = 1_000;
 /// The number of simulation steps per run. Faults are injected throughout.
-const STEPS: u64 = 500;
+const STEPS_PER_RUN: u64 = 500;
 
 /// Phrases of captions that appear only after a quiet period. Faults are so frequent here that possibly no run shows them.
-const RARE: &[&str] = &[" acknowledged records are lost, among", " no longer leads ", " under-replicated"];
+const RARE_PHRASES: &[&str] = &[" acknowledged records are lost, among", " no longer leads ", " under-replicated"];
 
 /// The ground truth that captions are checked against, collected from every log and every response that producers received.
 #[derive(Clone, Default)]
-struct Witness {
+struct Oracle {
     acknowledged: BTreeMap<TopicPartition, BTreeMap<RecordId, i64>>,
     /// Acknowledged records that the latest leader lacks.
     missing: BTreeMap<TopicPartition, BTreeMap<RecordId, i64>>,
@@ -82,7 +82,7 @@ fn is_fenced(world: &World, broker: i32) -> bool {
     world.metadata().and_then(|image| image.brokers.get(&broker)).is_none_or(|b| b.fenced)
 }
 
-fn has(world: &World, broker: i32, partition: &TopicPartition, record: RecordId, offset: i64) -> bool {
+fn log_has_record(world: &World, broker: i32, partition: &TopicPartition, record: RecordId, offset: i64) -> bool {
     record_at(world, broker, partition, offset) == Some(record)
 }
 
@@ -91,8 +91,8 @@ fn record_at(world: &World, broker: i32, partition: &TopicPartition, offset: i64
     let log = world.brokers.get(&broker)?.log(partition)?;
     let identity = |batch: &RecordBatch, record: &Record| match &batch.records {
         // Each batch of the stock client has one record, and all of them differ, so the CRC identifies the record.
-        Records::Sent(sent) => Some(RecordId { producer: -1, number: sent.crc() }),
-        Records::Simulated(_) => record.id,
+        BatchRecords::Raw(sent) => Some(RecordId { producer: -1, number: sent.crc() }),
+        BatchRecords::Simulated(_) => record.id,
     };
     let mut all = log.batches(offset, offset + 1).flat_map(|batch| batch.iter().map(move |(at, record)| (at, identity(batch, record))));
     all.find(|(at, _)| *at == offset)?.1
@@ -100,11 +100,11 @@ fn record_at(world: &World, broker: i32, partition: &TopicPartition, offset: i64
 
 /// A stock client that produces to the current leader with acks=all and does not wait for responses.
 #[derive(Default)]
-struct Program {
+struct StockProducer {
     connection: u64,
 }
 
-impl Program {
+impl StockProducer {
     fn send(&mut self, lab: &mut Lab) {
         let to = TopicPartition::new(&"t".into(), 0);
         let Some(broker) = registration(lab.world(), &to).map(|r| r.leader).filter(|leader| *leader >= 0) else { return };
@@ -119,13 +119,13 @@ impl Program {
     }
 }
 
-impl Witness {
+impl Oracle {
     fn follow(&mut self, lab: &Lab) {
         let world = lab.world();
-        let new: Vec<_> = lab.all_facts().range(self.seen..lab.happened()).collect();
+        let new: Vec<_> = lab.all_facts().range(self.seen..lab.fact_count_at_playhead()).collect();
         for entry in &new {
             match &entry.fact {
-                Fact::RecordAcknowledged { record, partition, offset: Some(offset), .. } => self.acked(world, partition, *record, *offset),
+                Fact::RecordAcknowledged { record, partition, offset: Some(offset), .. } => self.on_ack(world, partition, *record, *offset),
                 Fact::BatchSent { .. } => {
                     self.unanswered += 1;
                     self.no_ack_since.get_or_insert(entry.at);
@@ -135,7 +135,7 @@ impl Witness {
                     self.unanswered -= 1;
                     self.no_ack_since = (self.unanswered > 0).then_some(entry.at);
                     let record = self.outside.get(&(partition.clone(), *leader_epoch, *base_offset)).copied();
-                    self.acked(world, partition, record.expect("it was appended"), *base_offset);
+                    self.on_ack(world, partition, record.expect("it was appended"), *base_offset);
                 }
                 Fact::Appended { partition, leader_epoch, records, base_offset, client, .. } => {
                     let outside = client.and_then(|_| record_at(world, entry.node.0, partition, *base_offset));
@@ -159,7 +159,7 @@ impl Witness {
                 }
                 Fact::BecameLeader { partition, leader_epoch, .. } => {
                     let all = self.acknowledged.get(partition).into_iter().flatten();
-                    let gone = all.filter(|(record, offset)| !has(world, entry.node.0, partition, **record, **offset));
+                    let gone = all.filter(|(record, offset)| !log_has_record(world, entry.node.0, partition, **record, **offset));
                     let missing: BTreeMap<RecordId, i64> = gone.map(|(record, offset)| (*record, *offset)).collect();
                     let before = self.missing.insert(partition.clone(), missing.clone()).unwrap_or_default();
                     let gone = missing.into_iter().filter(|(record, _)| !before.contains_key(record));
@@ -177,25 +177,25 @@ impl Witness {
         if !new.is_empty() {
             self.before = registrations(world).map(|(partition, r)| (partition, r.clone())).collect();
         }
-        self.seen = lab.happened();
+        self.seen = lab.fact_count_at_playhead();
     }
 
     /// Notes that a producer received an ack for `record` at `offset`, and marks the record as missing if the leader lacks it.
-    fn acked(&mut self, world: &World, partition: &TopicPartition, record: RecordId, offset: i64) {
+    fn on_ack(&mut self, world: &World, partition: &TopicPartition, record: RecordId, offset: i64) {
         self.acknowledged.entry(partition.clone()).or_default().insert(record, offset);
         // The response of a dead leader can arrive after the next election.
         let leader = registration(world, partition).map_or(-1, |r| r.leader);
         let leads = world.brokers.get(&leader).and_then(|b| b.replicas.get(partition)).is_some_and(|r| r.leader().is_some());
         let latest = self.elections.get(partition).map_or(-1, |election| election.leader);
-        let is_late = self.too_late.contains(&record) && !has(world, latest, partition, record, offset);
-        if is_late || leads && !has(world, leader, partition, record, offset) {
+        let is_late = self.too_late.contains(&record) && !log_has_record(world, latest, partition, record, offset);
+        if is_late || leads && !log_has_record(world, leader, partition, record, offset) {
             self.missing.entry(partition.clone()).or_default().insert(record, offset);
             self.elections.entry(partition.clone()).or_default().gone.insert(record, offset);
         }
     }
 
     /// Returns the first false claim in the caption `said`, if any. Marks in `heard` which of the known phrases the caption contains.
-    fn refute(&self, world: &World, said: &str, heard: &mut BTreeMap<&'static str, bool>) -> Option<String> {
+    fn find_false_claim(&self, world: &World, said: &str, heard: &mut BTreeMap<&'static str, bool>) -> Option<String> {
         let words: Vec<&str> = said.split([' ', ',', '.', ':', ';']).filter(|word| !word.is_empty()).collect();
         let broker = |word: &str| word.strip_prefix("broker-").and_then(|id| id.parse::<i32>().ok());
         let brokers: Vec<i32> = words.iter().filter_map(|word| broker(word)).collect();
@@ -230,7 +230,7 @@ impl Witness {
             in_sync.sort();
             let may_lead = known.isr.iter().chain(&known.elr).filter(|id| is_active(world, **id));
             let acknowledged = self.acknowledged.get(partition).into_iter().flatten();
-            let has_all = |id: &i32| acknowledged.clone().all(|(record, offset)| has(world, *id, partition, *record, *offset));
+            let has_all = |id: &i32| acknowledged.clone().all(|(record, offset)| log_has_record(world, *id, partition, *record, *offset));
             claims.extend([
                 (" chose ", leads(brokers.first())),
                 (" leads now", leads(brokers.last())),
@@ -272,7 +272,7 @@ fn run(lab: &mut Lab, lines: &[&str]) {
     }
 }
 
-fn fault(rng: &mut Rng) -> String {
+fn random_fault(rng: &mut Rng) -> String {
     let (a, b) = (1 + rng.below(3), 1 + rng.below(3));
     match rng.below(16) {
         0 | 1 => format!("kill {a}"),
@@ -298,7 +298,7 @@ const CLUSTERS: &[[&str; 2]] = &[
     ["profile=3.9-zk zookeeper.session.timeout.ms=1000", "min.insync.replicas=1"],
 ];
 
-fn opened([cluster, topic]: [&str; 2]) -> Lab {
+fn lab_with_traffic([cluster, topic]: [&str; 2]) -> Lab {
     let mut lab = Lab::new();
     let timeouts = "broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100 replica.lag.time.max.ms=500";
     run(
@@ -318,22 +318,22 @@ fn opened([cluster, topic]: [&str; 2]) -> Lab {
 }
 
 /// Checks every caption in the runs with these seeds. Returns whether each known phrase appeared, and the captions that were false.
-fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<String>) {
-    let clusters: Vec<Lab> = CLUSTERS.iter().map(|cluster| opened(*cluster)).collect();
+fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<String>) {
+    let clusters: Vec<Lab> = CLUSTERS.iter().map(|cluster| lab_with_traffic(*cluster)).collect();
     let (mut heard, mut false_ones) = (BTreeMap::new(), Vec::new());
     for seed in seeds {
-        let (mut player, mut witness) = (Player::of(clusters[seed as usize % clusters.len()].clone()), Witness::default());
+        let (mut player, mut witness) = (Player::from_lab(clusters[seed as usize % clusters.len()].clone()), Oracle::default());
         let (lab, mut director) = (&player.lab, Director::default());
         let mut rng = Rng::stream(seed, "captions");
         witness.follow(lab);
-        let (mut memory, mut narrator, mut script) = (Memory::default(), Narrator::default(), String::new());
+        let (mut memory, mut narrator, mut script) = (SceneHistory::default(), Narrator::default(), String::new());
         let (begun, mut next) = (lab.world().step, 0);
         // Every other cluster has a stock client, too.
-        let (mut program, has_program) = (Program::default(), (seed / CLUSTERS.len() as u64).is_multiple_of(2));
-        while player.lab.world().step < begun + STEPS {
+        let (mut program, has_program) = (StockProducer::default(), (seed / CLUSTERS.len() as u64).is_multiple_of(2));
+        while player.lab.world().step < begun + STEPS_PER_RUN {
             let lab = &mut player.lab;
             if lab.world().step >= begun + next {
-                let line = fault(&mut rng);
+                let line = random_fault(&mut rng);
                 if lab.apply(&Command::parse_line(&line).expect("reads").expect("a command")).is_ok() {
                     script += &format!("{}ms {line}; ", lab.now() / 1_000 % 1_000_000);
                 }
@@ -342,19 +342,19 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
             if has_program && lab.world().step % 40 == 0 {
                 program.send(lab);
             }
-            let before = lab.happened();
+            let before = lab.fact_count_at_playhead();
             if !lab.step() {
                 break;
             }
             // Without new facts only messages move.
-            if lab.happened() == before && lab.world().step % 8 != 0 {
+            if lab.fact_count_at_playhead() == before && lab.world().step % 8 != 0 {
                 continue;
             }
             witness.follow(lab);
             memory.follow(lab.facts());
             let cluster = view(lab.world(), &memory, &ViewOptions::default());
             // A caption stays for 20 to 60 frames, provided that it remains true. The test advances the simulation itself.
-            let reading = |_: &_| Reading { headline: 400_000, whole: 1_200_000 };
+            let reading = |_: &_| ReadingTime { headline: 400_000, whole: 1_200_000 };
             narrator.play(&mut player, &mut director, Some(0), 20_000);
             let (headline, because) = text::caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
             let world = player.lab.world();
@@ -362,7 +362,7 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
             let lost: usize = witness.missing.values().map(BTreeMap::len).sum();
             let counter =
                 (cluster.health.lost_after_ack != lost).then(|| format!("counts {} lost, not {lost}", cluster.health.lost_after_ack));
-            if let Some(why) = witness.refute(world, &said, &mut heard).or(counter) {
+            if let Some(why) = witness.find_false_claim(world, &said, &mut heard).or(counter) {
                 false_ones.push(format!("seed {seed}: {said:?}: {why}\n  {script}"));
                 break;
             }
@@ -374,7 +374,7 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
 #[test]
 fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let shares: Vec<_> = (0..cores).map(|core| thread::spawn(move || read((core as u64..RUNS).step_by(cores)))).collect();
+    let shares: Vec<_> = (0..cores).map(|core| thread::spawn(move || check_captions((core as u64..RUNS).step_by(cores)))).collect();
     let (mut heard, mut false_ones) = (BTreeMap::<_, bool>::new(), Vec::new());
     for (phrases, wrong) in shares.into_iter().map(|share| share.join().expect("no run panics")) {
         phrases.into_iter().for_each(|(phrase, is_said)| *heard.entry(phrase).or_default() |= is_said);
@@ -383,6 +383,7 @@ fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
     let first: Vec<&String> = false_ones.iter().take(10).collect();
     assert!(false_ones.is_empty(), "{} runs say something false: {first:#?}", false_ones.len());
     // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
-    let unsaid: Vec<_> = heard.iter().filter(|(phrase, is_said)| !**is_said && !RARE.contains(phrase)).map(|(phrase, _)| phrase).collect();
+    let unsaid: Vec<_> =
+        heard.iter().filter(|(phrase, is_said)| !**is_said && !RARE_PHRASES.contains(phrase)).map(|(phrase, _)| phrase).collect();
     assert!(unsaid.is_empty(), "no run says {unsaid:?}");
 }

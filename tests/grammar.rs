@@ -4,11 +4,11 @@ use kafka_playground::world::error::ScenarioError;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::scene::complete::complete;
-use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
-use kafka_playground::text::{Kind, Lang, help, line_error};
+use kafka_playground::text::{Lang, PieceStyle, help, line_error};
 use kafka_playground::world::command::{Command, Placement};
 use kafka_playground::world::grammar::COMMANDS;
 use kafka_playground::world::script::Script;
@@ -246,8 +246,8 @@ fn errors_say_where_and_suggest_what_was_meant() {
 
 // In a Korean error message, an English word outside of quoted input is a missing translation.
 #[test]
-fn errors_are_wholly_korean() {
-    let world = Player::open(OPENING).expect("the opening scene");
+fn errors_are_fully_translated_to_korean() {
+    let world = Player::open(DEFAULT_SCENARIO).expect("the opening scene");
     let lines = [
         "kil 1",
         "wait",
@@ -292,11 +292,11 @@ fn errors_are_wholly_korean() {
         "lose request p1 1",
         "lose response p1 1",
     ];
-    let errors = lines.map(|line| (line, world.clone().line(line).expect_err(line)));
+    let errors = lines.map(|line| (line, world.clone().execute_line(line).expect_err(line)));
     let no_cluster = Player::open("kill 1").expect_err("there is no cluster").cause;
     for (line, error) in errors.into_iter().chain([("kill 1", no_cluster)]) {
         let said = line_error(Lang::Ko, &error);
-        let words = said.0.iter().filter(|piece| piece.kind == Kind::Plain).map(|piece| piece.text.as_str()).collect::<String>();
+        let words = said.0.iter().filter(|piece| piece.kind == PieceStyle::Plain).map(|piece| piece.text.as_str()).collect::<String>();
         assert!(words.ends_with('.') || said.text().ends_with('.'), "{line}: {}", said.text());
         assert!(!words.contains(|c: char| c.is_ascii_lowercase()), "{line}: {}", said.text());
         // The page and `Display` have separate English texts, which must say the same.
@@ -326,8 +326,8 @@ fn help_has_an_example_of_every_command() {
 
 #[test]
 fn tab_completes_what_the_parser_expects() {
-    let player = Player::open(OPENING).expect("the opening scene");
-    let cluster = view(player.lab.world(), &Memory::default(), &ViewOptions::default());
+    let player = Player::open(DEFAULT_SCENARIO).expect("the opening scene");
+    let cluster = view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
     let completed = |line: &str| {
         let completion = complete(line, &cluster);
         (completion.line, completion.choices.join(" "))

@@ -1,10 +1,10 @@
 //! Tests reading the metadata logs of real clusters: the state after every offset must match that of the cluster's controller.
 //! [`tests/kafka/incidents`](kafka/incidents) describes how the logs were recorded. `INCIDENT_DIR` selects another folder.
 
-use kafka_playground::incident::past::Missing;
-use kafka_playground::incident::report::{Gone, Id, Report, Risk};
-use kafka_playground::incident::why::{self, Cause};
-use kafka_playground::incident::{Fault, File, Incident, Refused, reader, simulate};
+use kafka_playground::incident::past::MissingRange;
+use kafka_playground::incident::report::{AbsenceReason, IncidentReport, IndexedPartition, Risk};
+use kafka_playground::incident::why::{self, ChangeCause};
+use kafka_playground::incident::{DamageKind, File, Incident, ReadLogError, reader, simulate};
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, incident as text, time_of_day};
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ fn file(path: &Path) -> File {
 }
 
 /// Reads the files of an incident's metadata log, as Kafka wrote them to disk.
-fn folder(incident: &Path) -> Vec<File> {
+fn log_files(incident: &Path) -> Vec<File> {
     let entries = std::fs::read_dir(incident.join("__cluster_metadata-0")).expect("a log").map(|entry| entry.expect("an entry").path());
     entries.map(|path| file(&path)).collect()
 }
@@ -34,12 +34,12 @@ fn read(files: Vec<File>) -> Incident {
 }
 
 #[test]
-fn every_state_is_the_one_of_the_cluster() {
+fn every_state_matches_the_real_cluster() {
     // Reports and explanations are all derived from these states.
     let mut states = 0;
     for path in incidents() {
         let expected = std::fs::read_to_string(path.join("states.txt")).expect("states");
-        for (from, files) in [("the folder", folder(&path)), ("the dump", vec![file(&path.join("dump.txt"))])] {
+        for (from, files) in [("the folder", log_files(&path)), ("the dump", vec![file(&path.join("dump.txt"))])] {
             let incident = read(files);
             for state in format!("\n{expected}").split("\noffset ").skip(1) {
                 let (offset, state) = state.split_once("\n\n").expect("a state");
@@ -53,10 +53,10 @@ fn every_state_is_the_one_of_the_cluster() {
 }
 
 #[test]
-fn a_folder_and_its_dump_say_the_same() {
+fn a_folder_and_its_dump_give_the_same_incident() {
     // Users who may not copy the log files paste a dump instead, and must get the same results.
     for path in incidents() {
-        let (folder, dump) = (read(folder(&path)), read(vec![file(&path.join("dump.txt"))]));
+        let (folder, dump) = (read(log_files(&path)), read(vec![file(&path.join("dump.txt"))]));
         // The folder and the dump were not taken at the same instant, so only one of them may end with a no-op record.
         let said = |incident: Incident| (incident.moments, incident.brokers, incident.topics, incident.configs, incident.unknown);
         assert!(said(folder) == said(dump), "{}", path.display());
@@ -64,9 +64,9 @@ fn a_folder_and_its_dump_say_the_same() {
 }
 
 #[test]
-fn it_goes_on_in_a_simulated_cluster_of_the_same_shape() {
+fn the_simulation_starts_from_the_state_of_the_real_cluster() {
     // "What if" is useless if the simulated cluster starts from a different state than the real one.
-    let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
+    let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
     for offset in [115, 149, 183, 196, 265] {
         let moments = incident.after_offset(offset);
         let simulation = simulate::simulation(&incident, moments, None).expect("a cluster");
@@ -84,39 +84,39 @@ fn it_goes_on_in_a_simulated_cluster_of_the_same_shape() {
 }
 
 #[test]
-fn what_is_missing_or_broken_is_named() {
+fn missing_and_corrupt_files_are_reported() {
     // A user who investigates an outage must know how far the report reaches, and which file to fetch again.
     let path = incidents()[0].with_file_name("week-old-cluster");
-    let without = |name: &str| folder(&path).into_iter().filter(|file| !file.path.ends_with(name)).collect::<Vec<_>>();
+    let without = |name: &str| log_files(&path).into_iter().filter(|file| !file.path.ends_with(name)).collect::<Vec<_>>();
     // A later snapshot bridges a missing segment.
     let bridged = read(without("00000000000000000257.log"));
-    assert_eq!(bridged.missing, [Missing { from: 257, to: 308 }]);
-    let whole = read(folder(&path));
+    assert_eq!(bridged.missing, [MissingRange { from: 257, to: 308 }]);
+    let whole = read(log_files(&path));
     assert_eq!(bridged.describe(bridged.after_offset(340)), whole.describe(whole.after_offset(340)));
     assert_eq!(bridged.offsets, whole.offsets);
     // Without a snapshot, the initial state of the partitions that the records change is unknown.
-    let only_logs = folder(&path).into_iter().filter(|file| file.path.ends_with(".log")).collect();
-    assert_eq!(reader::read(only_logs), Err(Refused::NoSnapshot { from: 190 }));
+    let only_logs = log_files(&path).into_iter().filter(|file| file.path.ends_with(".log")).collect();
+    assert_eq!(reader::read(only_logs), Err(ReadLogError::NoSnapshot { from: 190 }));
     // The records before a corrupt byte are still read.
-    let mut files = folder(&path.with_file_name("lost-orders"));
+    let mut files = log_files(&path.with_file_name("lost-orders"));
     let log = files.iter_mut().find(|file| file.path.ends_with(".log")).expect("a log");
     log.data[9_000] ^= 1;
     let broken = read(files);
     let damage = broken.damage.first().expect("damage");
-    assert_eq!((damage.fault, damage.after), (Fault::Checksum, broken.offsets.map(|(_, last)| last)));
+    assert_eq!((damage.fault, damage.after), (DamageKind::Checksum, broken.offsets.map(|(_, last)| last)));
     assert!(damage.byte < 9_000 && damage.byte > 8_000, "{damage:?}");
 }
 
 #[test]
-fn the_report_says_what_was_done_to_the_cluster() {
+fn the_report_matches_the_recorded_failures() {
     // `happened.txt` lists what really happened. The report must not claim more than the log shows, nor omit any harm.
     let report = |name: &str| {
-        let incident = read(folder(&incidents()[0].with_file_name(name)));
-        let report = Report::new(&incident);
-        let names = |ids: &[Id]| text::partitions(Lang::En, &incident, ids);
+        let incident = read(log_files(&incidents()[0].with_file_name(name)));
+        let report = IncidentReport::new(&incident);
+        let names = |ids: &[IndexedPartition]| text::partitions(Lang::En, &incident, ids);
         let lost = report.elections.iter().filter(|election| matches!(election.risk, Risk::Unclean { .. })).map(|e| names(&e.partitions));
         let offline = report.offline.iter().map(|outage| names(&outage.partitions));
-        let away = report.absences.iter().map(|absence| format!("{} {:?} {:?}", absence.broker, absence.gone, absence.same_process));
+        let away = report.absences.iter().map(|absence| format!("{} {:?} {:?}", absence.broker, absence.reason, absence.same_process));
         [lost.collect::<Vec<_>>().join("; "), offline.collect::<Vec<_>>().join("; "), away.collect::<Vec<_>>().join("; ")]
     };
     let died = "3 Silent Some(false); 2 Silent Some(false); 1 Silent Some(false)";
@@ -127,18 +127,18 @@ fn the_report_says_what_was_done_to_the_cluster() {
 }
 
 #[test]
-fn neutral_names_leave_no_others() {
+fn anonymizing_replaces_all_topic_names() {
     // A link or a post-mortem that leaves the company must not name its topics.
-    let incident = read(folder(&incidents()[0].with_file_name("lost-orders"))).neutral();
-    let text = text::markdown(Lang::En, &incident, &Report::new(&incident)) + &incident.describe(incident.moments.len());
+    let incident = read(log_files(&incidents()[0].with_file_name("lost-orders"))).anonymized();
+    let text = text::markdown(Lang::En, &incident, &IncidentReport::new(&incident)) + &incident.describe(incident.moments.len());
     assert!(text.contains("topic-a-0") && !text.contains("orders") && !text.contains("clicks"), "{text}");
 }
 
 #[test]
-fn the_report_is_clear_and_true_for_whoever_reads_it_first() {
+fn the_report_is_unambiguous_and_consistent() {
     // A first-time reader must not mistake a list of safe partitions for lost ones, nor see two different times for the same event.
-    let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
-    let said = text::markdown(Lang::En, &incident, &Report::new(&incident));
+    let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
+    let said = text::markdown(Lang::En, &incident, &IncidentReport::new(&incident));
     for line in [
         "- 07:12:33.101: **5 others**: Safe, unless a host lost power",
         // `orders` had a single replica only after broker-3 had gone, too.
@@ -154,14 +154,14 @@ fn the_report_is_clear_and_true_for_whoever_reads_it_first() {
     }
     // "Why?" agrees with the report: broker-2 came back as a new process.
     let steps = why::why(&incident, (0, 0), incident.after_offset(185));
-    assert_eq!(steps.first().map(|step| step.cause), Some(Cause::Fenced(2, Gone::Silent, Some(false))));
+    assert_eq!(steps.first().map(|step| step.cause), Some(ChangeCause::Fenced(2, AbsenceReason::Silent, Some(false))));
 }
 
 #[test]
-fn an_outage_can_be_tried_again() {
+fn an_outage_can_be_replayed() {
     // To try an outage with other settings, the user needs the cluster before the first failure, and the order in which brokers failed.
-    let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
-    let again = simulate::outage(&incident, &Report::new(&incident)).expect("an outage");
+    let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
+    let again = simulate::outage(&incident, &IncidentReport::new(&incident)).expect("an outage");
     assert_eq!((again.failing.as_slice(), time_of_day(again.time).as_str()), (&[2, 3, 1][..], "07:11:38.262"));
     let outage = "kill 2\nwait 12s\nkill 3\nwait 12s\nkill 1\nwait 12s\nstart 2\nwait 12s\nelect unclean orders-0\nwait 5s\n";
     let outcome = runner::run(&(again.scenario.clone() + outage));
@@ -172,31 +172,31 @@ fn an_outage_can_be_tried_again() {
 }
 
 /// Builds and parses a dump with one batch per record. Each record is given as its time in seconds and the text that the dump tool prints.
-fn dump(records: &[(i64, &str)]) -> Result<Incident, Refused> {
+fn dump(records: &[(i64, &str)]) -> Result<Incident, ReadLogError> {
     let mut text = String::new();
     for (offset, (second, record)) in records.iter().enumerate() {
         let time = 1_700_000_000_000 + second * 1_000;
         text += &format!("baseOffset: {offset} CreateTime: {time}\n| offset: {offset} CreateTime: {time} {record}\n");
     }
-    dumped(&text)
+    parse_dump(&text)
 }
 
-fn dumped(text: &str) -> Result<Incident, Refused> {
+fn parse_dump(text: &str) -> Result<Incident, ReadLogError> {
     reader::read(vec![File { path: "dump.txt".into(), data: text.as_bytes().to_vec() }])
 }
 
-fn elected(controller: i32) -> String {
+fn leader_change_record(controller: i32) -> String {
     format!(r#"LeaderChange: {{"version":0,"leaderId":{controller}}}"#)
 }
 
-fn registers(broker: i32, process: char) -> String {
+fn register_broker_record(broker: i32, process: char) -> String {
     format!(
         r#"payload: {{"type":"REGISTER_BROKER_RECORD","version":3,"data":{{"brokerId":{broker},"incarnationId":"AAAAAAAAAAAAAAAAAAAAA{process}","brokerEpoch":{},"rack":null,"fenced":false}}}}"#,
         u32::from(process)
     )
 }
 
-fn fenced(broker: i32, process: char, fenced: i32) -> String {
+fn fence_broker_record(broker: i32, process: char, fenced: i32) -> String {
     format!(
         r#"payload: {{"type":"BROKER_REGISTRATION_CHANGE_RECORD","version":0,"data":{{"brokerId":{broker},"brokerEpoch":{},"fenced":{fenced}}}}}"#,
         u32::from(process)
@@ -206,71 +206,98 @@ fn fenced(broker: i32, process: char, fenced: i32) -> String {
 const TOPIC: &str = r#"payload: {"type":"TOPIC_RECORD","version":0,"data":{"name":"t","topicId":"AAAAAAAAAAAAAAAAAAAAAw"}}"#;
 const PARTITION: &str = r#"payload: {"type":"PARTITION_RECORD","version":0,"data":{"partitionId":0,"topicId":"AAAAAAAAAAAAAAAAAAAAAw","replicas":[1,2],"isr":[1,2],"leader":1,"leaderEpoch":0,"partitionEpoch":0}}"#;
 
-fn changes(to: &str) -> String {
+fn partition_change_record(to: &str) -> String {
     format!(
         r#"payload: {{"type":"PARTITION_CHANGE_RECORD","version":0,"data":{{"partitionId":0,"topicId":"AAAAAAAAAAAAAAAAAAAAAw",{to}}}}}"#
     )
 }
 
-fn told(incident: &Incident) -> String {
-    text::markdown(Lang::En, incident, &Report::new(incident))
+fn report_text(incident: &Incident) -> String {
+    text::markdown(Lang::En, incident, &IncidentReport::new(incident))
 }
 
 #[test]
-fn a_broker_that_led_nothing_may_have_shut_down_in_order() {
+fn a_broker_that_led_nothing_may_have_shut_down_cleanly() {
     // Why: the controller grants such a shutdown immediately, so in the log it looks like a crash. The report must not assert a crash.
-    let incident = dump(&[(0, &elected(3001)), (1, &registers(1, 'Q')), (60, &fenced(1, 'Q', 1)), (90, &registers(1, 'g'))]);
-    let said = told(&incident.expect("a log"));
+    let incident = dump(&[
+        (0, &leader_change_record(3001)),
+        (1, &register_broker_record(1, 'Q')),
+        (60, &fence_broker_record(1, 'Q', 1)),
+        (90, &register_broker_record(1, 'g')),
+    ]);
+    let said = report_text(&incident.expect("a log"));
     assert!(said.contains("it had crashed or shut down cleanly."), "{said}");
     assert!(!said.contains("actually failed earlier") && !said.contains("heartbeats"), "{said}");
     // A broker that led a partition would have requested a controlled shutdown first.
     let incident = dump(&[
-        (0, &registers(1, 'Q')),
-        (0, &registers(2, 'g')),
+        (0, &register_broker_record(1, 'Q')),
+        (0, &register_broker_record(2, 'g')),
         (0, TOPIC),
         (0, PARTITION),
-        (60, &fenced(1, 'Q', 1)),
-        (60, &changes(r#""isr":[2],"leader":2"#)),
-        (90, &registers(1, 'w')),
+        (60, &fence_broker_record(1, 'Q', 1)),
+        (60, &partition_change_record(r#""isr":[2],"leader":2"#)),
+        (90, &register_broker_record(1, 'w')),
     ]);
-    let said = told(&incident.expect("a log"));
+    let said = report_text(&incident.expect("a log"));
     assert!(said.contains("so it had crashed or been restarted.") && said.contains("actually failed earlier"), "{said}");
 }
 
 #[test]
-fn silence_means_something_only_of_a_controller_that_writes_while_idle() {
+fn a_gap_in_the_log_is_an_outage_only_if_the_controller_writes_no_ops() {
     // Why: below metadata version 3.3-IV1, an idle cluster writes nothing for hours even though its controller is up.
-    let idle = dump(&[(0, &elected(1)), (1, &registers(1, 'Q')), (3600, &elected(2))]).expect("a log");
-    let said = told(&idle);
+    let idle =
+        dump(&[(0, &leader_change_record(1)), (1, &register_broker_record(1, 'Q')), (3600, &leader_change_record(2))]).expect("a log");
+    let said = report_text(&idle);
     assert!(said.contains("took over from") && !said.contains("No controller made a decision"), "{said}");
     let no_op = r#"payload: {"type":"NO_OP_RECORD","version":0,"data":{}}"#;
-    let silent = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (2, no_op), (32, &elected(2))]).expect("a log");
-    assert!(told(&silent).contains("No controller made a decision for 30 s."), "{}", told(&silent));
+    let silent = dump(&[
+        (0, &leader_change_record(1)),
+        (0, &register_broker_record(1, 'Q')),
+        (1, no_op),
+        (2, no_op),
+        (32, &leader_change_record(2)),
+    ])
+    .expect("a log");
+    assert!(report_text(&silent).contains("No controller made a decision for 30 s."), "{}", report_text(&silent));
     // This controller writes a no-op record every minute, so a gap of 30 s proves nothing.
-    let seldom = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (61, no_op), (91, &elected(2))]).expect("a log");
-    assert!(!told(&seldom).contains("No controller made a decision"), "{}", told(&seldom));
+    let seldom = dump(&[
+        (0, &leader_change_record(1)),
+        (0, &register_broker_record(1, 'Q')),
+        (1, no_op),
+        (61, no_op),
+        (91, &leader_change_record(2)),
+    ])
+    .expect("a log");
+    assert!(!report_text(&seldom).contains("No controller made a decision"), "{}", report_text(&seldom));
 }
 
 #[test]
 fn a_setting_that_the_log_lacks_is_not_asserted() {
     // Why: with `min.insync.replicas=2` in `server.properties`, which the log doesn't show, these partitions would have rejected writes
     // instead of running on one copy.
-    let records = [(0, registers(1, 'Q')), (0, registers(2, 'g')), (0, TOPIC.into()), (0, PARTITION.into()), (60, changes(r#""isr":[1]"#))];
+    let records = [
+        (0, register_broker_record(1, 'Q')),
+        (0, register_broker_record(2, 'g')),
+        (0, TOPIC.into()),
+        (0, PARTITION.into()),
+        (60, partition_change_record(r#""isr":[1]"#)),
+    ];
     let mut records: Vec<(i64, &str)> = records.iter().map(|(time, record)| (*time, record.as_str())).collect();
     records.push((90, TOPIC));
-    let said = told(&dump(&records).expect("a log"));
+    let said = report_text(&dump(&records).expect("a log"));
     assert!(said.contains("1 partition ran on one copy, if `min.insync.replicas` was 1"), "{said}");
     let set = r#"payload: {"type":"CONFIG_RECORD","version":0,"data":{"resourceType":2,"resourceName":"t","name":"min.insync.replicas","value":"1"}}"#;
     records.insert(3, (0, set));
-    let said = told(&dump(&records).expect("a log"));
+    let said = report_text(&dump(&records).expect("a log"));
     assert!(said.contains("1 partition ran on one copy: `min.insync.replicas` was 1"), "{said}");
 }
 
 #[test]
-fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
+fn a_failed_rack_and_a_topic_that_tolerates_no_failure_are_reported() {
     // Why: the log of an outage showed both, but its report mentioned neither. A reader would investigate broker-2 and broker-4 separately.
-    let in_rack =
-        |broker: i32, process: char, rack: &str| registers(broker, process).replace(r#""rack":null"#, &format!(r#""rack":"{rack}""#));
+    let in_rack = |broker: i32, process: char, rack: &str| {
+        register_broker_record(broker, process).replace(r#""rack":null"#, &format!(r#""rack":"{rack}""#))
+    };
     let set = r#"payload: {"type":"CONFIG_RECORD","version":0,"data":{"resourceType":2,"resourceName":"t","name":"min.insync.replicas","value":"2"}}"#;
     let incident = dump(&[
         (0, &in_rack(1, 'Q', "a")),
@@ -280,13 +307,13 @@ fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
         (0, set),
         (0, TOPIC),
         (0, PARTITION),
-        (60, &fenced(2, 'g', 1)),
-        (60, &changes(r#""isr":[1]"#)),
-        (61, &fenced(4, 'A', 1)),
-        (90, &fenced(2, 'g', -1)),
-        (90, &fenced(4, 'A', -1)),
+        (60, &fence_broker_record(2, 'g', 1)),
+        (60, &partition_change_record(r#""isr":[1]"#)),
+        (61, &fence_broker_record(4, 'A', 1)),
+        (90, &fence_broker_record(2, 'g', -1)),
+        (90, &fence_broker_record(4, 'A', -1)),
     ]);
-    let said = told(&incident.expect("a log"));
+    let said = report_text(&incident.expect("a log"));
     assert!(said.contains("All of rack **b** was away at once: **broker-2 and broker-4**."), "{said}");
     assert!(said.contains("equals the number of replicas: `t`."), "{said}");
 }
@@ -295,52 +322,52 @@ fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
 fn brokers_fail_again_in_the_order_of_the_log() {
     // Why: the broker that fails last determines which replica can lead, and a whole cluster can fail within a millisecond.
     let incident = dump(&[
-        (0, &registers(1, 'Q')),
-        (0, &registers(2, 'g')),
+        (0, &register_broker_record(1, 'Q')),
+        (0, &register_broker_record(2, 'g')),
         (0, TOPIC),
         (0, PARTITION),
-        (60, &fenced(2, 'g', 1)),
-        (60, &changes(r#""isr":[1]"#)),
-        (60, &fenced(1, 'Q', 1)),
-        (60, &changes(r#""leader":-1"#)),
-        (70, &fenced(1, 'Q', -1)),
-        (80, &fenced(2, 'g', -1)),
+        (60, &fence_broker_record(2, 'g', 1)),
+        (60, &partition_change_record(r#""isr":[1]"#)),
+        (60, &fence_broker_record(1, 'Q', 1)),
+        (60, &partition_change_record(r#""leader":-1"#)),
+        (70, &fence_broker_record(1, 'Q', -1)),
+        (80, &fence_broker_record(2, 'g', -1)),
     ]);
     let incident = incident.expect("a log");
-    assert_eq!(simulate::outage(&incident, &Report::new(&incident)).expect("an outage").failing, [2, 1]);
+    assert_eq!(simulate::outage(&incident, &IncidentReport::new(&incident)).expect("an outage").failing, [2, 1]);
 }
 
 #[test]
-fn a_dump_of_any_form_is_read_or_named() {
+fn every_dump_format_is_read_or_rejected_with_a_reason() {
     // Why: users who may not copy files have only the dump tool's output, which varies with its options and its version.
     let header = |offset: i64, is_control: bool| {
         format!("baseOffset: {offset} lastOffset: {offset} count: 1 isControl: {is_control} CreateTime: 1700000000000\n")
     };
-    let record = registers(1, 'Q');
+    let record = register_broker_record(1, 'Q');
     for mark in ["| ", " "] {
-        let incident = dumped(&format!("{}\n{}{mark}{record}\n", header(0, true), header(1, false))).expect("a whole log");
+        let incident = parse_dump(&format!("{}\n{}{mark}{record}\n", header(0, true), header(1, false))).expect("a whole log");
         assert_eq!((incident.brokers.len(), incident.offsets), (1, Some((0, 1))));
     }
     // An excerpt from `grep`, and a dump made without `--cluster-metadata-decoder`.
-    assert_eq!(dumped(&format!("| offset: 5 {record}\n")), Err(Refused::Excerpt));
-    assert_eq!(dumped(&(header(0, true) + &header(1, false))), Err(Refused::NoRecords));
-    assert_eq!(dumped("hello\n"), Err(Refused::NoLog { files: 1 }));
+    assert_eq!(parse_dump(&format!("| offset: 5 {record}\n")), Err(ReadLogError::Excerpt));
+    assert_eq!(parse_dump(&(header(0, true) + &header(1, false))), Err(ReadLogError::NoRecords));
+    assert_eq!(parse_dump("hello\n"), Err(ReadLogError::NoLog { files: 1 }));
 }
 
 #[test]
 fn a_last_leader_that_came_back_lost_nothing() {
     // Why: the heading "0 partitions may have lost records" above a line about safe partitions made readers look for lost records.
     let incident = dump(&[
-        (0, &registers(1, 'Q')),
+        (0, &register_broker_record(1, 'Q')),
         (0, TOPIC),
         (0, PARTITION),
-        (50, &changes(r#""isr":[1]"#)),
-        (60, &changes(r#""leader":-1"#)),
-        (60, &fenced(1, 'Q', 1)),
-        (90, &registers(1, 'g')),
-        (90, &changes(r#""leader":1"#)),
+        (50, &partition_change_record(r#""isr":[1]"#)),
+        (60, &partition_change_record(r#""leader":-1"#)),
+        (60, &fence_broker_record(1, 'Q', 1)),
+        (90, &register_broker_record(1, 'g')),
+        (90, &partition_change_record(r#""leader":1"#)),
     ]);
-    let said = told(&incident.expect("a log"));
+    let said = report_text(&incident.expect("a log"));
     assert!(said.contains("## 1 partition lost nothing, unless a host lost power or its disk"), "{said}");
     assert!(said.contains("**t-0**: The last leader died, came back and leads again."), "{said}");
 }

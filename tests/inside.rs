@@ -10,8 +10,8 @@ use kafka_playground::kafka::record::share::RecordState;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::scene::inside::producer::Step;
-use kafka_playground::scene::inside::transaction::{Content, State};
+use kafka_playground::scene::inside::producer::BatchEvent;
+use kafka_playground::scene::inside::transaction::{CellContent, TransactionPhase};
 use kafka_playground::scene::inside::{producer, share, transaction};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The size limit passed to the views, large enough for every record of these runs.
-const ROOM: usize = 10_000;
+const MAX_SHOWN_RECORDS: usize = 10_000;
 
 fn partition(topic: &str, number: i32) -> TopicPartition {
     TopicPartition::new(&topic.into(), number)
@@ -32,7 +32,7 @@ fn storm(seed: u64, set_up: &str, lines: &[&str], mut watch: impl FnMut(&Lab), m
     let mut rng = Rng::stream(seed, "inside");
     for _ in 0..120 {
         // Commands that are invalid in the current state are refused or return an exception.
-        let _ = player.line(lines[rng.below(lines.len() as u64) as usize]);
+        let _ = player.execute_line(lines[rng.below(lines.len() as u64) as usize]);
         let until = player.lab.now() + rng.below(700_000) as Micros;
         while player.lab.world().next_at().is_some_and(|next| next <= until) {
             player.lab.step();
@@ -59,7 +59,7 @@ struct Sends {
 impl Sends {
     fn of(lab: &Lab, node: NodeId) -> Sends {
         let mut sends = Sends::default();
-        for entry in lab.all_facts().iter().take(lab.happened()).filter(|entry| entry.node == node) {
+        for entry in lab.all_facts().iter().take(lab.fact_count_at_playhead()).filter(|entry| entry.node == node) {
             match &entry.fact {
                 Fact::RecordSent { record, partition, .. } => _ = sends.sent.insert(*record, (partition.clone(), entry.at)),
                 Fact::RecordAcknowledged { record, .. } => _ = sends.ended.insert(*record, (true, entry.at)),
@@ -73,7 +73,7 @@ impl Sends {
 }
 
 #[test]
-fn a_producer_s_batches_are_its_sends_and_requests() {
+fn the_producer_view_matches_sends_and_requests() {
     const SET_UP: &str = "cluster brokers=3 seed=SEED replica.lag.time.max.ms=2000\ntopic orders replicas=1,2/2,1 min.insync.replicas=2\n\
                           producer p1 linger.ms=20 delivery.timeout.ms=40000 request.timeout.ms=9000\nwait 8s\n\
                           produce p1 orders partition=0\nproduce p1 orders partition=1\n";
@@ -98,7 +98,11 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
         let (lost, read) = (std::cell::RefCell::new(BTreeMap::<i32, Micros>::new()), std::cell::Cell::new(0));
         let watch = |lab: &Lab| {
             let node = lab.world().client("p1").expect("a producer");
-            for entry in lab.all_facts().range(read.replace(lab.happened())..lab.happened()).filter(|entry| entry.node == node) {
+            for entry in lab
+                .all_facts()
+                .range(read.replace(lab.fact_count_at_playhead())..lab.fact_count_at_playhead())
+                .filter(|entry| entry.node == node)
+            {
                 if let Fact::ConnectionLost { to, .. } = &entry.fact {
                     lost.borrow_mut().insert(to.0, entry.at);
                     apart.borrow_mut().insert(to.0);
@@ -131,7 +135,7 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
         };
         storm(seed, SET_UP, &LINES, watch, |lab| {
             let node = lab.world().client("p1").expect("a producer");
-            let view = producer::read(lab.world(), node, None, ROOM).expect("the producer view");
+            let view = producer::read(lab.world(), node, None, MAX_SHOWN_RECORDS).expect("the producer view");
             let sends = Sends::of(lab, node);
             let mut seen = BTreeSet::new();
             for row in &view.rows {
@@ -164,11 +168,11 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
                 assert_eq!(connection.requests.len(), known, "seed {seed}, broker {} at {}", connection.broker, lab.now());
                 flying += known;
             }
-            let Some(life) = &view.life else { return };
+            let Some(life) = &view.selected_batch else { return };
             let is_shown = |record: &&RecordId| sends.sent[*record].1 == life.created_at && sends.sent[*record].0 == life.partition;
             let first = sends.sent.keys().find(is_shown).unwrap_or_else(|| panic!("seed {seed}: no send at {}", life.created_at));
             assert_eq!(life.until, sends.ended.get(first).map_or(lab.now(), |(_, at)| *at), "seed {seed}");
-            for (at, _) in life.steps.iter().filter(|(_, step)| *step == Step::Refused) {
+            for (at, _) in life.steps.iter().filter(|(_, step)| *step == BatchEvent::Refused) {
                 assert!(sends.retried.contains(&(life.partition.clone(), *at)), "seed {seed}: nothing was refused at {at}");
             }
             let deadline = life.timers.iter().find(|timer| timer.name == "delivery.timeout.ms").expect("its deadline");
@@ -180,7 +184,7 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
 }
 
 #[test]
-fn a_partition_s_transactions_are_its_appends_and_markers() {
+fn the_transaction_view_matches_appends_and_markers() {
     const SET_UP: &str = "cluster brokers=3 seed=SEED\ntopic orders replicas=1,2,3\nproducer p1\nproducer t1 transactional.id=pay\n\
                           consumer c1 assign=orders-0 auto.offset.reset=earliest isolation.level=read_committed\n\
                           consumer c2 assign=orders-0 auto.offset.reset=earliest\nwait 8s\n";
@@ -204,26 +208,28 @@ fn a_partition_s_transactions_are_its_appends_and_markers() {
             &LINES,
             |_| {},
             |lab| {
-                let Some(view) = transaction::read(lab.world(), &orders, None, ROOM) else { panic!("seed {seed}: no transaction view") };
+                let Some(view) = transaction::read(lab.world(), &orders, None, MAX_SHOWN_RECORDS) else {
+                    panic!("seed {seed}: no transaction view")
+                };
                 let transactional = lab.world().client("t1").expect("a producer").0;
                 // Rebuild the log from facts alone, with the kind of content at each offset.
-                let mut log: BTreeMap<i64, Content> = BTreeMap::new();
+                let mut log: BTreeMap<i64, CellContent> = BTreeMap::new();
                 let (mut open, mut ended) = (Vec::<i64>::new(), Vec::<(i64, i64)>::new());
                 let mut high_watermark = 0;
-                for entry in lab.all_facts().iter().take(lab.happened()) {
+                for entry in lab.all_facts().iter().take(lab.fact_count_at_playhead()) {
                     match &entry.fact {
                         Fact::Appended { partition, base_offset, records, .. } if *partition == orders => {
                             for (offset, record) in (*base_offset..).zip(records.iter()) {
                                 let is_open = record.producer == transactional;
-                                log.insert(offset, if is_open { Content::Undecided } else { Content::Counts });
+                                log.insert(offset, if is_open { CellContent::Undecided } else { CellContent::Counts });
                                 open.extend(Some(offset).filter(|_| is_open));
                             }
                         }
                         Fact::MarkerAppended { partition, offset, commit, .. } if *partition == orders => {
-                            log.insert(*offset, if *commit { Content::CommitMarker } else { Content::AbortMarker });
+                            log.insert(*offset, if *commit { CellContent::CommitMarker } else { CellContent::AbortMarker });
                             ended.push((open[0], *offset));
                             for record in open.drain(..) {
-                                log.insert(record, if *commit { Content::Counts } else { Content::Aborted });
+                                log.insert(record, if *commit { CellContent::Counts } else { CellContent::Aborted });
                             }
                         }
                         Fact::HighWatermarkAdvanced { partition, to, .. } if *partition == orders => high_watermark = *to,
@@ -239,19 +245,22 @@ fn a_partition_s_transactions_are_its_appends_and_markers() {
                     // A marker takes effect for consumers once the high watermark has passed it.
                     let is_unseen =
                         ended.iter().any(|(first, marker)| (*first..*marker).contains(&cell.at.offset) && *marker >= high_watermark);
-                    let told = if is_unseen && matches!(told, Content::Counts | Content::Aborted) && cell.what == Content::Undecided {
-                        Content::Undecided
+                    let told = if is_unseen
+                        && matches!(told, CellContent::Counts | CellContent::Aborted)
+                        && cell.content == CellContent::Undecided
+                    {
+                        CellContent::Undecided
                     } else {
                         told
                     };
-                    assert_eq!(cell.what, told, "seed {seed}, offset {}", cell.at.offset);
+                    assert_eq!(cell.content, told, "seed {seed}, offset {}", cell.at.offset);
                 }
                 let hidden: Vec<i64> = (stable..high_watermark).collect();
-                assert_eq!(view.holds.as_ref().map_or(0, |holds| holds.offsets), hidden.len() as i64, "seed {seed}");
-                if let Some(holds) = &view.holds {
+                assert_eq!(view.blocking.as_ref().map_or(0, |holds| holds.offsets), hidden.len() as i64, "seed {seed}");
+                if let Some(holds) = &view.blocking {
                     assert_eq!(&*holds.id, "pay");
                     let marker = ended.iter().find(|(first, _)| *first == stable).map_or(i64::MAX, |(_, marker)| *marker);
-                    let is_its_own = |offset: i64| log[&offset] == Content::Undecided && offset < marker;
+                    let is_its_own = |offset: i64| log[&offset] == CellContent::Undecided && offset < marker;
                     let is_other = |offset: &&i64| !log[*offset].is_marker() && !is_its_own(**offset);
                     if marker == i64::MAX {
                         assert_eq!(holds.others, hidden.iter().filter(is_other).count() as i64, "seed {seed} at {}", lab.now());
@@ -260,13 +269,13 @@ fn a_partition_s_transactions_are_its_appends_and_markers() {
                 }
                 for reader in &view.readers {
                     let next = reader.next.unwrap_or(0);
-                    let hidden = if reader.committed { (high_watermark - next.max(stable)).max(0) } else { 0 };
+                    let hidden = if reader.reads_committed { (high_watermark - next.max(stable)).max(0) } else { 0 };
                     assert_eq!(reader.hidden, hidden, "seed {seed}, {}", reader.name);
-                    assert!(!reader.committed || next <= stable, "seed {seed}: {} has read past {stable}", reader.name);
+                    assert!(!reader.reads_committed || next <= stable, "seed {seed}: {} has read past {stable}", reader.name);
                 }
-                aborted += view.cells.iter().filter(|cell| cell.what == Content::Aborted).count();
+                aborted += view.cells.iter().filter(|cell| cell.content == CellContent::Aborted).count();
                 let transactions = view.rows.iter().flat_map(|row| &row.transactions);
-                prepared += transactions.filter(|one| matches!(one.state, State::Prepared { .. })).count();
+                prepared += transactions.filter(|one| matches!(one.state, TransactionPhase::Prepared { .. })).count();
             },
         );
     }
@@ -280,9 +289,11 @@ fn a_fenced_producer_is_shown_before_it_knows() {
                producer p2 transactional.id=tx\nwait 1s\n";
     let fenced = |run: &str| {
         let player = Player::open(run).expect("the scenario");
-        let writers = transaction::read(player.lab.world(), &partition("t", 0), None, ROOM).and_then(|view| view.writers).expect("writers");
+        let writers = transaction::read(player.lab.world(), &partition("t", 0), None, MAX_SHOWN_RECORDS)
+            .and_then(|view| view.writers)
+            .expect("writers");
         let of = |name: &str| {
-            let is_it = |one: &&transaction::Instance| one.producer.as_ref().is_some_and(|(_, producer)| **producer == *name);
+            let is_it = |one: &&transaction::ProducerInstance| one.producer.as_ref().is_some_and(|(_, producer)| **producer == *name);
             writers.instances.iter().find(is_it).unwrap_or_else(|| panic!("{name} in {:?}", writers.instances)).clone()
         };
         let (old, new) = (of("p1"), of("p2"));
@@ -296,7 +307,7 @@ fn a_fenced_producer_is_shown_before_it_knows() {
 
 /// The state of a record in a share group, reconstructed from facts.
 #[derive(Clone, Debug, Default, PartialEq)]
-struct Shared {
+struct ExpectedShareRecord {
     state: Option<RecordState>,
     deliveries: i32,
     /// The member that has acquired the record, and when its lock was last acquired or renewed.
@@ -304,7 +315,7 @@ struct Shared {
 }
 
 #[test]
-fn a_share_group_s_records_are_what_happened_to_them() {
+fn the_share_group_view_matches_the_facts() {
     const SET_UP: &str = "cluster brokers=3 seed=SEED group.share.heartbeat.interval.ms=500 group.share.min.heartbeat.interval.ms=500\n\
                           topic mails partitions=1 replication=3\nconfig group=m share.auto.offset.reset=earliest share.record.lock.duration.ms=15000\n\
                           producer p1\nproduce p1 mails value=a count=4\n\
@@ -330,9 +341,9 @@ fn a_share_group_s_records_are_what_happened_to_them() {
             |_| {},
             |lab| {
                 let world = lab.world();
-                let view = share::read(lab, &"m".into(), None, ROOM).expect("the share group view");
-                let mut told: BTreeMap<i64, Shared> = BTreeMap::new();
-                for entry in lab.all_facts().iter().take(lab.happened()) {
+                let view = share::read(lab, &"m".into(), None, MAX_SHOWN_RECORDS).expect("the share group view");
+                let mut told: BTreeMap<i64, ExpectedShareRecord> = BTreeMap::new();
+                for entry in lab.all_facts().iter().take(lab.fact_count_at_playhead()) {
                     let Fact::RecordsShared { first_offset, last_offset, member, change, .. } = &entry.fact else { continue };
                     for offset in *first_offset..=*last_offset {
                         let known = told.entry(offset).or_default();
@@ -357,8 +368,10 @@ fn a_share_group_s_records_are_what_happened_to_them() {
                 }
                 let partition = &view.partitions[0];
                 for cell in &partition.cells {
-                    let told =
-                        told.get(&cell.at.offset).cloned().unwrap_or(Shared { state: Some(RecordState::Available), ..Shared::default() });
+                    let told = told
+                        .get(&cell.at.offset)
+                        .cloned()
+                        .unwrap_or(ExpectedShareRecord { state: Some(RecordState::Available), ..ExpectedShareRecord::default() });
                     assert_eq!(
                         (cell.state, cell.deliveries),
                         (told.state, told.deliveries),

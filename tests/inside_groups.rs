@@ -5,20 +5,20 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::group_protocol::{GroupProtocol, is_about};
+use kafka_playground::lab::group_protocol::{GroupProtocol, concerns_assignment};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::scene::inside::compared::Compared;
-use kafka_playground::scene::inside::keys::{CLIENTS, Keys, MOST_KEYS, Moved, Placed};
-use kafka_playground::scene::inside::members::{self, Glance};
+use kafka_playground::scene::inside::compared::ProtocolComparison;
+use kafka_playground::scene::inside::keys::{CLIENTS, KeyCounts, KeyMovement, KeyPlacement, MAX_KEYS};
+use kafka_playground::scene::inside::members::{self, MemberCategory};
 use kafka_playground::scene::inside::rebalance::{self, RebalanceInside};
-use kafka_playground::scene::summary::Summary;
+use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::world::account::{Client, Tally, Wait};
+use kafka_playground::world::account::{ClientStats, ClientWait, ReportedClient};
 use std::collections::{BTreeMap, BTreeSet};
 
-fn lived(scenario: &str) -> Lab {
+fn run_scenario(scenario: &str) -> Lab {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
@@ -66,7 +66,7 @@ fn random_run(seed: u64) -> String {
 
 /// Statistics for the time since a rebalance began, recomputed from the facts.
 #[derive(Debug, Default, PartialEq)]
-struct Again {
+struct ExpectedStats {
     unread: usize,
     longest: Micros,
     stopped: BTreeMap<String, Micros>,
@@ -74,14 +74,14 @@ struct Again {
     shares: BTreeMap<usize, usize>,
 }
 
-fn again(lab: &Lab, began: Micros) -> Again {
+fn recompute_stats(lab: &Lab, began: Micros) -> ExpectedStats {
     let world = lab.world();
     let mut owned: BTreeMap<NodeId, BTreeSet<TopicPartition>> = BTreeMap::new();
     let mut unread_since: BTreeMap<TopicPartition, Micros> = BTreeMap::new();
     let mut idle_since: BTreeMap<NodeId, Micros> = BTreeMap::new();
     let mut gaps: BTreeMap<TopicPartition, Micros> = BTreeMap::new();
-    let mut result = Again::default();
-    for entry in lab.all_facts().iter().take(lab.happened()).filter(|entry| is_about(world, "g", entry)) {
+    let mut result = ExpectedStats::default();
+    for entry in lab.all_facts().iter().take(lab.fact_count_at_playhead()).filter(|entry| concerns_assignment(world, "g", entry)) {
         let (node, at) = (entry.node, entry.at);
         let mut lost: Vec<(NodeId, Vec<TopicPartition>)> = Vec::new();
         match &entry.fact {
@@ -122,7 +122,7 @@ fn again(lab: &Lab, began: Micros) -> Again {
     }
     assert!(unread_since.is_empty(), "the group has settled, and reads everything: {unread_since:?}");
     result.longest = gaps.values().copied().max().unwrap_or(0);
-    let least = result.stopped.values().copied().max().unwrap_or(0).max(result.longest) / rebalance::SHORT;
+    let least = result.stopped.values().copied().max().unwrap_or(0).max(result.longest) / rebalance::NEGLIGIBLE_WAIT_DIVISOR;
     result.unread = gaps.values().filter(|gap| **gap > least).count();
     result.stopped.retain(|_, stopped| *stopped > least);
     let up = world.consumers().map(|(node, _)| node).filter(|node| world.is_up(**node));
@@ -134,11 +134,11 @@ fn again(lab: &Lab, began: Micros) -> Again {
 
 /// Runs the commands of `lab` with another group protocol, as an independent run.
 fn with_protocol(lab: &Lab, protocol: GroupProtocol) -> Lab {
-    lived(&Twin::whole(lab, Change::Protocol { group: "g".into(), protocol }).expect("members").lab.scenario())
+    run_scenario(&Twin::simulate_to_playhead(lab, Change::Protocol { group: "g".into(), protocol }).expect("members").lab.scenario())
 }
 
-fn repeated(lab: &Lab, protocols: &[GroupProtocol]) -> Compared {
-    let mut compared = Compared::default();
+fn compare_protocols(lab: &Lab, protocols: &[GroupProtocol]) -> ProtocolComparison {
+    let mut compared = ProtocolComparison::default();
     compared.follow(lab, &"g".into());
     while compared.advance(lab, &"g".into(), protocols, 1_000) {
         compared.follow(lab, &"g".into());
@@ -148,50 +148,50 @@ fn repeated(lab: &Lab, protocols: &[GroupProtocol]) -> Compared {
 
 fn rebalance(lab: &Lab) -> RebalanceInside {
     let own = GroupProtocol::of(lab.world(), "g").expect("members");
-    let mut compared = repeated(lab, &rebalance::others(own));
+    let mut compared = compare_protocols(lab, &rebalance::other_protocols(own));
     rebalance::read(&mut compared, lab, &"g".into()).expect("a rebalance")
 }
 
 #[test]
-fn the_figures_of_a_rebalance_are_those_of_the_runs() {
+fn rebalance_statistics_match_the_facts() {
     // Why: users choose a protocol by these numbers. They must match the facts of this run, and those of independent runs of the same
     // commands under the other protocols.
     let mut compared = 0;
     for seed in 0..24 {
-        let lab = lived(&random_run(seed));
+        let lab = run_scenario(&random_run(seed));
         let view = rebalance(&lab);
-        assert_eq!(view.lived.len(), 3, "eager, cooperative and KIP-848");
-        for one in &view.lived {
+        assert_eq!(view.by_protocol.len(), 3, "eager, cooperative and KIP-848");
+        for one in &view.by_protocol {
             assert_eq!((one.progress, &one.stopped), (100, &None), "seed {seed}: every protocol is measured");
             let other = (!one.is_this_run).then(|| with_protocol(&lab, one.protocol));
-            let again = again(other.as_ref().unwrap_or(&lab), view.began);
-            let stopped: BTreeMap<String, Micros> = one.figures.stopped.iter().map(|(name, lasts)| (name.to_string(), *lasts)).collect();
-            let figures = (one.figures.unread, one.figures.longest, stopped);
+            let again = recompute_stats(other.as_ref().unwrap_or(&lab), view.began);
+            let stopped: BTreeMap<String, Micros> = one.stats.stopped.iter().map(|(name, lasts)| (name.to_string(), *lasts)).collect();
+            let figures = (one.stats.unread, one.stats.longest, stopped);
             assert_eq!(figures, (again.unread, again.longest, again.stopped), "seed {seed}, {:?}\n{}", one.protocol, random_run(seed));
-            compared += one.figures.unread;
+            compared += one.stats.unread;
         }
     }
     assert!(compared > 40, "only {compared} partitions had to wait");
 }
 
 #[test]
-fn protocols_are_compared_by_what_the_whole_run_did() {
+fn protocols_are_compared_over_the_whole_run() {
     // Why: the page once concluded from five seconds of this run that KIP-848 is best, although over the whole run its slow consumers read
     // most records twice.
     let mut twice = 0;
     for (seed, process) in [(1, "1s"), (2, "300ms"), (3, "20ms"), (4, "1500ms")] {
         let member = format!("topics=orders group=g auto.offset.reset=earliest process={process} max.poll.interval.ms=10000");
-        let lab = lived(&format!(
+        let lab = run_scenario(&format!(
             "cluster brokers=3 seed={seed}\ntopic orders partitions=4 replication=3 min.insync.replicas=2\nproducer p1\nconsumer c1 {member}\n\
              consumer c2 {member}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d,e,f,g,h\nwait 60s\n"
         ));
-        for one in &rebalance(&lab).lived {
+        for one in &rebalance(&lab).by_protocol {
             let other = (!one.is_this_run).then(|| with_protocol(&lab, one.protocol));
-            let report = Summary::default().follow(other.as_ref().unwrap_or(&lab), 0).expect("a report");
-            let tally = report.client(&Client::Group("g".into())).expect("the group");
+            let report = ImpactTracker::default().follow(other.as_ref().unwrap_or(&lab), 0).expect("a report");
+            let tally = report.client(&ReportedClient::Group("g".into())).expect("the group");
             // The comparison stops once the group has settled, so the full run may show a wait that is a few microseconds longer.
-            let unread = |tally: &Tally| tally.unread.as_ref().map(Wait::lasts).filter(|lasts| *lasts >= SECOND);
-            let figures = |tally: &Tally| (tally.read_twice, tally.out_of_order, unread(tally));
+            let unread = |tally: &ClientStats| tally.unread.as_ref().map(ClientWait::duration).filter(|lasts| *lasts >= SECOND);
+            let figures = |tally: &ClientStats| (tally.read_twice, tally.out_of_order, unread(tally));
             assert_eq!(figures(&one.tally), figures(tally), "seed {seed}, {:?}", one.protocol);
             twice += tally.read_twice;
         }
@@ -200,42 +200,42 @@ fn protocols_are_compared_by_what_the_whole_run_did() {
 }
 
 #[test]
-fn an_eager_rebalance_stops_those_who_keep_their_partitions() {
+fn an_eager_rebalance_also_stops_members_that_keep_their_partitions() {
     // Why: this answers "why has my group stalled?": one member is busy, and all other members wait for it.
     let join = "cluster brokers=3\ntopic orders partitions=6 replication=3\nconsumer c1 topics=orders group=g\nconsumer c2 topics=orders group=g\n\
                 wait 20s\npoll c2 off\nwait 1s\nconsumer c3 topics=orders group=g\nwait 7s\npoll c2 on\nwait 20s\n";
-    let view = rebalance(&lived(join));
-    let [eager, cooperative, modern] = &view.lived[..] else { panic!("three protocols") };
-    let longest = |one: &rebalance::Lived| one.figures.stopped.first().map_or(0, |(_, lasts)| *lasts);
-    assert!(eager.is_this_run && *eager.figures.stopped[0].0 == *"c1" && longest(eager) > 6 * SECOND, "{:?}", eager.figures);
-    assert!(longest(cooperative) == 0 && cooperative.figures.unread == 2, "{:?}", cooperative.figures);
-    assert!(longest(modern) == 0 && modern.figures.unread == 2, "{:?}", modern.figures);
+    let view = rebalance(&run_scenario(join));
+    let [eager, cooperative, modern] = &view.by_protocol[..] else { panic!("three protocols") };
+    let longest = |one: &rebalance::ProtocolRebalance| one.stats.stopped.first().map_or(0, |(_, lasts)| *lasts);
+    assert!(eager.is_this_run && *eager.stats.stopped[0].0 == *"c1" && longest(eager) > 6 * SECOND, "{:?}", eager.stats);
+    assert!(longest(cooperative) == 0 && cooperative.stats.unread == 2, "{:?}", cooperative.stats);
+    assert!(longest(modern) == 0 && modern.stats.unread == 2, "{:?}", modern.stats);
     // The busy member hands its partition over last.
-    let reads = |one: &rebalance::Lived| one.figures.newcomers[0].reads.expect("c3 reads");
+    let reads = |one: &rebalance::ProtocolRebalance| one.stats.newcomers[0].reads.expect("c3 reads");
     assert!(reads(modern).0 < reads(eager).0 && reads(cooperative).1 > reads(eager).1);
 }
 
 #[test]
-fn members_are_counted_as_the_facts_share_the_partitions_out() {
+fn partition_counts_per_member_match_the_facts() {
     // Why: "98 of 198 are idle" is a reason to change the assignor, and the view's comparison shows which assignor to choose.
     for seed in 0..8 {
-        let lab = lived(&random_run(seed));
+        let lab = run_scenario(&random_run(seed));
         let own = GroupProtocol::of(lab.world(), "g").expect("members");
-        let mut compared = repeated(&lab, &members::others(own));
+        let mut compared = compare_protocols(&lab, &members::other_protocols(own));
         let view = members::read(&mut compared, &lab, &"g".into()).expect("members");
-        let shares = again(&lab, lab.now()).shares;
-        for (glance, count) in &view.glances {
-            if let Glance::Partitions(partitions) = glance {
+        let shares = recompute_stats(&lab, lab.now()).shares;
+        for (glance, count) in &view.category_counts {
+            if let MemberCategory::Partitions(partitions) = glance {
                 assert_eq!(shares.get(partitions).copied().unwrap_or(0), *count, "seed {seed}: members with {partitions}");
             }
         }
-        let protocols: usize = view.dealt.iter().map(|dealt| dealt.protocols.len()).sum();
+        let protocols: usize = view.assignments.iter().map(|dealt| dealt.protocols.len()).sum();
         assert_eq!(protocols, 5, "four assignors of clients and the coordinator's");
-        for dealt in &view.dealt {
+        for dealt in &view.assignments {
             for protocol in &dealt.protocols {
                 let other = with_protocol(&lab, *protocol);
                 let shares: Vec<(usize, usize)> =
-                    again(if dealt.is_this_run { &lab } else { &other }, lab.now()).shares.into_iter().collect();
+                    recompute_stats(if dealt.is_this_run { &lab } else { &other }, lab.now()).shares.into_iter().collect();
                 assert_eq!(dealt.shares, shares, "seed {seed}, {protocol:?}");
             }
         }
@@ -243,27 +243,27 @@ fn members_are_counted_as_the_facts_share_the_partitions_out() {
 }
 
 #[test]
-fn a_lag_that_grows_is_told_from_one_that_is_just_there() {
+fn growing_lag_is_distinguished_from_constant_lag() {
     // Why: only a growing lag calls for another consumer.
-    let lab = lived(
+    let lab = run_scenario(
         "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g\nconsumer c2 topics=t group=g\nwait 10s\n\
          rate p t 40/s key=a,b,c,d,e,f\nwait 10s\npoll c1 off\nwait 10s\n",
     );
-    let view = members::read(&mut Compared::default(), &lab, &"g".into()).expect("members");
+    let view = members::read(&mut ProtocolComparison::default(), &lab, &"g".into()).expect("members");
     let grows: Vec<(&str, bool)> = view.tiles.iter().map(|tile| (&*tile.name, tile.grows())).collect();
     assert_eq!(grows, [("c1", true), ("c2", false)]);
     assert_eq!(view.lag, view.tiles.iter().map(|tile| tile.lag()).sum::<i64>());
 }
 
 #[test]
-fn keys_go_where_the_producers_of_these_clients_send_them() {
+fn the_keys_view_matches_each_clients_partitioner() {
     // Why: users decide by this view whether two of their services may write to one topic, and whether to add partitions.
-    let keys = Keys::read("acme\nglobex\nacme\n\ninitech\numbrella\n한국\nTT0124\nhooli\nstark\n");
+    let keys = KeyCounts::read("acme\nglobex\nacme\n\ninitech\numbrella\n한국\nTT0124\nhooli\nstark\n");
     assert_eq!((keys.records, keys.rows.len(), &*keys.rows[0].key, keys.rows[0].records), (9, 8, "acme", 2));
     for client in CLIENTS {
         let partitioner = client.config.map(|config| format!(" partitioner.class={config}")).unwrap_or_default();
         let sends: String = keys.rows.iter().map(|row| format!("produce p t key={} value=1\n", row.key)).collect();
-        let lab = lived(&format!(
+        let lab = run_scenario(&format!(
             "cluster brokers=1\ntopic t partitions=5 replication=1\nproducer p{partitioner}\n{sends}partitions t 7\nwait 6m\n{sends}"
         ));
         let sent = lab.all_facts().iter().filter_map(|entry| match &entry.fact {
@@ -272,9 +272,9 @@ fn keys_go_where_the_producers_of_these_clients_send_them() {
         });
         let sent: Vec<u32> = sent.collect();
         let (before, after) = sent.split_at(keys.rows.len());
-        let placed = Placed::new(&keys, [client.hash(), KeyHash::Murmur2], 5);
+        let placed = KeyPlacement::new(&keys, [client.hash(), KeyHash::Murmur2], 5);
         assert_eq!(placed.places.iter().map(|places| places[0]).collect::<Vec<_>>(), before, "{client:?}");
-        let moved = Moved::new(&keys, client.hash(), 5, 7);
+        let moved = KeyMovement::new(&keys, client.hash(), 5, 7);
         assert_eq!(moved.moved, before.iter().zip(after).filter(|(before, after)| before != after).count(), "{client:?}");
         let records: u32 = placed.records.iter().map(|records| records[0]).sum();
         assert_eq!(records, keys.records);
@@ -284,15 +284,15 @@ fn keys_go_where_the_producers_of_these_clients_send_them() {
 #[test]
 fn long_lists_of_keys_are_read() {
     // Why: users paste the real keys of their topics.
-    let keys = Keys::read(&Keys::generate("user-{1..10000}"));
+    let keys = KeyCounts::read(&KeyCounts::generate("user-{1..10000}"));
     assert_eq!((keys.rows.len(), &*keys.rows[9_999].key), (10_000, "user-10000"));
-    let placed = Placed::new(&keys, [KeyHash::Murmur2, KeyHash::Crc32], 12);
+    let placed = KeyPlacement::new(&keys, [KeyHash::Murmur2, KeyHash::Crc32], 12);
     assert!((8_500..9_700).contains(&placed.differ), "about one key in twelve agrees by chance: {}", placed.differ);
-    assert_eq!(Keys::generate("no range"), "no range");
-    let most = Keys::read(&"k\n".repeat(MOST_KEYS + 3));
-    assert_eq!((most.records as usize, most.left_out), (MOST_KEYS, 3));
+    assert_eq!(KeyCounts::generate("no range"), "no range");
+    let most = KeyCounts::read(&"k\n".repeat(MAX_KEYS + 3));
+    assert_eq!((most.records as usize, most.left_out), (MAX_KEYS, 3));
     // No user input may crash or hang the page.
     for odd in ["", "{", "{1..", "a{5..2}", "{99999999999..1}", "{0..4294967295}"] {
-        Placed::new(&Keys::read(&Keys::generate(odd)), [KeyHash::Fnv1a; 2], 0);
+        KeyPlacement::new(&KeyCounts::read(&KeyCounts::generate(odd)), [KeyHash::Fnv1a; 2], 0);
     }
 }

@@ -7,15 +7,15 @@ use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
 use kafka_playground::kafka::record::{RecordBatch, RecordId, TopicPartition};
-use kafka_playground::lab::player::{OPENING, Player, REAL_TIME, Rate};
-use kafka_playground::question::{FILES, Question, Texts};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, PlaybackRate, Player, REAL_TIME};
+use kafka_playground::question::{FILES, Question, QuestionFiles};
 use kafka_playground::scene::caption::Caption;
 use kafka_playground::scene::director::Director;
 use kafka_playground::scene::flight::{FlightView, Payload, flights};
-use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::narrator::{Aside, Narrator};
+use kafka_playground::scene::memory::SceneHistory;
+use kafka_playground::scene::narrator::{CaptionOverride, Narrator};
 use kafka_playground::scene::read::{ViewOptions, view};
-use kafka_playground::scene::view::{BrokerState, ClusterView, PartitionView};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::text::{self, Lang, Rich};
@@ -28,31 +28,41 @@ const STREAM: &str = "rate p1 orders 1/3s key=banana,cherry,mango";
 
 /// The lab page without its DOM. Calls the library in the same way as the page.
 #[derive(Clone)]
-pub(crate) struct Screen {
+pub(crate) struct HeadlessPage {
     pub(crate) player: Player,
     pub(crate) narrator: Narrator,
     director: Director,
-    memory: Memory,
+    memory: SceneHistory,
     pub(crate) caption: Caption,
     pub(crate) lang: Lang,
-    fixed: Option<Rate>,
+    fixed_rate: Option<PlaybackRate>,
     /// How often the page refreshes the view and the caption, unless the narrator asks for it sooner. A slow machine refreshes less often.
-    look_every: Micros,
-    since_look: Micros,
+    refresh_interval: Micros,
+    since_refresh: Micros,
 }
 
-impl Screen {
-    pub(crate) fn of(mut player: Player) -> Screen {
+impl HeadlessPage {
+    pub(crate) fn of(mut player: Player) -> HeadlessPage {
         player.playing = true;
         let (narrator, director, memory) = Default::default();
         let (caption, lang, look_every) = (Caption::NoTopic, Lang::En, 100 * MILLISECOND);
-        let mut screen = Screen { player, narrator, director, memory, caption, lang, fixed: None, look_every, since_look: 0 };
-        screen.look();
+        let mut screen = HeadlessPage {
+            player,
+            narrator,
+            director,
+            memory,
+            caption,
+            lang,
+            fixed_rate: None,
+            refresh_interval: look_every,
+            since_refresh: 0,
+        };
+        screen.refresh();
         screen
     }
 
-    pub(crate) fn opening() -> Screen {
-        Screen::of(Player::open(OPENING).expect("the opening scene"))
+    pub(crate) fn opening() -> HeadlessPage {
+        HeadlessPage::of(Player::open(DEFAULT_SCENARIO).expect("the opening scene"))
     }
 
     fn view(&mut self) -> ClusterView {
@@ -60,34 +70,34 @@ impl Screen {
         view(self.player.lab.world(), &self.memory, &ViewOptions::default())
     }
 
-    fn look(&mut self) {
+    fn refresh(&mut self) {
         let view = self.view();
         self.caption = self.narrator.refresh(&self.player, &view, &|caption| text::caption_time(self.lang, caption));
-        self.since_look = 0;
+        self.since_refresh = 0;
     }
 
-    pub(crate) fn press(&mut self, line: &str) {
-        self.player.line(line).unwrap_or_else(|error| panic!("{line}: {error}"));
-        self.look();
+    pub(crate) fn apply_line(&mut self, line: &str) {
+        self.player.execute_line(line).unwrap_or_else(|error| panic!("{line}: {error}"));
+        self.refresh();
     }
 
     fn frame(&mut self, real: Micros) {
         if self.player.playing {
-            self.narrator.play(&mut self.player, &mut self.director, self.fixed, real);
-            self.since_look += real;
-            if self.since_look >= self.look_every || self.narrator.is_outdated(&self.player.lab) {
-                self.look();
+            self.narrator.play(&mut self.player, &mut self.director, self.fixed_rate, real);
+            self.since_refresh += real;
+            if self.since_refresh >= self.refresh_interval || self.narrator.is_outdated(&self.player.lab) {
+                self.refresh();
             }
         }
     }
 
-    fn said(&self) -> String {
+    fn caption_text(&self) -> String {
         let (headline, because) = text::caption(Lang::En, &self.caption, false);
         Rich::sentences([headline, because]).text()
     }
 
     /// Plays for `seconds` of real time. Returns each caption in its final form, with how long it was shown.
-    pub(crate) fn watch(&mut self, seconds: i64) -> Vec<(Caption, Micros)> {
+    pub(crate) fn play_for(&mut self, seconds: i64) -> Vec<(Caption, Micros)> {
         let mut told: Vec<(Caption, Micros)> = Vec::new();
         let headline = |caption: &Caption| text::caption(Lang::En, caption, false).0;
         for _ in 0..seconds * SECOND / FRAME {
@@ -101,13 +111,13 @@ impl Screen {
     }
 
     /// Plays for `seconds` of real time. Returns the headlines that were shown long enough to be read.
-    fn story(&mut self, seconds: i64) -> Vec<String> {
-        let told = self.watch(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_time(self.lang, caption).headline);
+    fn readable_headlines(&mut self, seconds: i64) -> Vec<String> {
+        let told = self.play_for(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_time(self.lang, caption).headline);
         told.map(|(caption, _)| text::caption(Lang::En, &caption, false).0.text()).collect()
     }
 }
 
-const APPLE: [&str; 5] = [
+const APPLE_HEADLINES: [&str; 5] = [
     "p1 sends apple to broker-2, the leader of orders-1.",
     "The followers fetch apple from the leader, broker-2.",
     "A follower's next fetch tells broker-2 that it has apple.",
@@ -116,46 +126,46 @@ const APPLE: [&str; 5] = [
 ];
 
 #[test]
-fn the_newest_record_is_told_step_by_step_to_its_ack() {
+fn the_newest_record_is_narrated_step_by_step_to_its_ack() {
     // Why: after a click on Send, the caption used to describe other records, and lagged seconds behind the picture.
     for (lang, before) in
         [(Lang::En, None), (Lang::Ko, None), (Lang::En, Some(STREAM)), (Lang::En, Some("send p1 orders key=lime value=1"))]
     {
-        let mut screen = Screen { lang, ..Screen::opening() };
+        let mut screen = HeadlessPage { lang, ..HeadlessPage::opening() };
         if let Some(line) = before {
-            screen.press(line);
-            screen.watch(4);
+            screen.apply_line(line);
+            screen.play_for(4);
         }
-        screen.press("send p1 orders key=apple value=1");
-        assert!(screen.said().contains("apple"), "{}", screen.said());
-        assert_eq!(screen.story(25)[..5], APPLE, "{lang:?} after {before:?}");
+        screen.apply_line("send p1 orders key=apple value=1");
+        assert!(screen.caption_text().contains("apple"), "{}", screen.caption_text());
+        assert_eq!(screen.readable_headlines(25)[..5], APPLE_HEADLINES, "{lang:?} after {before:?}");
     }
 }
 
 #[test]
 fn a_stream_does_not_wait_for_captions() {
     // Why: if playback paused for every hop of every record in a stream, the lab would be far too slow.
-    let mut screen = Screen::opening();
-    screen.press(STREAM);
-    screen.watch(30);
+    let mut screen = HeadlessPage::opening();
+    screen.apply_line(STREAM);
+    screen.play_for(30);
     let before = screen.player.lab.now();
-    assert_eq!(screen.story(30), ["p1 keeps sending records. Every replica is in sync."]);
+    assert_eq!(screen.readable_headlines(30), ["p1 keeps sending records. Every replica is in sync."]);
     assert!(screen.player.lab.now() - before > 12 * SECOND, "{} ms", (screen.player.lab.now() - before) / MILLISECOND);
 }
 
 #[test]
-fn a_lost_message_is_told_with_its_retry() {
+fn a_lost_message_is_narrated_with_its_retry() {
     // Why: losing a message is meant to demonstrate the retry, which used to appear only in the log.
     for (step, part) in [(0, "A Produce request from p1 was lost."), (3, "The response to a Produce request from p1 was lost.")] {
-        let mut screen = Screen::opening();
-        screen.press("send p1 orders key=apple value=1");
-        while !screen.said().starts_with(APPLE[step]) {
+        let mut screen = HeadlessPage::opening();
+        screen.apply_line("send p1 orders key=apple value=1");
+        while !screen.caption_text().starts_with(APPLE_HEADLINES[step]) {
             screen.frame(FRAME);
         }
         let hint = text::caption(Lang::En, &screen.caption, true).1.text();
         assert_eq!(hint.contains("Click a record in flight"), step == 0, "{hint}");
-        screen.press(["lose request p1 2", "lose response p1 2"][step.min(1)]);
-        let story = screen.story(40);
+        screen.apply_line(["lose request p1 2", "lose response p1 2"][step.min(1)]);
+        let story = screen.readable_headlines(40);
         assert_eq!(story[0], part);
         assert!(story.contains(&"p1 sends apple again, to broker-2, the leader of orders-1.".to_owned()), "{story:#?}");
         assert!(story.contains(&"The retry worked: p1 has the ack for apple.".to_owned()), "{story:#?}");
@@ -163,21 +173,21 @@ fn a_lost_message_is_told_with_its_retry() {
 }
 
 #[test]
-fn a_record_that_waits_for_a_dead_leader_is_told_with_the_election() {
+fn a_record_that_waits_for_a_dead_leader_is_narrated_with_the_election() {
     // Why: the record has priority, but its captions make no sense unless the election is narrated too.
-    let mut screen = Screen::opening();
-    screen.press("kill 2");
-    screen.press("send p1 orders key=apple value=1");
-    let story = screen.story(45);
+    let mut screen = HeadlessPage::opening();
+    screen.apply_line("kill 2");
+    screen.apply_line("send p1 orders key=apple value=1");
+    let story = screen.readable_headlines(45);
     let elected = "The controller (not ZooKeeper) chose broker-3 to lead orders-1. Nothing acknowledged was lost.";
     let place = |sentence: &str| story.iter().position(|told| told.ends_with(sentence)).unwrap_or_else(|| panic!("{sentence}: {story:#?}"));
-    let places = ["p1 is waiting for the ack for apple.", elected, "broker-3, the leader of orders-1.", APPLE[4]].map(place);
+    let places = ["p1 is waiting for the ack for apple.", elected, "broker-3, the leader of orders-1.", APPLE_HEADLINES[4]].map(place);
     assert!(places.is_sorted(), "{story:#?}");
 }
 
 /// The state of the visitor's newest record, reconstructed from facts.
 #[derive(Clone, Debug)]
-struct Newest {
+struct NewestRecord {
     id: RecordId,
     key: String,
     partition: TopicPartition,
@@ -187,50 +197,50 @@ struct Newest {
 }
 
 #[derive(Default)]
-struct Witness {
-    newest: Option<Newest>,
+struct NarrationOracle {
+    newest: Option<NewestRecord>,
     /// The partitions for which a write was refused.
     refused: BTreeSet<TopicPartition>,
     seen: usize,
 }
 
 /// The contents of the screen in one frame, and the world that they were read from.
-struct Picture<'a> {
+struct FrameState<'a> {
     world: &'a World,
     view: &'a ClusterView,
     flights: &'a [FlightView],
 }
 
-impl Picture<'_> {
+impl FrameState<'_> {
     /// Returns whether a message that matches `is_it` is drawn in flight.
-    fn flies(&self, is_it: impl Fn(&FlightView, &Request, Option<&Response>) -> bool) -> bool {
-        let drawn = |id: u64| self.flights.iter().find(|drawn| drawn.id == id && !drawn.held && !drawn.unread);
+    fn shows_in_flight(&self, is_it: impl Fn(&FlightView, &Request, Option<&Response>) -> bool) -> bool {
+        let drawn = |id: u64| self.flights.iter().find(|drawn| drawn.id == id && !drawn.held && !drawn.will_be_discarded);
         self.world.messages().any(|(flight, request, response)| drawn(flight.id).is_some_and(|drawn| is_it(drawn, request, response)))
     }
 
-    fn state(&self, broker: i32) -> Option<BrokerState> {
+    fn state(&self, broker: i32) -> Option<BrokerStatus> {
         self.view.broker(broker).map(|broker| broker.state)
     }
 
-    fn offset_on(&self, broker: i32, record: &Newest) -> Option<i64> {
+    fn offset_on(&self, broker: i32, record: &NewestRecord) -> Option<i64> {
         let log = self.world.brokers.get(&broker)?.log(&record.partition)?;
         log.batches(0, log.end_offset()).flat_map(|batch| batch.iter()).find(|(_, stored)| stored.id == Some(record.id)).map(|(at, _)| at)
     }
 }
 
-fn carries(request: &Request, partition: Option<&TopicPartition>, record: Option<&Newest>) -> bool {
+fn carries(request: &Request, partition: Option<&TopicPartition>, record: Option<&NewestRecord>) -> bool {
     let Request::Produce { batches, .. } = request else { return false };
     let has = |batch: &RecordBatch| record.is_none_or(|record| batch.iter().any(|(_, sent)| sent.id == Some(record.id)));
     batches.iter().any(|(of, batch)| partition.is_none_or(|partition| of == partition) && has(batch))
 }
 
-impl Witness {
+impl NarrationOracle {
     fn follow(&mut self, player: &Player) {
-        for entry in player.lab.all_facts().range(self.seen..player.lab.happened()) {
+        for entry in player.lab.all_facts().range(self.seen..player.lab.fact_count_at_playhead()) {
             match (&entry.fact, &mut self.newest) {
                 (Fact::RecordSent { record, partition, key, .. }, newest) if key.as_ref().is_none_or(|key| !STREAM.contains(&**key)) => {
                     let (key, partition) = (key.as_deref().unwrap_or("the record").to_owned(), partition.clone());
-                    *newest = Some(Newest { id: *record, key, partition, retried: false, acknowledged: None, failed: false });
+                    *newest = Some(NewestRecord { id: *record, key, partition, retried: false, acknowledged: None, failed: false });
                 }
                 (Fact::BatchRetried { partition, .. }, Some(newest)) => newest.retried |= *partition == newest.partition,
                 (Fact::RecordAcknowledged { record, offset, .. }, Some(newest)) if *record == newest.id => newest.acknowledged = *offset,
@@ -239,12 +249,12 @@ impl Witness {
                 _ => {}
             }
         }
-        self.seen = player.lab.happened();
+        self.seen = player.lab.fact_count_at_playhead();
     }
 
     /// Returns every known caption phrase, and whether it is true for the brokers, partition and record that the caption `said` names.
-    fn claims(&self, picture: &Picture, said: &str) -> Vec<(&'static str, bool)> {
-        let Picture { view, .. } = picture;
+    fn claims(&self, picture: &FrameState, said: &str) -> Vec<(&'static str, bool)> {
+        let FrameState { view, .. } = picture;
         let words: Vec<&str> = said.split([' ', ',', '.', ':']).collect();
         let brokers: Vec<i32> = words.iter().filter_map(|word| word.strip_prefix("broker-")?.parse().ok()).collect();
         let (first, last) = (brokers.first().copied().unwrap_or(0), brokers.last().copied().unwrap_or(0));
@@ -259,7 +269,7 @@ impl Witness {
         let partition = column.map(|column| &column.partition);
         let is_column = |test: &dyn Fn(&PartitionView) -> bool| column.is_some_and(test);
         let leads = |broker: i32| is_column(&|column| column.leader == Some(broker));
-        let is_down = |broker: i32| picture.state(broker) == Some(BrokerState::Down);
+        let is_down = |broker: i32| picture.state(broker) == Some(BrokerStatus::Down);
         let is_fenced = |broker: i32| view.broker(broker).is_some_and(|broker| broker.fenced);
         let is_known = is_other || mine.is_some_and(|mine| partition == Some(&mine.partition));
         let is_open = is_known && mine.is_some_and(|mine| mine.acknowledged.is_none() && !mine.failed);
@@ -271,7 +281,7 @@ impl Witness {
                 && spans.iter().any(|span| Some(&span.partition) == partition && has(span.offset.unwrap_or(0), span.records))
         };
         let answers = |is_good: bool| {
-            picture.flies(|flight, request, response| {
+            picture.shows_in_flight(|flight, request, response| {
                 let Some(Response::Produce(answers)) = response else { return false };
                 let is_it = |ProducedPartition { partition: of, error, .. }: &ProducedPartition| {
                     carries(request, Some(of), mine) && is_good == (*error == ErrorCode::None)
@@ -279,13 +289,13 @@ impl Witness {
                 flight.from.0 == first && answers.iter().any(is_it)
             })
         };
-        let confirms = picture.flies(|flight, request, response| {
+        let confirms = picture.shows_in_flight(|flight, request, response| {
             let Request::Fetch(fetch) = request else { return false };
             let asks_on = fetch.partitions.iter().any(|p| Some(&p.partition) == partition && offset.is_some_and(|at| at < p.fetch_offset));
             response.is_none() && flight.to.0 == first && view.broker(flight.from.0).is_some() && asks_on
         });
-        let is_sent =
-            picture.flies(|flight, request, response| response.is_none() && flight.to.0 == first && carries(request, partition, mine));
+        let is_sent = picture
+            .shows_in_flight(|flight, request, response| response.is_none() && flight.to.0 == first && carries(request, partition, mine));
         let has_number = |before: &str, number: i64| said.contains(&format!("{before} {number}."));
         let is_retried = mine.is_some_and(|mine| mine.retried);
         vec![
@@ -296,16 +306,17 @@ impl Witness {
             (" no longer leads ", !leads(first)),
             (
                 " from the leader, ",
-                is_known && leads(last) && !is_down(last) && picture.flies(|f, _, _| fetched(f) && view.broker(f.to.0).is_some()),
+                is_known && leads(last) && !is_down(last) && picture.shows_in_flight(|f, _, _| fetched(f) && view.broker(f.to.0).is_some()),
             ),
-            (" fetches ", picture.flies(|flight, _, _| fetched(flight) && flight.to.0 == first)),
+            (" fetches ", picture.shows_in_flight(|flight, _, _| fetched(flight) && flight.to.0 == first)),
             (" gets its ack once ", is_open),
             (" next fetch tells ", is_known && leads(first) && confirms),
             (" is on its way from ", is_known && answers(true)),
             (" that writing ", is_known && answers(false)),
             (
                 " reads ",
-                picture.flies(|flight, _, _| fetched(flight) && view.client_name(flight.to).is_some_and(|name| **name == *words[0])),
+                picture
+                    .shows_in_flight(|flight, _, _| fetched(flight) && view.client_name(flight.to).is_some_and(|name| **name == *words[0])),
             ),
             (
                 " has the ack for ",
@@ -326,7 +337,7 @@ impl Witness {
             (" still listed as leader of orders", leads(first)),
             ("controller fences ", is_fenced(first)),
             ("controller unfences ", !is_fenced(first) && !is_down(first)),
-            (" is starting", picture.state(first) == Some(BrokerState::Starting)),
+            (" is starting", picture.state(first) == Some(BrokerStatus::Starting)),
             (" left the ISR of ", is_column(&|column| !column.isr.contains(&first))),
             (" in the ISR of ", is_column(&|column| brokers.iter().all(|broker| column.isr.contains(broker)))),
             (" truncated its log of ", is_column(&|column| column.log_on(first).is_some())),
@@ -339,20 +350,21 @@ impl Witness {
     }
 
     /// Returns a description of the caption's first error, if any. Adds the phrases that were checked to `compared`.
-    fn refute(&self, picture: &Picture, said: &str, compared: &mut BTreeSet<&'static str>) -> Option<String> {
+    fn find_false_claim(&self, picture: &FrameState, said: &str, compared: &mut BTreeSet<&'static str>) -> Option<String> {
         let mut claims = self.claims(picture, said);
         claims.retain(|(phrase, _)| said.contains(phrase));
         compared.extend(claims.iter().map(|(phrase, _)| phrase));
         if let Some((phrase, _)) = claims.iter().find(|(_, holds)| !holds) {
             return Some(format!("{phrase:?} is false"));
         }
-        let is_flying = |newest: &&Newest| {
-            picture.flies(|flight, request, response| {
+        let is_flying = |newest: &&NewestRecord| {
+            picture.shows_in_flight(|flight, request, response| {
                 carries(request, None, Some(newest)) && (response.is_some() || picture.world.is_up(flight.to))
             })
         };
         // Retries that are rejected repeatedly are not narrated individually.
-        let is_hopeless = |newest: &Newest| newest.retried && picture.view.partition(&newest.partition).is_some_and(|of| of.under_min_isr);
+        let is_hopeless =
+            |newest: &NewestRecord| newest.retried && picture.view.partition(&newest.partition).is_some_and(|of| of.under_min_isr);
         match self.newest.as_ref().filter(is_flying).filter(|newest| !is_hopeless(newest)) {
             Some(newest) if !said.contains(&newest.key) => Some(format!("{} is in flight", newest.key)),
             _ => claims.is_empty().then(|| "the test knows no phrase of it".to_owned()),
@@ -361,7 +373,7 @@ impl Witness {
 }
 
 /// Presses a random control of the opening scene. Returns a description of the action.
-fn press_any(screen: &mut Screen, rng: &mut Rng) -> String {
+fn press_any(screen: &mut HeadlessPage, rng: &mut Rng) -> String {
     let world = screen.player.lab.world();
     let line = match rng.below(12) {
         0..=4 => format!("send p1 orders {}value=1", ["key=apple ", "key=lime ", "key=fig ", "key=plum ", ""][rng.below(5) as usize]),
@@ -372,30 +384,31 @@ fn press_any(screen: &mut Screen, rng: &mut Rng) -> String {
         9 => if screen.view().producers[0].rate.is_some() { "rate p1 off" } else { STREAM }.to_owned(),
         _ => {
             screen.player.playing = !screen.player.playing;
-            screen.look();
+            screen.refresh();
             return "pause or play".to_owned();
         }
     };
-    screen.press(&line);
+    screen.apply_line(&line);
     line
 }
 
 /// Phrases that appear only after a rare sequence of presses, or after a wait of minutes.
-const RARE: &[&str] = &[" no longer leads ", " has given up on ", " truncated its log of ", " under-replicated.", " is rebalancing"];
+const RARE_PHRASES: &[&str] =
+    &[" no longer leads ", " has given up on ", " truncated its log of ", " under-replicated.", " is rebalancing"];
 
 #[test]
 fn whatever_is_pressed_the_caption_describes_the_picture() {
     // Why: visitors press controls in any order and at any moment, and they trust the caption.
     const RUNS: u64 = 2_000;
-    let opening = Screen::opening();
+    let opening = HeadlessPage::opening();
     let (mut compared, mut wrong, mut frames) = (BTreeSet::new(), Vec::new(), 0);
     'runs: for seed in 0..RUNS {
         let mut rng = Rng::stream(seed, "presses");
         let (mut screen, mut script) = (opening.clone(), Vec::new());
-        let mut witness = Witness { seen: screen.player.lab.happened(), ..Witness::default() };
+        let mut witness = NarrationOracle { seen: screen.player.lab.fact_count_at_playhead(), ..NarrationOracle::default() };
         // At a fixed speed, playback does not wait for captions, but each caption must still be true.
-        screen.fixed = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
-        screen.look_every = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
+        screen.fixed_rate = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
+        screen.refresh_interval = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
         let mut checked = (0, Caption::NoTopic);
         for _ in 0..2 + rng.below(6) {
             let pressed = press_any(&mut screen, &mut rng);
@@ -412,9 +425,11 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
                 }
                 (checked, frames) = ((step, screen.caption.clone()), frames + 1);
                 witness.follow(&screen.player);
-                let (view, said, world) = (screen.view(), screen.said(), screen.player.lab.world());
-                if let Some(why) = witness.refute(&Picture { world, view: &view, flights: &flights(world) }, &said, &mut compared) {
-                    wrong.push(format!("seed {seed}, speed {:?}: {said:?}: {why}, in frame {frame} after {script:?}", screen.fixed));
+                let (view, said, world) = (screen.view(), screen.caption_text(), screen.player.lab.world());
+                if let Some(why) =
+                    witness.find_false_claim(&FrameState { world, view: &view, flights: &flights(world) }, &said, &mut compared)
+                {
+                    wrong.push(format!("seed {seed}, speed {:?}: {said:?}: {why}, in frame {frame} after {script:?}", screen.fixed_rate));
                     continue 'runs;
                 }
             }
@@ -425,25 +440,27 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
     // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
     let mut screen = opening;
     let (view, world) = (screen.view(), screen.player.lab.world());
-    let phrases = Witness::default().claims(&Picture { world, view: &view, flights: &[] }, "").into_iter().map(|(phrase, _)| phrase);
-    let unsaid: Vec<_> = phrases.filter(|phrase| !compared.contains(phrase) && !RARE.contains(phrase)).collect();
+    let phrases =
+        NarrationOracle::default().claims(&FrameState { world, view: &view, flights: &[] }, "").into_iter().map(|(phrase, _)| phrase);
+    let unsaid: Vec<_> = phrases.filter(|phrase| !compared.contains(phrase) && !RARE_PHRASES.contains(phrase)).collect();
     assert!(unsaid.is_empty(), "no run says {unsaid:?}");
 }
 
 #[test]
-fn no_question_plays_with_a_false_or_hasty_caption() {
+fn no_question_plays_with_a_false_or_too_brief_caption() {
     // Why: while a consumer's assignment was in flight, the caption said that the consumer had nothing to read, which supported the wrong
     // answer.
     let shelf = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("www/questions")).expect("the questions");
     let (mut wrong, mut played) = (BTreeSet::new(), 0);
     for folder in shelf.map(|entry| entry.expect("a folder").path()).filter(|path| path.is_dir()) {
-        let question = Question::parse(&Texts(FILES.map(|file| std::fs::read_to_string(folder.join(file)).ok()))).expect("a question");
+        let question =
+            Question::parse(&QuestionFiles(FILES.map(|file| std::fs::read_to_string(folder.join(file)).ok()))).expect("a question");
         let (run, name) = (question.run().expect("its run"), folder.file_name().unwrap_or_default().display().to_string());
-        let mut screen = Screen::of(Player::of(run.lab.clone()));
-        let (mut real, mut reciting) = (0, None::<(Aside, Micros)>);
+        let mut screen = HeadlessPage::of(Player::from_lab(run.lab.clone()));
+        let (mut real, mut reciting) = (0, None::<(CaptionOverride, Micros)>);
         while screen.player.lab.now() < run.decided_at {
-            let own = run.says(screen.player.lab.now()).and_then(|(key, last_true_at)| {
-                Some(Aside { reading_time: text::reading_time(Lang::En, &question.words(Lang::En).get(key)?), last_true_at })
+            let own = run.caption_at(screen.player.lab.now()).and_then(|(key, last_true_at)| {
+                Some(CaptionOverride { reading_time: text::reading_time(Lang::En, &question.words(Lang::En).get(key)?), last_true_at })
             });
             if let Some((before, since)) = reciting.take_if(|(before, _)| Some(*before) != own)
                 && real - since < before.reading_time
@@ -451,8 +468,8 @@ fn no_question_plays_with_a_false_or_hasty_caption() {
                 wrong.insert(format!("{name}: its own sentence is gone after {} ms", (real - since) / MILLISECOND));
             }
             reciting = reciting.or(own.map(|own| (own, real)));
-            screen.narrator.set_aside(own);
-            let said = screen.said();
+            screen.narrator.set_override(own);
+            let said = screen.caption_text();
             if ["Click", "Add ", "witch a broker", "button"].iter().any(|hint| said.contains(hint)) {
                 wrong.insert(format!("{name}: {said}"));
             }
@@ -460,7 +477,7 @@ fn no_question_plays_with_a_false_or_hasty_caption() {
                 // This caption is false if an assignment is in flight to the consumer.
                 let mut world = screen.player.lab.world().clone();
                 world.advance_to(world.now + 10 * MILLISECOND);
-                let later = view(&world, &Memory::default(), &ViewOptions::default());
+                let later = view(&world, &SceneHistory::default(), &ViewOptions::default());
                 let was_told = screen.player.lab.world().messages().any(|(flight, ..)| *world.name(flight.to) == *consumer);
                 let reads = later.consumers().any(|other| *other.name == *consumer && !other.positions.is_empty());
                 if reads && was_told || said.contains("None of the topics") && !later.topics.is_empty() {

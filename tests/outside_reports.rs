@@ -1,54 +1,54 @@
 //! The reports and explanations of what happened to the records of stock clients.
 
-use crate::stock_clients::{Server, partition, produce};
+use crate::stock_clients::{TestServer, partition, produce};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::runner::{Runner, STEPS};
-use kafka_playground::lab::why::{Question, why};
-use kafka_playground::scene::summary::{Summary, outage};
+use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
+use kafka_playground::lab::why::{WhyTarget, why};
+use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::{self, Lang};
-use kafka_playground::world::account::{Account, ClientReport, Wait};
+use kafka_playground::world::account::{Account, ClientReport, ClientWait};
 use kafka_playground::world::fate::OffsetAndEpoch;
 use kafka_playground::world::script::Script;
 
 // Why: a user whose application loses records wants to know which ones, whether they were acknowledged, and why they were lost.
 #[test]
 fn acknowledged_records_that_are_lost_are_accounted_for() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     server.request(1, 1, produce(1, &["a=1", "b=2"]));
     server.run(SECOND);
     for other in ["2", "3", "3001"] {
-        server.give(&format!("cut 1 {other}"));
+        server.apply_line(&format!("cut 1 {other}"));
     }
     server.request(1, 2, produce(1, &["c=3", "d=4", "e=5"]));
     server.request(1, 3, produce(1, &["f=6"]));
     server.run(60 * SECOND);
-    server.give("heal");
+    server.apply_line("heal");
     server.run(20 * SECOND);
-    assert_eq!(server.told(), "1:1 1:2 1:3", "the client got a response to every request");
+    assert_eq!(server.take_reply_summary(), "1:1 1:2 1:3", "the client got a response to every request");
     let lost: Vec<String> = server.world.ledger.lost().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
     assert_eq!(lost, ["orders-0@2", "orders-0@3", "orders-0@4", "orders-0@5"]);
-    assert_eq!(server.world.ledger.lost_of(&partition()), 4);
+    assert_eq!(server.world.ledger.lost_count(&partition()), 4);
 
     let script = Script::parse(&format!("{}{}\n", server.recording, server.world.when())).expect("a scenario");
-    let mut runner = Runner::new(Lab::new(), STEPS);
+    let mut runner = Runner::new(Lab::new(), DEFAULT_STEP_BUDGET);
     assert_eq!(runner.run(&script), Ok(()));
     let mut lab = runner.target;
     assert_eq!(lab.world().state_hash(), server.world.state_hash());
     lab.seek_command(3);
     let (mut account, first) = (Account::begin(lab.world()), lab.facts().end());
     lab.seek(server.world.now);
-    lab.facts().since(first).for_each(|(number, entry)| account.hear(number, entry));
+    lab.facts().since(first).for_each(|(number, entry)| account.on_fact(number, entry));
     let report = account.report(lab.world());
     let checkout = report.clients.iter().find(|client| &*client.name == "checkout").expect("a report");
     assert_eq!((checkout.tally.acknowledged, checkout.tally.lost), (6, 4));
 
     let at = OffsetAndEpoch { epoch: 0, offset: 3 };
-    let told: Vec<String> = why(&lab, &Question::Record(partition(), at))
+    let told: Vec<String> = why(&lab, &WhyTarget::Record(partition(), at))
         .iter()
-        .map(|moment| format!("{:?}", text::moment(Lang::En, lab.world(), moment)))
+        .map(|moment| format!("{:?}", text::describe_cause_step(Lang::En, lab.world(), moment)))
         .collect();
     let told = told.join("\n");
     for reason in ["cut 1 2", "acks=1 does not wait for followers", "leader"] {
@@ -58,12 +58,14 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
 
 // Why: a user who kills a broker first asks how long their application stalled, and the page measures that from the time of the fault.
 #[test]
-fn an_outage_holds_up_the_clients_that_were_there_before() {
+fn stalls_measured_from_the_fault_include_existing_clients() {
     let player = Player::open(include_str!("clients/killed.txt")).expect("a run that reaches its end");
-    let since = outage(&player.lab).expect("a broker was killed");
+    let since = latest_outage_start(&player.lab).expect("a broker was killed");
     let waits = |first: usize| {
-        let report = Summary::default().follow(&player.lab, first).expect("a report");
-        let waited = |client: &ClientReport| [&client.tally.unanswered, &client.tally.unread].map(|wait| wait.as_ref().map(Wait::lasts));
+        let report = ImpactTracker::default().follow(&player.lab, first).expect("a report");
+        let waited = |client: &ClientReport| {
+            [&client.tally.longest_ack_wait, &client.tally.unread].map(|wait| wait.as_ref().map(ClientWait::duration))
+        };
         report.clients.iter().map(|client| (client.name.clone(), waited(client))).collect::<Vec<_>>()
     };
     assert_eq!(waits(since), waits(0));
@@ -78,8 +80,8 @@ fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
     let names: Vec<String> = lost.iter().map(|(partition, at)| format!("{partition}@{} e{}", at.offset, at.epoch)).collect();
     assert_eq!(names, ["orders-0@3 e0", "orders-0@4 e0", "orders-0@5 e0"], "the client got acks for these, and its group never read them");
     for (partition, at) in lost {
-        let chain = why(lab, &Question::Record(partition.clone(), at));
-        let told: Vec<String> = chain.iter().map(|moment| text::moment(Lang::En, lab.world(), moment).said.text()).collect();
+        let chain = why(lab, &WhyTarget::Record(partition.clone(), at));
+        let told: Vec<String> = chain.iter().map(|moment| text::describe_cause_step(Lang::En, lab.world(), moment).said.text()).collect();
         for reason in ["cut 1 2", "sends Produce", "acks=1 does not wait for followers", "truncates orders-0"] {
             assert!(told.iter().any(|said| said.contains(reason)), "{reason} in: {told:#?}");
         }

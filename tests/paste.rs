@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, in_out};
-use kafka_playground::world::paste::{Expected, Paste, Problem, Remark, Verdict, read};
+use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PasteExpected, Remark, read};
 
 const ORDERS: &str = "\
 Topic: orders\tTopicId: 5k0HdmQ_Tn2pJ9oY1dJm6g\tPartitionCount: 4\tReplicationFactor: 3\tConfigs: min.insync.replicas=2,cleanup.policy=compact,delete
@@ -18,15 +18,15 @@ All configs for broker 103 are:
   broker.rack=c sensitive=false synonyms={STATIC_BROKER_CONFIG:broker.rack=c}
 ";
 
-fn problem(paste: &Paste, line: usize) -> &Problem {
-    match &paste.lines[line - 1].verdict {
-        Verdict::Wrong(problem) => problem,
+fn problem(paste: &Paste, line: usize) -> &PasteError {
+    match &paste.lines[line - 1].status {
+        LineStatus::Wrong(problem) => problem,
         other => panic!("line {line} is {other:?}"),
     }
 }
 
 /// Builds the cluster and asserts that its leaders, replicas, ISRs, ELRs and racks match the paste. Returns the scenario.
-fn builds(paste: &Paste) -> String {
+fn assert_builds(paste: &Paste) -> String {
     let text = paste.scenario().unwrap_or_else(|| panic!("{:?}", paste.lines));
     let outcome = runner::run(&text);
     assert!(outcome.stopped.is_none(), "{text}\n{:?}", outcome.stopped);
@@ -43,7 +43,7 @@ fn builds(paste: &Paste) -> String {
     };
     for topic in &paste.topics {
         let answers = runner::run(&format!("{text}describe topic {}\n", topic.name)).answers.pop().expect("an answer");
-        assert_eq!(answers.len(), topic.size());
+        assert_eq!(answers.len(), topic.partition_count());
         for (line, p) in topic.partitions.iter().filter_map(|p| Some((&answers[p.number as usize], p.state.as_ref()?))) {
             let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
             let leader = if p.leader < 0 { "none".to_owned() } else { p.leader.to_string() };
@@ -64,24 +64,24 @@ fn builds(paste: &Paste) -> String {
 #[test]
 fn a_bad_line_is_reported_and_can_be_corrected() {
     let paste = read(ORDERS);
-    assert_eq!((paste.wrong(), paste.counted()), (1, 11));
+    assert_eq!((paste.error_count(), paste.relevant_line_count()), (1, 11));
     let found = problem(&paste, 4);
-    assert_eq!((found.found.as_str(), &found.expected, found.instead.as_deref()), ("103;101", &Expected::Ids, Some("103,101")));
+    assert_eq!((found.found.as_str(), &found.expected, found.suggestion.as_deref()), ("103;101", &PasteExpected::Ids, Some("103,101")));
     assert!(paste.remarks.contains(&Remark::Undescribed { topic: "orders".into(), partitions: 1 }), "{:?}", paste.remarks);
     let text = paste.scenario().expect("the rest is built");
     let described = runner::run(&format!("{text}describe topic orders\n")).answers.pop().expect("an answer").join("\n");
     assert!(described.contains("orders-1 leader=102") && described.contains("orders-3 leader=103"), "{described}");
     let known: Vec<bool> = paste.topics[0].partitions.iter().map(|p| p.state.is_some()).collect();
     assert_eq!(known, [true, true, false, true], "the partition of the bad line keeps its place");
-    let mended = read(&paste.mended(3));
-    assert_eq!(mended.wrong(), 0);
+    let mended = read(&paste.with_correction(3));
+    assert_eq!(mended.error_count(), 0);
     assert_eq!(mended.topics[0].partitions[2].state.as_ref().expect("a state").isr, [103, 101]);
 }
 
 #[test]
 fn a_healthy_cluster_is_rebuilt() {
     let paste = read(&ORDERS.replace("103;101", "103,101"));
-    let text = builds(&paste);
+    let text = assert_builds(&paste);
     assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=a,b,c\n"), "{text}");
     assert!(text.contains("min.insync.replicas=2 cleanup.policy=compact,delete\n"), "{text}");
     let moved = Remark::NotPreferred { partition: "orders-3".into(), leader: 103, preferred: 101, is_in_isr: false };
@@ -100,60 +100,60 @@ fn a_cluster_in_trouble_is_rebuilt() {
     };
     // Broker 3 is down.
     let paste = described(&["Leader: 1 Replicas: 1,2,3 Isr: 1,2 Elr:", "Leader: 1 Replicas: 3,1,2 Isr: 1,2 Elr:"]);
-    builds(&paste);
+    assert_builds(&paste);
     assert!(paste.remarks.contains(&Remark::Stopped { broker: 3 }));
     // Broker 3 stopped first, then broker 2.
-    builds(&described(&["Leader: 1 Replicas: 1,2,3 Isr: 1 Elr: 2", "Leader: 1 Replicas: 2,3,1 Isr: 1 Elr: 2"]));
+    assert_builds(&described(&["Leader: 1 Replicas: 1,2,3 Isr: 1 Elr: 2", "Leader: 1 Replicas: 2,3,1 Isr: 1 Elr: 2"]));
     // All brokers of the first partition are down.
-    builds(&described(&["Leader: none Replicas: 1,2,3 Isr: Elr: 1,2", "Leader: 4 Replicas: 4,5,6 Isr: 4,5,6 Elr:"]));
+    assert_builds(&described(&["Leader: none Replicas: 1,2,3 Isr: Elr: 1,2", "Leader: 4 Replicas: 4,5,6 Isr: 4,5,6 Elr:"]));
     // Without an ELR, the last replica stays in the ISR.
     let paste = described(&["Leader: none Replicas: 0,2,3 Isr: 2 Elr: N/A", "Leader: 7 Replicas: 7,3,2 Isr: 7 Elr: N/A"]);
-    assert!(builds(&paste).contains(" elr=off"), "{:?}", paste.scenario());
+    assert!(assert_builds(&paste).contains(" elr=off"), "{:?}", paste.scenario());
 }
 
 // Pasted text may contain shell prompts, old formats, and spaces instead of tabs. None of these is an error.
 #[test]
-fn lines_that_are_no_output_are_ignored() {
+fn prompts_and_log_lines_are_ignored() {
     let paste = read(
         "$ bin/kafka-topics.sh --bootstrap-server localhost:9092 --describe\n\
          [2026-01-01 10:00:00,000] WARN something\n\n\
          Topic:old\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\
          \tTopic: old\tPartition: 0\tLeader: 0\tReplicas: 0\tIsr: 0\tOffline: \n",
     );
-    let verdicts: Vec<bool> = paste.lines.iter().map(|line| line.verdict == Verdict::LeftOut).collect();
+    let verdicts: Vec<bool> = paste.lines.iter().map(|line| line.status == LineStatus::LeftOut).collect();
     assert_eq!(verdicts, [true, true, false, false, false]);
-    assert_eq!(paste.counted(), 2);
-    builds(&paste);
+    assert_eq!(paste.relevant_line_count(), 2);
+    assert_builds(&paste);
 }
 
 #[test]
 fn every_mistake_says_what_was_expected() {
     let header = "Topic: t PartitionCount: 1 ReplicationFactor: 2 Configs:\n";
-    let cases: [(&str, &str, Expected, Option<&str>); 8] = [
-        ("Topic: t Partition: 0 Ledaer: 1 Replicas: 1,2 Isr: 1", "Ledaer", Expected::Field, Some("Leader")),
-        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2", "", Expected::Given("Isr"), None),
-        ("Topic: t Partition: 0 Leader: 1 Replicas: 1 2 Isr: 1", "1 2", Expected::Ids, Some("1,2")),
-        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2,2 Isr: 1", "1,2,2", Expected::Once, Some("1,2")),
-        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,3", "1,3", Expected::Replicas, Some("1")),
-        ("Topic: t Partition: 0 Leader: 2 Replicas: 1,2 Isr: 1", "2", Expected::Leader, None),
-        ("Topic: t Partition: 0 Leader: non Replicas: 1,2 Isr: 1", "non", Expected::Leader, Some("none")),
-        ("Topic: t Partition: x Leader: 1 Replicas: 1,2 Isr: 1", "x", Expected::Number, None),
+    let cases: [(&str, &str, PasteExpected, Option<&str>); 8] = [
+        ("Topic: t Partition: 0 Ledaer: 1 Replicas: 1,2 Isr: 1", "Ledaer", PasteExpected::Field, Some("Leader")),
+        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2", "", PasteExpected::Given("Isr"), None),
+        ("Topic: t Partition: 0 Leader: 1 Replicas: 1 2 Isr: 1", "1 2", PasteExpected::Ids, Some("1,2")),
+        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2,2 Isr: 1", "1,2,2", PasteExpected::Once, Some("1,2")),
+        ("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,3", "1,3", PasteExpected::Replicas, Some("1")),
+        ("Topic: t Partition: 0 Leader: 2 Replicas: 1,2 Isr: 1", "2", PasteExpected::Leader, None),
+        ("Topic: t Partition: 0 Leader: non Replicas: 1,2 Isr: 1", "non", PasteExpected::Leader, Some("none")),
+        ("Topic: t Partition: x Leader: 1 Replicas: 1,2 Isr: 1", "x", PasteExpected::Number, None),
     ];
     for (line, found, expected, instead) in cases {
         let paste = read(&format!("{header}{line}\n"));
         let problem = problem(&paste, 2);
-        assert_eq!((problem.found.as_str(), &problem.expected, problem.instead.as_deref()), (found, &expected, instead), "{line}");
+        assert_eq!((problem.found.as_str(), &problem.expected, problem.suggestion.as_deref()), (found, &expected, instead), "{line}");
         assert_eq!(problem.at, line.rfind(found).filter(|_| found.is_empty()).unwrap_or(problem.at));
         assert!(line[problem.at..].starts_with(found), "{line}");
         assert!(paste.scenario().is_none());
     }
     let two = read(&format!("{header}{}", "Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\n".repeat(2)));
-    assert_eq!(problem(&two, 3).expected, Expected::NewPartition);
+    assert_eq!(problem(&two, 3).expected, PasteExpected::NewPartition);
     let wrong = read("Topic: t PartitionCount: 1 ReplicationFactor: 1 Configs: min.insync.replcas=2\n");
-    assert_eq!(problem(&wrong, 1).instead.as_deref(), Some("min.insync.replicas"));
+    assert_eq!(problem(&wrong, 1).suggestion.as_deref(), Some("min.insync.replicas"));
     let stray = read("  broker.rack=a sensitive=false synonyms={}\n");
-    assert_eq!(problem(&stray, 1).expected, Expected::Section);
-    assert_eq!(problem(&read("hello\n"), 1).expected, Expected::Line);
+    assert_eq!(problem(&stray, 1).expected, PasteExpected::Section);
+    assert_eq!(problem(&read("hello\n"), 1).expected, PasteExpected::Line);
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn no_text_makes_the_parser_panic() {
     for cut in 0..whole.len() {
         let paste = read(&whole[..cut]);
         for line in 0..paste.lines.len() {
-            paste.mended(line);
+            paste.with_correction(line);
         }
     }
     for text in [
@@ -184,16 +184,16 @@ fn the_output_of_a_real_cluster_is_fully_understood() {
         let path = format!("{}/tests/kafka/tools/{file}.txt", env!("CARGO_MANIFEST_DIR"));
         let paste = read(&std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}")));
         for line in &paste.lines {
-            assert!(matches!(line.verdict, Verdict::Understood | Verdict::Blank), "{line:?}");
+            assert!(matches!(line.status, LineStatus::Understood | LineStatus::Blank), "{line:?}");
         }
         paste
     };
     let paste = recorded("healthy");
-    let text = builds(&paste);
+    let text = assert_builds(&paste);
     assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=,b, "), "{text}");
     assert_eq!(paste.voters, [3001]);
-    builds(&recorded("one-stopped"));
-    builds(&recorded("two-stopped"));
+    assert_builds(&recorded("one-stopped"));
+    assert_builds(&recorded("two-stopped"));
 }
 
 fn remarks(paste: &Paste) -> Vec<String> {
@@ -201,16 +201,16 @@ fn remarks(paste: &Paste) -> Vec<String> {
 }
 
 /// Parses `text` and asserts that no line has an error.
-fn whole(text: &str) -> Paste {
+fn read_without_errors(text: &str) -> Paste {
     let paste = read(text);
-    assert_eq!(paste.wrong(), 0, "{:?}", paste.lines);
+    assert_eq!(paste.error_count(), 0, "{:?}", paste.lines);
     paste
 }
 
 #[test]
-fn what_pages_and_terminals_do_to_the_output_does_not_matter() {
+fn lost_tabs_and_tool_messages_are_tolerated() {
     // Why: most output is copied from a wiki or a chat, where the tabs are lost and the tools' own messages are mixed in.
-    let paste = whole(
+    let paste = read_without_errors(
         "Created topic t.\n\
          Completed updating config for topic t.\n\
          WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide.\n\
@@ -220,31 +220,32 @@ fn what_pages_and_terminals_do_to_the_output_does_not_matter() {
          Topic: t Partition: 0Leader: 1Replicas: 1,3,2Isr: 1,3,2\n\
          Topic: t Partition: 1Leader: 3Replicas: 3,1,2Isr: 1,3,2Elr: N/ALastKnownElr: N/A\n",
     );
-    assert_eq!((paste.counted(), paste.topics[0].count), (3, Some(2)));
-    builds(&paste);
+    assert_eq!((paste.relevant_line_count(), paste.topics[0].count), (3, Some(2)));
+    assert_builds(&paste);
     // A suggested correction that changes the meaning is worse than no suggestion.
     let paste = read("Topic: t PartitionCount: 2x3 ReplicationFactor: 1\n");
-    assert_eq!(problem(&paste, 1).instead, None);
+    assert_eq!(problem(&paste, 1).suggestion, None);
 }
 
 #[test]
-fn other_versions_and_makers_of_kafka_are_understood() {
+fn other_kafka_versions_and_distributions_are_understood() {
     // Why: users who plan an upgrade run an old version, and its output must import as well as that of the newest version.
     let partition = "Topic: t Partition: 0 Leader: 1 Replicas: 1,2,3,4 Isr: 1,2";
-    let topic = |configs: &str| whole(&format!("Topic: t PartitionCount: 1 ReplicationFactor: 4 Configs: {configs}\n{partition}\n"));
+    let topic =
+        |configs: &str| read_without_errors(&format!("Topic: t PartitionCount: 1 ReplicationFactor: 4 Configs: {configs}\n{partition}\n"));
     let removed = topic("message.timestamp.difference.max.ms=9223372036854775807,min.insync.replicas=2");
     assert!(removed.remarks.contains(&Remark::UnknownConfig { name: "message.timestamp.difference.max.ms".into() }));
-    assert!(builds(&removed).contains("min.insync.replicas=2"));
+    assert!(assert_builds(&removed).contains("min.insync.replicas=2"));
     let small = topic("segment.bytes=1000000");
     assert!(remarks(&small).contains(&"segment.bytes: Kafka 4.4 no longer allows 1000000, so here it is 1048576".into()), "{small:?}");
-    builds(&small);
+    assert_builds(&small);
     // Confluent Server has replicas that stay out of the ISR.
     for fields in ["Offline: Observers: 3,4 Elr: N/A LastKnownElr: N/A", "Offline: LiveObservers: Observers: 3,4"] {
-        let paste = whole(&format!("{partition} {fields}\n"));
+        let paste = read_without_errors(&format!("{partition} {fields}\n"));
         assert_eq!(paste.topics[0].partitions[0].state.as_ref().expect("a state").replicas, [1, 2]);
-        builds(&paste);
+        assert_builds(&paste);
     }
-    let old = whole(&format!(
+    let old = read_without_errors(&format!(
         "Configs for topic 't' are retention.ms=1000,cleanup.policy=compact,delete\n\
          Default config for brokers in the cluster are:\n  \
          min.insync.replicas=2 sensitive=false synonyms={{DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=2}}\n{partition}\n"
@@ -255,9 +256,9 @@ fn other_versions_and_makers_of_kafka_are_understood() {
 }
 
 #[test]
-fn partitions_in_trouble_are_enough() {
+fn a_paste_of_only_under_replicated_partitions_is_enough() {
     // Why: during an outage, operators run `--under-replicated-partitions`, which prints only those partitions.
-    let paste = whole(" Topic: t Partition: 3 Leader: 2 Replicas: 2,3,1 Isr: 2,1\n");
+    let paste = read_without_errors(" Topic: t Partition: 3 Leader: 2 Replicas: 2,3,1 Isr: 2,1\n");
     let text = paste.scenario().expect("a cluster");
     let outcome = runner::run(&format!("{text}describe topic t\n"));
     let described = outcome.answers.last().expect("an answer");
@@ -269,7 +270,7 @@ fn partitions_in_trouble_are_enough() {
 #[test]
 fn a_quorum_is_understood_as_the_documentation_prints_it() {
     // Why: with many controllers, the tool's lists span several lines. A non-voting controller must not be taken for a broker.
-    let paste = whole(
+    let paste = read_without_errors(
         "LeaderId: 3000\n\
          CurrentVoters:    [{\"id\": 3000, \"endpoints\": [\"CONTROLLER://localhost:9093\"]},\n                  \
          {\"id\": 3001, \"endpoints\": [\"CONTROLLER://localhost:9094\"]}]\n\
@@ -278,14 +279,14 @@ fn a_quorum_is_understood_as_the_documentation_prints_it() {
     );
     assert_eq!((paste.voters.as_slice(), paste.brokers.iter().map(|b| b.id).collect::<Vec<_>>()), (&[3000, 3001][..], vec![1, 2]));
     // Controllers can have the lowest ids, too.
-    let paste = whole("CurrentVoters: [1,2,3]\nCurrentObservers: [4,5]\n");
+    let paste = read_without_errors("CurrentVoters: [1,2,3]\nCurrentObservers: [4,5]\n");
     assert_eq!(paste.brokers.iter().map(|b| b.id).collect::<Vec<_>>(), [4, 5]);
 }
 
 #[test]
-fn remarks_say_what_the_pasted_lines_say() {
+fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
-    let stopped = whole("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
+    let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
     assert_eq!(remarks(&stopped), ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
@@ -294,21 +295,21 @@ fn every_partition_begins_as_it_was_pasted() {
     // Why: users decide from the simulated copy of their cluster which broker to start next. An invented leader or ISR would mislead them.
     let described = |lines: &[&str]| {
         let lines = lines.iter().enumerate().map(|(number, line)| format!("Topic: t Partition: {number} {line}\n"));
-        whole(&lines.collect::<String>())
+        read_without_errors(&lines.collect::<String>())
     };
     // Broker 1 is not eligible to lead the first partition, but keeps leading the second.
     for isr in ["Isr: 3", "Isr: Elr: 3"] {
-        builds(&described(&[&format!("Leader: none Replicas: 3,1 {isr}"), "Leader: 1 Replicas: 2,1 Isr: 2,1"]));
+        assert_builds(&described(&[&format!("Leader: none Replicas: 3,1 {isr}"), "Leader: 1 Replicas: 2,1 Isr: 2,1"]));
     }
     // Old clusters print an empty ISR.
-    builds(&described(&["Leader: none Replicas: 4,2 Isr:"]));
+    assert_builds(&described(&["Leader: none Replicas: 4,2 Isr:"]));
     // The broker that is being added is running.
     let moving = described(&["Leader: 1 Replicas: 4,1,2 Isr: 1,2 Adding Replicas: 4 Removing Replicas: Elr: LastKnownElr:"]);
-    assert!(!builds(&moving).contains("stop"), "{:?}", moving.scenario());
+    assert!(!assert_builds(&moving).contains("stop"), "{:?}", moving.scenario());
     // After a total outage, each partition waits for its own last replica.
     for (one, other) in [("Isr: 1", "Isr: 2"), ("Isr: Elr: 1", "Isr: Elr: 2")] {
         let out = described(&[&format!("Leader: none Replicas: 1,2 {one}"), &format!("Leader: none Replicas: 2,1 {other}")]);
-        let outcome = runner::run(&(builds(&out) + "start 2\ndescribe topic t\n"));
+        let outcome = runner::run(&(assert_builds(&out) + "start 2\ndescribe topic t\n"));
         let answer = outcome.answers.last().expect("an answer").join("\n");
         assert!(answer.contains("t-0 leader=none") && answer.contains("t-1 leader=2"), "{answer}");
     }
@@ -318,16 +319,17 @@ fn every_partition_begins_as_it_was_pasted() {
 fn a_replica_stays_out_of_the_isr_until_its_broker_restarts() {
     // Why: the logs are empty, so the replica would rejoin immediately, and the pasted problem would be gone before the user saw it.
     let text =
-        whole("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 1 Leader: 2 Replicas: 2 Isr: 2\n").scenario();
+        read_without_errors("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 1 Leader: 2 Replicas: 2 Isr: 2\n")
+            .scenario();
     let text = text.expect("a cluster") + "wait 60s\ndescribe topic t\nstop 2\nstart 2\nwait 5s\ndescribe topic t\n";
     let answers: Vec<String> = runner::run(&text).answers.iter().filter_map(|answer| answer.first().cloned()).collect();
     assert!(answers[0].contains(" isr=1") && !answers[0].contains(" isr=1,2") && answers[1].contains(" isr=1,2"), "{answers:?}");
 }
 
 #[test]
-fn brokers_with_high_ids_are_numbered_anew() {
+fn brokers_with_high_ids_are_renumbered() {
     // Why: many operators number their brokers by site or rack, far beyond 3000.
-    let paste = whole("Topic: t Partition: 0 Leader: 5002 Replicas: 5002,3003,4001 Isr: 5002,4001\n");
+    let paste = read_without_errors("Topic: t Partition: 0 Leader: 5002 Replicas: 5002,3003,4001 Isr: 5002,4001\n");
     assert!(remarks(&paste).contains(&"Broker ids only go up to 3000 here, so brokers 3003,4001,5002 are renumbered from 1".into()));
     let outcome = runner::run(&(paste.scenario().expect("a cluster") + "describe topic t\n"));
     let answer = outcome.answers.last().expect("an answer").join("\n");
@@ -335,7 +337,7 @@ fn brokers_with_high_ids_are_numbered_anew() {
 }
 
 #[test]
-fn one_line_never_costs_the_rest() {
+fn one_bad_line_does_not_prevent_the_import() {
     // Why: there is always some unexpected line, and it must not keep the user from seeing their cluster during an outage.
     let text = ORDERS.replace("103;101", "103,101");
     for bad in 0..text.lines().count() {
@@ -346,15 +348,15 @@ fn one_line_never_costs_the_rest() {
         let paste = read(&lines.collect::<String>());
         let known = paste.topics.iter().flat_map(|topic| &topic.partitions).filter(|partition| partition.state.is_some()).count();
         assert!(known >= 3, "line {bad}");
-        builds(&paste);
+        assert_builds(&paste);
     }
 }
 
 #[test]
-fn groups_work_with_a_pasted_topic_of_offsets() {
+fn groups_work_with_a_partly_pasted_offsets_topic() {
     // Why: brokers find a group's coordinator from the configured partition count of `__consumer_offsets`, and few pastes include all fifty
     // partitions.
-    let paste = whole(
+    let paste = read_without_errors(
         "Topic: __consumer_offsets Partition: 2 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 0 Leader: 2 Replicas: 2,1 Isr: 2,1\n",
     );
     let group = "consumer c1 group=g topics=t\nwait 10s\nproducer p1\nproduce p1 t value=x\nwait 1s\nread c1\n";

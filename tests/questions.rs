@@ -1,28 +1,28 @@
 //! Tests quiz questions and lessons, above all that the author of an invalid question gets an error with the location and the reason.
 
-use kafka_playground::lab::comparison::Contrast;
-use kafka_playground::lab::player::OPENING;
+use kafka_playground::lab::comparison::DifferenceKind;
+use kafka_playground::lab::player::DEFAULT_SCENARIO;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::question::index::{self, Section};
-use kafka_playground::question::{FILES, Question, Texts, draft, is_lesson, lesson, link_of};
+use kafka_playground::question::index::{self, IndexSection};
+use kafka_playground::question::{FILES, Question, QuestionFiles, draft, is_lesson, lesson_from_link, lesson_link};
 use kafka_playground::sim::rng::Rng;
-use kafka_playground::text::{Kind, Lang};
+use kafka_playground::text::{Lang, PieceStyle};
 use std::path::Path;
 
-fn shelf() -> std::path::PathBuf {
+fn questions_dir() -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("www/questions")
 }
 
 fn texts(folder: &str) -> [String; 3] {
-    FILES.map(|file| std::fs::read_to_string(shelf().join(folder).join(file)).expect("a text"))
+    FILES.map(|file| std::fs::read_to_string(questions_dir().join(folder).join(file)).expect("a text"))
 }
 
 fn question(texts: &[String; 3]) -> Result<Question, kafka_playground::question::QuestionError> {
-    Question::parse(&Texts(texts.clone().map(Some)))
+    Question::parse(&QuestionFiles(texts.clone().map(Some)))
 }
 
 #[test]
-fn a_wrong_question_is_refused_with_its_place() {
+fn an_invalid_question_is_rejected_with_the_error_location() {
     // Teachers write questions without reading this code, so the error must say how to fix the question.
     let refused = |file: usize, from: &str, to: &str| {
         let mut texts = texts("leader-writes");
@@ -55,7 +55,7 @@ fn a_wrong_question_is_refused_with_its_place() {
 #[test]
 fn the_course_teaches_first_and_names_only_what_is_drawn() {
     // Why: a beginner can't answer a question that uses unexplained terms, or that mentions `apple=2` when the picture shows only offsets.
-    let sections = index::parse(&std::fs::read_to_string(shelf().join("index.txt")).expect("the index")).expect("its sections");
+    let sections = index::parse(&std::fs::read_to_string(questions_dir().join("index.txt")).expect("the index")).expect("its sections");
     for folder in sections.iter().flat_map(|section| &section.entries).map(|entry| &entry.folder) {
         let texts = texts(folder);
         let question = question(&texts).expect("a question");
@@ -65,7 +65,7 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
             let words = question.words(lang);
             assert!(words.get("intro").is_some(), "{folder} has no intro in {lang:?}");
             let pieces = file.lines().filter_map(|line| words.get(line.split_once(": ")?.0)).flat_map(|text| text.0);
-            for code in pieces.filter(|piece| piece.kind == Kind::Code) {
+            for code in pieces.filter(|piece| piece.kind == PieceStyle::Code) {
                 let name = code.text.split('=').next().unwrap_or_default();
                 assert!(!undrawn.contains(&name), "{folder} names `{}`, which the picture does not show", code.text);
             }
@@ -74,38 +74,38 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
 }
 
 #[test]
-fn what_would_have_saved_the_record_is_shown_beside_its_loss() {
+fn a_loss_is_shown_beside_a_twin_that_avoids_it() {
     // Why: after seeing the record lost, the learner asks "and with acks=all?". At the deciding instant, the two runs must show the
     // difference.
     let run = question(&texts("acks")).and_then(|question| question.run()).expect("a question");
     let mut lab = run.lab.clone();
     lab.seek(run.decided_at);
-    let twin = Twin::whole(&lab, run.twin.expect("a comparison")).expect("a producer");
+    let twin = Twin::simulate_to_playhead(&lab, run.twin.expect("a comparison")).expect("a producer");
     let compared = twin.compare(&lab);
-    assert_eq!(compared.outcomes.map(|outcome| outcome.lost), [1, 0]);
+    assert_eq!(compared.metrics.map(|outcome| outcome.lost), [1, 0]);
     assert!(
-        compared.differences.iter().any(|difference| matches!(difference.contrast, Contrast::SentAgain(_))),
+        compared.differences.iter().any(|difference| matches!(difference.kind, DifferenceKind::SentAgain(_))),
         "the comparison shows the retry"
     );
 }
 
 #[test]
-fn the_guide_s_example_holds() {
+fn the_example_in_the_guide_is_valid() {
     // The example is the first question that a teacher copies. The test combines it with the texts of `leader-writes`.
     let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/questions.md")).expect("the guide");
     let example = guide.split("```\n").find(|block| block.contains("\nask ")).expect("an example");
     let fitting = |text: &String| text.lines().filter(|line| !line.starts_with("wrong.")).collect::<Vec<_>>().join("\n");
     let [_, en, ko] = texts("leader-writes").each_ref().map(fitting);
     let run = question(&[example.to_owned(), en, ko]).and_then(|question| question.run());
-    assert_eq!(run.map(|run| run.right), Ok(Some(0)));
+    assert_eq!(run.map(|run| run.correct_option), Ok(Some(0)));
 }
 
 #[test]
-fn any_run_makes_a_draft_that_holds() {
+fn a_draft_generated_from_a_run_is_valid() {
     // A generated draft must be valid before its author edits it.
-    let [(_, scenario), (_, en), (_, ko)] = draft(OPENING).expect("a draft");
+    let [(_, scenario), (_, en), (_, ko)] = draft(DEFAULT_SCENARIO).expect("a draft");
     let question = question(&[scenario, en, ko]).expect("a question");
-    assert_eq!(question.run().expect("a run").right, Some(0));
+    assert_eq!(question.run().expect("a run").correct_option, Some(0));
 }
 
 /// A lesson as a teacher writes it in the editor: in one language, and with no choices, as a demonstration between two questions.
@@ -127,27 +127,27 @@ why: **broker-2**가 이어받았습니다.
 ";
 
 #[test]
-fn a_lesson_travels_in_a_link() {
+fn a_lesson_round_trips_through_a_link() {
     // A teacher shares a lesson by link without building a site, and the class must get exactly the lesson that was checked.
-    let texts = ["acks", "order"].map(|folder| Texts(texts(folder).map(Some)));
+    let texts = ["acks", "order"].map(|folder| QuestionFiles(texts(folder).map(Some)));
     let text = format!("{}{}{LESSON}", texts[0], texts[1]);
-    let link = link_of(&text);
-    assert_eq!(lesson(&link), Some(Ok(text.clone())));
-    assert!(is_lesson(&text) && !is_lesson(OPENING) && lesson("1.0.AAAA").is_none());
-    let section = Section::of_lesson(&link).expect("a lesson");
+    let link = lesson_link(&text);
+    assert_eq!(lesson_from_link(&link), Some(Ok(text.clone())));
+    assert!(is_lesson(&text) && !is_lesson(DEFAULT_SCENARIO) && lesson_from_link("1.0.AAAA").is_none());
+    let section = IndexSection::of_lesson(&link).expect("a lesson");
     let titles: Vec<&str> = section.entries.iter().map(|entry| entry.title(Lang::En)).collect();
     assert_eq!(
         titles,
         ["acks=1, and the leader dies. Is my record safe?", "Are records read in the order they were sent?", "리더가 죽었습니다"]
     );
     let run = |number: usize| {
-        let texts = Texts::of_link(&link, number).expect("its texts");
+        let texts = QuestionFiles::of_link(&link, number).expect("its texts");
         Question::parse(&texts).and_then(|question| question.run()).expect("a run")
     };
-    assert_eq!(run(2).right, Some(1));
+    assert_eq!(run(2).correct_option, Some(1));
     let shown = run(3);
-    assert!(shown.right.is_none() && shown.decided_at > shown.asked_at, "a demonstration plays to its end");
-    assert_eq!(Texts::of_link(&link, 4), None);
+    assert!(shown.correct_option.is_none() && shown.decided_at > shown.asked_at, "a demonstration plays to its end");
+    assert_eq!(QuestionFiles::of_link(&link, 4), None);
 }
 
 #[test]
@@ -160,7 +160,7 @@ fn a_mistake_in_a_lesson_has_its_line() {
         ("=== ko.txt", "=== scenario.txt", "found no words"),
     ] {
         let lesson = LESSON.replacen(from, to, 1);
-        let read = Texts::of_lesson(&lesson).and_then(|texts| Question::parse(&texts[0]));
+        let read = QuestionFiles::of_lesson(&lesson).and_then(|texts| Question::parse(&texts[0]));
         let error = read.expect_err("a mistake").in_lesson().to_string();
         assert!(error.contains(expected), "{error}\ndoes not say\n{expected}");
     }
@@ -190,6 +190,6 @@ fn no_text_breaks_the_reader() {
         }
         let _ = question(&texts);
         let lesson = texts.join("=== en.txt\n");
-        let _ = Texts::of_lesson(&lesson);
+        let _ = QuestionFiles::of_lesson(&lesson);
     }
 }

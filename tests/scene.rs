@@ -1,25 +1,25 @@
 //! Tests the scene: its static elements must match the cluster's state, and its animations must match the messages in the network.
 
-use crate::narration::Screen;
+use crate::narration::HeadlessPage;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::caption::{Caption, of_instant};
-use kafka_playground::scene::compose::{Composer, DisplayList, Draw, Kind, NodeIndex, Picture};
+use kafka_playground::scene::compose::{Composer, DisplayList, Draw, FrameInput, MessageKind, NodeIndex};
 use kafka_playground::scene::control::{control, fenced_next};
-use kafka_playground::scene::director::{Director, Reason};
+use kafka_playground::scene::director::{Director, PaceReason};
 use kafka_playground::scene::flight::{FlightView, Payload, flights};
-use kafka_playground::scene::journey::Step;
-use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan, Rect};
-use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::journey::JourneyStep;
+use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, Rect, SceneCounts};
+use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::metrics::{Metric, Metrics};
-use kafka_playground::scene::narrator::{Narrator, Reading};
+use kafka_playground::scene::narrator::{Narrator, ReadingTime};
 use kafka_playground::scene::path::{Path, Point};
 use kafka_playground::scene::read::{ViewOptions, view};
-use kafka_playground::scene::timeline::{Chronicle, Mark, TimelineInput};
-use kafka_playground::scene::view::{BrokerState, ClusterView, Health, OutcomeView, Role};
-use kafka_playground::sim::network::Body;
+use kafka_playground::scene::timeline::{TimelineBuilder, TimelineInput, TimelineMark};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView, DisplayedRole, Health, OutcomeView};
+use kafka_playground::sim::network::FlightBody;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{NodeId, SECOND};
 use kafka_playground::text::{Lang, caption_time};
@@ -35,16 +35,21 @@ fn opening() -> Player {
 }
 
 /// A player with the state that the page needs to draw the scene.
-struct Page {
+struct SceneHarness {
     player: Player,
-    memory: Memory,
+    memory: SceneHistory,
     composer: Composer,
     paused: bool,
 }
 
-impl Page {
-    fn open(scene: &str) -> Page {
-        Page { player: Player::open(scene).expect("the scene"), memory: Memory::default(), composer: Composer::default(), paused: false }
+impl SceneHarness {
+    fn open(scene: &str) -> SceneHarness {
+        SceneHarness {
+            player: Player::open(scene).expect("the scene"),
+            memory: SceneHistory::default(),
+            composer: Composer::default(),
+            paused: false,
+        }
     }
 
     fn view(&mut self) -> ClusterView {
@@ -57,27 +62,27 @@ impl Page {
     fn caption(&mut self) -> Caption {
         let view = self.view();
         self.player.playing = false;
-        Narrator::default().refresh(&self.player, &view, &|_| Reading::default())
+        Narrator::default().refresh(&self.player, &view, &|_| ReadingTime::default())
     }
 
-    fn picture(&mut self, fold: Fold, hidden: &[Kind]) -> (DisplayList, Vec<FlightView>, Layout) {
+    fn picture(&mut self, fold: LayoutMode, hidden: &[MessageKind]) -> (DisplayList, Vec<FlightView>, Layout) {
         let view = self.view();
         self.composer.layout_changed();
-        let (w, h) = if fold == Fold::Wide { (1116.0, 610.0) } else { (768.0, 0.0) };
-        let layout = Layout::new(Plan { fold, size: (w, h), counts: Counts::of(&view) });
+        let (w, h) = if fold == LayoutMode::Wide { (1116.0, 610.0) } else { (768.0, 0.0) };
+        let layout = Layout::new(LayoutInput { mode: fold, size: (w, h), counts: SceneCounts::of(&view) });
         let node_index = NodeIndex::of(&view);
         let flights = flights(self.player.lab.world());
-        let picture = Picture {
+        let picture = FrameInput {
             view: &view,
             layout: &layout,
             node_index: &node_index,
             flights: &flights,
             pulses: &[],
-            moved: &[],
+            leader_arrows: &[],
             at: self.player.lab.now(),
             selected: None,
             hidden,
-            still: false,
+            reduced_motion: false,
             paused: self.paused,
         };
         (self.composer.compose(&picture), flights, layout)
@@ -87,11 +92,11 @@ impl Page {
 /// Why: the label of a record in flight once hid the text that marks the leader replica.
 #[test]
 fn labels_in_flight_cover_no_row() {
-    let mut page = Page::open(&OPENING.replace("orders", "payments-completed-v2"));
+    let mut page = SceneHarness::open(&OPENING.replace("orders", "payments-completed-v2"));
     let mut seen = 0;
     for _ in 0..6_000 {
         page.player.lab.step();
-        let (list, _, layout) = page.picture(Fold::Wide, &[]);
+        let (list, _, layout) = page.picture(LayoutMode::Wide, &[]);
         for label in &list.labels {
             let at = Rect::new(label.at.x, label.at.y - 10.0, label.width, 20.0);
             assert!(layout.rows.iter().all(|row| !row.overlaps(&at)), "{label:?}");
@@ -106,18 +111,18 @@ fn labels_in_flight_cover_no_row() {
 /// The animation must not invent a message or hide one, through a crash, a cut, an election and a rebalance.
 #[test]
 fn every_flight_drawn_is_a_message_and_every_message_is_drawn() {
-    let mut page = Page::open(&format!("{OPENING}\nconsumer c4 topics=orders group=g\nkill 1\n"));
+    let mut page = SceneHarness::open(&format!("{OPENING}\nconsumer c4 topics=orders group=g\nkill 1\n"));
     let mut seen = BTreeSet::new();
     for step in 0..12_000 {
         if step == 3_000 {
-            page.player.line("cut 2 3").expect("a line");
+            page.player.execute_line("cut 2 3").expect("a line");
         }
         if step == 6_000 {
-            page.player.line("heal").expect("a line");
-            page.player.line("start 1").expect("a line");
+            page.player.execute_line("heal").expect("a line");
+            page.player.execute_line("start 1").expect("a line");
         }
         page.player.lab.step();
-        let fold = if step % 2 == 0 { Fold::Wide } else { Fold::Middle };
+        let fold = if step % 2 == 0 { LayoutMode::Wide } else { LayoutMode::Middle };
         let (list, _, layout) = page.picture(fold, &[]);
         let messages: BTreeSet<u64> = page
             .player
@@ -125,12 +130,12 @@ fn every_flight_drawn_is_a_message_and_every_message_is_drawn() {
             .world()
             .network
             .flights()
-            .filter(|f| matches!(f.body, Body::Request { .. } | Body::Response { .. }))
+            .filter(|f| matches!(f.body, FlightBody::Request { .. } | FlightBody::Response { .. }))
             .map(|f| f.id)
             .collect();
-        let drawn: BTreeSet<u64> = list.spots.iter().map(|s| s.flight).collect();
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
         assert_eq!(drawn, messages, "at step {step}");
-        for spot in &list.spots {
+        for spot in &list.hit_areas {
             let stage = layout.to_stage(spot.at);
             assert!(stage.x >= -1.0 && stage.x <= layout.size.0 * layout.scale + 1.0, "{spot:?} is outside the stage");
             assert!(list.hit(spot.at).is_some(), "{spot:?} can't be clicked");
@@ -143,18 +148,18 @@ fn every_flight_drawn_is_a_message_and_every_message_is_drawn() {
 /// Each of three controllers has a line on the card, where its messages begin and end.
 #[test]
 fn each_controller_sends_from_its_own_line() {
-    let mut page = Page::open("cluster brokers=3 controllers=3\ntopic t partitions=1 replication=3\n");
+    let mut page = SceneHarness::open("cluster brokers=3 controllers=3\ntopic t partitions=1 replication=3\n");
     let (mut between, mut to_brokers) = (BTreeSet::new(), BTreeSet::new());
     for step in 0..4_000 {
         if step == 2_000 {
             let active = page.view().controllers.iter().find(|c| c.active).expect("an active controller").id;
-            page.player.line(&format!("kill {active}")).expect("a line");
+            page.player.execute_line(&format!("kill {active}")).expect("a line");
         }
         page.player.lab.step();
-        let (list, flights, layout) = page.picture(Fold::Wide, &[]);
+        let (list, flights, layout) = page.picture(LayoutMode::Wide, &[]);
         let line = |node: NodeId| layout.controllers.get(usize::try_from(node.0 - 3001).ok()?);
         for flight in &flights {
-            let at = list.spots.iter().find(|s| s.flight == flight.id).expect("a flight must be drawn").at;
+            let at = list.hit_areas.iter().find(|s| s.flight == flight.id).expect("a flight must be drawn").at;
             match (line(flight.from), line(flight.to)) {
                 (Some(from), Some(to)) => {
                     let (top, bottom) = (from.y.min(to.y), from.bottom().max(to.bottom()));
@@ -182,7 +187,8 @@ fn each_controller_sends_from_its_own_line() {
 /// controller broker sends to itself.
 #[test]
 fn zookeeper_takes_the_place_of_the_quorum() {
-    let mut page = Page::open("cluster brokers=3 profile=3.9-zk zookeeper.session.timeout.ms=4000\ntopic t replicas=3,1,2\nproducer p\n");
+    let mut page =
+        SceneHarness::open("cluster brokers=3 profile=3.9-zk zookeeper.session.timeout.ms=4000\ntopic t replicas=3,1,2\nproducer p\n");
     let (mut told, mut between) = (BTreeSet::new(), BTreeSet::new());
     let mut marked = Vec::new();
     for step in 0..9_000 {
@@ -191,7 +197,7 @@ fn zookeeper_takes_the_place_of_the_quorum() {
             6_000 => Some("kill zk"),
             _ => None,
         } {
-            page.player.line(line).expect("a line");
+            page.player.execute_line(line).expect("a line");
         }
         page.player.lab.step();
         let view = page.view();
@@ -200,8 +206,8 @@ fn zookeeper_takes_the_place_of_the_quorum() {
         assert!(controllers.len() <= 1, "{controllers:?}");
         marked.extend(controllers);
         marked.dedup();
-        let (list, flights, _) = page.picture(if step % 2 == 0 { Fold::Wide } else { Fold::Middle }, &[]);
-        let drawn: BTreeSet<u64> = list.spots.iter().map(|s| s.flight).collect();
+        let (list, flights, _) = page.picture(if step % 2 == 0 { LayoutMode::Wide } else { LayoutMode::Middle }, &[]);
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
         assert_eq!(drawn, flights.iter().map(|f| f.id).collect(), "at step {step}");
         let zookeeper = page.player.lab.world().name(NodeId(-2));
         assert_eq!(&*zookeeper, "zk");
@@ -220,10 +226,10 @@ fn zookeeper_takes_the_place_of_the_quorum() {
 
 #[test]
 fn flights_are_linear_in_cluster_time() {
-    let mut page = Page::open(OPENING);
+    let mut page = SceneHarness::open(OPENING);
     let flight = loop {
         page.player.lab.step();
-        let (_, flights, _) = page.picture(Fold::Wide, &[]);
+        let (_, flights, _) = page.picture(LayoutMode::Wide, &[]);
         if let Some(f) = flights.iter().find(|f| matches!(f.payload, Payload::Produce(_)) && f.arrives_at - f.sent_at > 1_000) {
             break f.clone();
         }
@@ -237,22 +243,22 @@ fn flights_are_linear_in_cluster_time() {
 /// Message kinds that are switched off in the legend are not drawn, except for the selected message.
 #[test]
 fn the_legend_hides_kinds() {
-    let mut page = Page::open(OPENING);
+    let mut page = SceneHarness::open(OPENING);
     for _ in 0..3_000 {
         page.player.lab.step();
-        let (list, flights, _) = page.picture(Fold::Wide, &[Kind::Fetch, Kind::Heartbeat]);
+        let (list, flights, _) = page.picture(LayoutMode::Wide, &[MessageKind::Fetch, MessageKind::Heartbeat]);
         let shown = flights.iter().filter(|f| !matches!(f.payload, Payload::Fetch { .. } | Payload::Heartbeat)).count();
-        let drawn: BTreeSet<u64> = list.spots.iter().map(|s| s.flight).collect();
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
         assert_eq!(drawn.len(), shown);
     }
 }
 
 /// Thousands of messages are drawn as rectangles, and a hundred thousand as bands labeled with a count.
 #[test]
-fn crowds_are_drawn_as_rectangles_then_as_bands() {
-    let mut page = Page::open(OPENING);
+fn many_messages_are_drawn_as_rectangles_then_as_bands() {
+    let mut page = SceneHarness::open(OPENING);
     let view = page.view();
-    let layout = Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: Counts::of(&view) });
+    let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: SceneCounts::of(&view) });
     let node_index = NodeIndex::of(&view);
     let crowd = |n: u64| -> Vec<FlightView> {
         (0..n)
@@ -263,7 +269,7 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
                 sent_at: 0,
                 arrives_at: 1_000 + id as i64,
                 held: false,
-                unread: false,
+                will_be_discarded: false,
                 late: false,
                 payload: Payload::Fetch { advances: false },
             })
@@ -271,17 +277,17 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
     };
     let mut draw = |n: u64| {
         let flights = crowd(n);
-        let picture = Picture {
+        let picture = FrameInput {
             view: &view,
             layout: &layout,
             node_index: &node_index,
             flights: &flights,
             pulses: &[],
-            moved: &[],
+            leader_arrows: &[],
             at: 500,
             selected: Some(7),
             hidden: &[],
-            still: false,
+            reduced_motion: false,
             paused: false,
         };
         page.composer.compose(&picture)
@@ -294,13 +300,13 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
     let bands = draw(100_000);
     let counted: usize = bands.draws.iter().filter_map(|d| if let Draw::Band { count, .. } = d { Some(*count) } else { None }).sum();
     assert_eq!(counted, 100_000);
-    assert!(bands.spots.iter().any(|s| s.flight == 7), "the selected message must always be drawn");
+    assert!(bands.hit_areas.iter().any(|s| s.flight == 7), "the selected message must always be drawn");
 }
 
 /// Checks the view before a crash, after it, and after rewinding.
 #[test]
 fn the_view_matches_the_cluster() {
-    let mut page = Page::open(OPENING);
+    let mut page = SceneHarness::open(OPENING);
     page.player.lab.advance_to(page.player.lab.now() + 20 * SECOND, usize::MAX);
     let before = page.view();
     assert_eq!(before.health, Health::default());
@@ -312,11 +318,11 @@ fn the_view_matches_the_cluster() {
     );
     assert!(before.producers[0].outcomes.iter().any(|(_, o)| matches!(o, OutcomeView::Acknowledged { .. })));
 
-    page.player.line("kill 1").expect("a line");
+    page.player.execute_line("kill 1").expect("a line");
     let killed = page.view();
-    assert_eq!(killed.broker(1).map(|b| b.state), Some(BrokerState::Down));
+    assert_eq!(killed.broker(1).map(|b| b.state), Some(BrokerStatus::Down));
     let orphan = killed.partition(&TopicPartition::new(&"orders".into(), 0)).expect("orders-0");
-    assert_eq!(orphan.log_on(1).map(|l| l.role), Some(Role::WasLeader), "the contents of its disk are still shown");
+    assert_eq!(orphan.log_on(1).map(|l| l.role), Some(DisplayedRole::WasLeader), "the contents of its disk are still shown");
 
     page.player.lab.advance_to(page.player.lab.now() + 15 * SECOND, usize::MAX);
     let after = page.view();
@@ -331,11 +337,11 @@ fn the_view_matches_the_cluster() {
 }
 
 #[test]
-fn a_group_whose_offsets_expired_is_over() {
+fn a_group_whose_offsets_expired_is_shown_as_dead() {
     // Every group id has a coordinator, so showing "no coordinator" would make users look for a dead broker.
     let run = "cluster brokers=3 offsets.retention.minutes=1 offsets.retention.check.interval.ms=10000\ntopic orders replicas=1,2,3\n\
          consumer c1 topics=orders group=g\nwait 12s\nclose c1\nwait 3m\n";
-    assert_eq!(Page::open(run).view().groups.iter().map(|group| group.state).collect::<Vec<_>>(), [Some(GroupState::Dead)]);
+    assert_eq!(SceneHarness::open(run).view().groups.iter().map(|group| group.state).collect::<Vec<_>>(), [Some(GroupState::Dead)]);
 }
 
 /// With acks=1 a record can be acknowledged and then lost.
@@ -343,7 +349,7 @@ fn a_group_whose_offsets_expired_is_over() {
 fn a_record_lost_after_acknowledgement_is_counted() {
     let scene = "cluster brokers=3\ntopic t replicas=1,2,3 min.insync.replicas=1\nproducer p1 acks=1\nproduce p1 t key=a value=1\nwait 3s\n\
                  cut 1 2\ncut 1 3\nproduce p1 t key=a value=2\nawait p1\nkill 1\nwait 60s\n";
-    let mut page = Page::open(scene);
+    let mut page = SceneHarness::open(scene);
     page.player.lab.advance_to(page.player.lab.now() + 60 * SECOND, usize::MAX);
     let view = page.view();
     assert_eq!(view.health.lost_after_ack, 1);
@@ -373,7 +379,7 @@ fn the_director_gives_each_hop_half_a_second() {
     let whole: Vec<i64> = hops.values().filter(|(from, to)| *from > 0 && *to < screen - SECOND).map(|(from, to)| to - from).collect();
     let fit = whole.iter().filter(|d| (350_000..=1_700_000).contains(*d)).count();
     assert!(whole.len() >= 10 && fit * 10 >= whole.len() * 8, "only {fit} of {} hops take about half a second: {whole:?}", whole.len());
-    for reason in [Reason::Record, Reason::Acknowledgement, Reason::Reading, Reason::Quiet] {
+    for reason in [PaceReason::Record, PaceReason::Acknowledgement, PaceReason::Reading, PaceReason::Quiet] {
         assert!(reasons.contains(&reason), "{reason:?} is missing from {reasons:?}");
     }
 }
@@ -390,7 +396,7 @@ fn is_consequence(fact: &Fact) -> bool {
 /// After a link is cut, the ISR shrinks only when `replica.lag.time.max.ms` has passed. Playback must skip ahead so that the user doesn't
 /// wait that long, with or without traffic.
 #[test]
-fn nobody_waits_long_for_the_next_event() {
+fn playback_reaches_the_next_event_quickly() {
     const FRAME: i64 = 16_667;
     let faults = [
         "kill 1",
@@ -411,7 +417,7 @@ fn nobody_waits_long_for_the_next_event() {
         let mut rng = Rng::stream(seed, "waiting");
         let mut player = opening();
         if seed % 2 == 0 {
-            player.line("rate p1 off").expect("a line");
+            player.execute_line("rate p1 off").expect("a line");
         }
         let mut director = Director::default();
         let mut script = Vec::new();
@@ -419,16 +425,16 @@ fn nobody_waits_long_for_the_next_event() {
             let fault = faults[rng.below(faults.len() as u64) as usize];
             script.push(fault);
             // Invalid commands, such as killing a dead broker, change nothing.
-            let is_fault = player.line(fault).is_ok() && ["kill", "cut", "pause"].iter().any(|word| fault.starts_with(word));
-            let (mut silence, mut waited, mut seen) = (0, 0, player.lab.happened());
+            let is_fault = player.execute_line(fault).is_ok() && ["kill", "cut", "pause"].iter().any(|word| fault.starts_with(word));
+            let (mut silence, mut waited, mut seen) = (0, 0, player.lab.fact_count_at_playhead());
             let mut has_consequence = !is_fault;
             for _ in 0..12 * SECOND / FRAME {
                 let pace = director.drive(&mut player, FRAME);
-                let happened = player.lab.happened();
+                let happened = player.lab.fact_count_at_playhead();
                 has_consequence |= player.lab.all_facts().range(seen..happened).any(|entry| is_consequence(&entry.fact));
                 seen = happened;
                 waited += if has_consequence { 0 } else { FRAME };
-                if pace.reason == Reason::Quiet {
+                if pace.reason == PaceReason::Quiet {
                     silence += FRAME;
                 } else if silence > 0 {
                     assert!(silence <= 2 * SECOND, "seed {seed}, {script:?}: {} ms of silence", silence / 1_000);
@@ -453,20 +459,20 @@ fn nobody_waits_long_for_the_next_event() {
 /// The mapping must round-trip, or dragging the playhead would seek to the wrong instant.
 #[test]
 fn the_timeline_maps_time_to_x_and_back() {
-    let mut page = Page::open(OPENING);
+    let mut page = SceneHarness::open(OPENING);
     page.player.lab.advance_to(page.player.lab.now() + 20 * SECOND, usize::MAX);
-    page.player.line("kill 1").expect("a line");
+    page.player.execute_line("kill 1").expect("a line");
     page.player.lab.advance_to(page.player.lab.now() + 20 * SECOND, usize::MAX);
     let lab = &page.player.lab;
-    let mut chronicle = Chronicle::default();
+    let mut chronicle = TimelineBuilder::default();
     chronicle.follow(lab.facts());
     let run = TimelineInput { lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.end_at(), close_up: None };
     let timeline = chronicle.timeline(&run);
     assert!(!timeline.gaps.is_empty(), "the wait for the session to expire is folded");
     assert!(timeline.gaps.iter().all(|g| g.x.1 - g.x.0 <= 620));
     assert!(timeline.marks.windows(2).all(|m| m[0].at <= m[1].at && m[0].x <= m[1].x));
-    assert!(timeline.marks.iter().any(|m| matches!(&m.mark, Mark::Command { line, .. } if &**line == "kill 1")));
-    assert!(timeline.marks.iter().any(|m| m.mark == Mark::Fence));
+    assert!(timeline.marks.iter().any(|m| matches!(&m.mark, TimelineMark::Command { line, .. } if &**line == "kill 1")));
+    assert!(timeline.marks.iter().any(|m| m.mark == TimelineMark::Fence));
     assert!(timeline.brokers.iter().any(|(id, downs)| *id == 1 && downs.len() == 1));
     for mark in &timeline.marks {
         let back = timeline.axis.at(mark.x);
@@ -476,7 +482,7 @@ fn the_timeline_maps_time_to_x_and_back() {
 }
 
 #[test]
-fn records_that_nobody_reads_are_not_all_in_sync() {
+fn the_caption_reports_unread_records() {
     // Why: the caption of this run used to be "All is in sync", although its group had no members and hundreds of records were unread.
     let member = "topics=orders group=g process=1s max.poll.interval.ms=10000";
     let said = |seconds: i64| {
@@ -485,7 +491,7 @@ fn records_that_nobody_reads_are_not_all_in_sync() {
              consumer c2 {member}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d,e,f,g,h\nwait {seconds}s\n"
         ))
         .expect("the scenario");
-        let view = view(player.lab.world(), &Memory::default(), &ViewOptions::default());
+        let view = view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
         of_instant(player.lab.world(), &view, &|_| false)
     };
     assert!(matches!(said(40), Caption::Unread { records: 500.., busy: Some(_), .. }), "{:?}", said(40));
@@ -494,11 +500,11 @@ fn records_that_nobody_reads_are_not_all_in_sync() {
 
 #[test]
 fn the_caption_follows_the_events() {
-    let mut page = Page::open(OPENING);
+    let mut page = SceneHarness::open(OPENING);
     let mut told = BTreeSet::new();
-    let mut tell = |page: &mut Page| {
+    let mut tell = |page: &mut SceneHarness| {
         told.insert(match page.caption() {
-            Caption::Record(journey) if matches!(journey.step, Step::Copying { .. }) => format!("{:?}", journey.step),
+            Caption::Record(journey) if matches!(journey.step, JourneyStep::Copying { .. }) => format!("{:?}", journey.step),
             Caption::Record(journey) => format!("{:?}", journey.step).split(' ').next().unwrap_or_default().to_string(),
             Caption::Elected { from, failover: Some(failover), .. } => format!("elected after {from} lost {}", failover.lost),
             other => format!("{other:?}").split([' ', '{']).next().unwrap_or_default().to_string(),
@@ -506,7 +512,7 @@ fn the_caption_follows_the_events() {
     };
     for step in 0..9_000 {
         if step == 3_000 {
-            page.player.line("kill 1").expect("a line");
+            page.player.execute_line("kill 1").expect("a line");
         }
         page.player.lab.step();
         tell(&mut page);
@@ -523,10 +529,10 @@ fn a_first_fail_over_can_be_read_to_its_end() {
     // Why: the captions that explain a failover used to show for half a second, between others that flickered, and "Why?" could not be
     // clicked.
     for lang in [Lang::En, Lang::Ko] {
-        let mut page = Screen::opening();
+        let mut page = HeadlessPage::opening();
         page.lang = lang;
-        page.press("kill 2");
-        let told = page.watch(30);
+        page.apply_line("kill 2");
+        let told = page.play_for(30);
         let stood = |is_it: fn(&Caption) -> bool| {
             let (caption, shown) = told.iter().find(|(caption, _)| is_it(caption)).unwrap_or_else(|| panic!("missing in {told:#?}"));
             (*shown, caption_time(lang, caption).whole)
@@ -554,7 +560,7 @@ fn a_first_fail_over_can_be_read_to_its_end() {
 fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
     // Why: between a broker's unfencing and its first request, the page briefly said that the broker could not register yet.
     let waits = |pause: &str| {
-        let mut page = after(OPENING, &["kill 2", pause, "start 2"]);
+        let mut page = scene_after(OPENING, &["kill 2", pause, "start 2"]);
         let mut waits = BTreeSet::new();
         for _ in 0..3_000 {
             page.player.lab.step();
@@ -570,8 +576,8 @@ fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
 
 /// A dead broker's disk keeps its records. Its row must show some, however long the others' logs have grown.
 #[test]
-fn a_dead_broker_s_last_records_stay_in_sight() {
-    let mut page = Page::open(
+fn the_last_records_of_a_dead_broker_stay_visible() {
+    let mut page = SceneHarness::open(
         "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p1\nproduce p1 t value=a count=5\nkill 3\nwait 12s\n\
                                produce p1 t value=b count=20\nwait 1s\n",
     );
@@ -584,12 +590,12 @@ fn a_dead_broker_s_last_records_stay_in_sight() {
 
 /// At a higher playback speed, an old event seems more recent in screen time. It must not be narrated again as if it were new.
 #[test]
-fn an_old_event_is_not_told_again() {
-    let mut page = Page::open(OPENING);
-    page.player.line("rate p1 off").expect("a line");
-    page.player.line("kill 2").expect("a line");
+fn an_old_event_is_not_narrated_again() {
+    let mut page = SceneHarness::open(OPENING);
+    page.player.execute_line("rate p1 off").expect("a line");
+    page.player.execute_line("kill 2").expect("a line");
     let (mut narrator, mut told) = (Narrator::default(), Vec::new());
-    let reading = |_: &Caption| Reading { headline: 50_000, whole: 100_000 };
+    let reading = |_: &Caption| ReadingTime { headline: 50_000, whole: 100_000 };
     for rate in [100_000_000, 100_000_000, 10_000, 100_000_000] {
         for _ in 0..40 {
             narrator.play(&mut page.player, &mut Director::default(), Some(rate), 10_000);
@@ -606,25 +612,25 @@ fn an_old_event_is_not_told_again() {
 
 #[test]
 fn the_fate_of_messages_is_shown_only_while_paused() {
-    let mut page = Page::open(OPENING);
-    page.player.line("cut p1 1").expect("a line");
-    page.player.line("cut p1 2").expect("a line");
-    page.player.line("cut p1 3").expect("a line");
-    page.player.line("send p1 orders key=apple value=1").expect("a line");
+    let mut page = SceneHarness::open(OPENING);
+    page.player.execute_line("cut p1 1").expect("a line");
+    page.player.execute_line("cut p1 2").expect("a line");
+    page.player.execute_line("cut p1 3").expect("a line");
+    page.player.execute_line("send p1 orders key=apple value=1").expect("a line");
     let at = page.player.lab.now();
     page.player.lab.seek(at + 5_000);
-    let (_, flights, _) = page.picture(Fold::Wide, &[]);
+    let (_, flights, _) = page.picture(LayoutMode::Wide, &[]);
     assert!(flights.iter().any(|f| f.held), "the cut must hold the record");
     let clocks = |list: &DisplayList| list.draws.iter().filter(|d| matches!(d, Draw::Clock { .. })).count();
     page.paused = true;
-    let (paused, ..) = page.picture(Fold::Wide, &[]);
+    let (paused, ..) = page.picture(LayoutMode::Wide, &[]);
     page.paused = false;
-    let (running, ..) = page.picture(Fold::Wide, &[]);
+    let (running, ..) = page.picture(LayoutMode::Wide, &[]);
     assert!(clocks(&paused) > 0 && clocks(&running) == 0, "{} and {} clocks", clocks(&paused), clocks(&running));
 }
 
-fn after(scene: &str, lines: &[&str]) -> Page {
-    let mut page = Page::open(scene);
+fn scene_after(scene: &str, lines: &[&str]) -> SceneHarness {
+    let mut page = SceneHarness::open(scene);
     for line in lines {
         match line.strip_suffix('s').and_then(|seconds| seconds.parse::<i64>().ok()) {
             Some(seconds) => {
@@ -632,7 +638,7 @@ fn after(scene: &str, lines: &[&str]) -> Page {
                 page.player.lab.seek(at + seconds * SECOND);
             }
             None => {
-                page.player.line(line).unwrap_or_else(|error| panic!("{line}: {error}"));
+                page.player.execute_line(line).unwrap_or_else(|error| panic!("{line}: {error}"));
             }
         }
     }
@@ -643,7 +649,7 @@ fn after(scene: &str, lines: &[&str]) -> Page {
 #[test]
 fn metrics_count_like_kafkas() {
     let read = |lines: &[&str]| {
-        let mut page = after(OPENING, lines);
+        let mut page = scene_after(OPENING, lines);
         let view = page.view();
         let lab = &page.player.lab;
         let mut metrics = Metrics::default();
@@ -664,7 +670,7 @@ fn metrics_count_like_kafkas() {
 fn the_control_view_matches_the_quorum() {
     let scene = OPENING.replace("cluster brokers=3", "cluster brokers=3 controllers=3");
     let read = |lines: &[&str]| {
-        let mut page = after(&scene, lines);
+        let mut page = scene_after(&scene, lines);
         let view = page.view();
         let world = page.player.lab.world();
         (control(world, &view), fenced_next(world, &view), world.now)
@@ -687,7 +693,7 @@ fn the_control_view_matches_the_quorum() {
 /// On the first frame after the page opens, the groups must be stable and there must be no traffic.
 #[test]
 fn the_opening_scene_is_settled() {
-    let player = Player::open(kafka_playground::lab::player::OPENING).expect("the opening scene");
+    let player = Player::open(kafka_playground::lab::player::DEFAULT_SCENARIO).expect("the opening scene");
     let world = player.lab.world();
     assert!(world.producers().all(|(_, producer)| producer.rate.is_none() && producer.client.pending_records() == 0));
     let states: Vec<String> =
@@ -697,7 +703,7 @@ fn the_opening_scene_is_settled() {
 
 /// Positions are linear in time, through corners too.
 #[test]
-fn half_the_share_is_half_the_way() {
+fn half_the_progress_is_half_the_path() {
     let path = Path::from(0.0, 0.0).corner(100.0, 0.0, 100.0, 100.0, 8.0).line(100.0, 100.0);
     let middle = path.at(0.5);
     assert!((middle.x - middle.y.mul_add(-1.0, 100.0)).abs() < 1.0, "{middle:?} is on the diagonal of symmetry");
@@ -708,7 +714,7 @@ fn half_the_share_is_half_the_way() {
 }
 
 #[test]
-fn heading_points_along_the_way() {
+fn heading_points_along_the_path() {
     let down = Path::from(5.0, 0.0).line(5.0, 50.0);
     assert_eq!(down.heading(0.5), Point::new(0.0, 1.0));
     assert_eq!(down.reversed().heading(0.5), Point::new(0.0, -1.0));

@@ -3,12 +3,12 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::{Kind, NodeSelector, Role};
-use kafka_playground::search::inquiry::{Inquiry, News, Task, Wish};
-use kafka_playground::search::odds::{Event, Odds, Plan};
+use kafka_playground::search::fault::{FaultKind, NodeClass, NodeSelector};
+use kafka_playground::search::inquiry::{Job, JobControl, JobProgress, JobRequest};
+use kafka_playground::search::odds::{Disruption, OddsPlan, OddsSampler};
 use kafka_playground::search::remedy::remedies;
-use kafka_playground::search::report::{Question, Report, Share};
-use kafka_playground::search::{Search, SearchError};
+use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
+use kafka_playground::search::{FaultSearch, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{margin, result};
@@ -19,19 +19,19 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 
 /// Broker settings that detect a failure quickly, to keep the runs short.
-const SOON: &str = "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500";
+const SHORT_TIMEOUTS: &str = "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500";
 
 fn commands(lines: &[&str]) -> Vec<Command> {
     lines.iter().map(|line| Command::parse(line).expect("a command")).collect()
 }
 
-fn question(scenario: &str, kinds: &[Kind], faults: usize) -> Question {
-    Question { kinds: kinds.to_vec(), faults, ..Question::new(scenario) }
+fn search_spec(scenario: &str, kinds: &[FaultKind], faults: usize) -> SearchSpec {
+    SearchSpec { kinds: kinds.to_vec(), faults, ..SearchSpec::new(scenario) }
 }
 
 /// Runs the search to its end, or until it finds the first broken promise.
-fn search(question: Question) -> Report {
-    let mut search = Search::new(question, Share::ALL).unwrap_or_else(|wrong| panic!("{wrong:?}"));
+fn search(question: SearchSpec) -> SearchReport {
+    let mut search = FaultSearch::new(question, Shard::ALL).unwrap_or_else(|wrong| panic!("{wrong:?}"));
     while search.advance(100_000) {
         if search.level().tally.broken > 0 {
             search.conclude();
@@ -41,7 +41,7 @@ fn search(question: Question) -> Report {
 }
 
 /// Returns the kinds of faults in the failing run that the search finds, the most severe first. Empty if it finds none.
-fn found(question: Question) -> Vec<Kind> {
+fn found_fault_kinds(question: SearchSpec) -> Vec<FaultKind> {
     search(question).found.map(|found| found.kinds).unwrap_or_default()
 }
 
@@ -49,9 +49,11 @@ fn found(question: Question) -> Vec<Kind> {
 fn a_planned_restart_loses_records_with_acks_1() {
     // Why: no broker fails, so users don't expect a loss (KAFKA-20554).
     let scenario = |acks: &str| {
-        format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nproduce p t value=x\nwait 2s\n")
+        format!(
+            "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        )
     };
-    let report = search(question(&scenario("1"), &[Kind::Stop], 1));
+    let report = search(search_spec(&scenario("1"), &[FaultKind::Stop], 1));
     let found = report.found.expect("a run that loses a record");
     assert_eq!(found.steps.len(), 1);
     assert_eq!(found.steps[0].line, "stop 1");
@@ -61,7 +63,7 @@ fn a_planned_restart_loses_records_with_acks_1() {
     for player in [player, linked] {
         assert_eq!(player.lab.world().ledger.lost().count(), 1, "{}", found.scenario);
     }
-    let report = search(question(&scenario("all"), &[Kind::Stop], 1));
+    let report = search(search_spec(&scenario("all"), &[FaultKind::Stop], 1));
     assert_eq!(report.found, None);
     let level = report.levels[1];
     assert!(level.is_done && level.cases > 10 && level.tally.tried() == level.cases, "{level:?}");
@@ -71,11 +73,11 @@ fn a_planned_restart_loses_records_with_acks_1() {
 fn an_unclean_election_loses_records() {
     let scenario = |unclean: &str| {
         format!(
-            "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable={unclean}\nproducer p\nproduce p t value=x\nwait 2s\n"
+            "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable={unclean}\nproducer p\nproduce p t value=x\nwait 2s\n"
         )
     };
-    assert_eq!(found(question(&scenario("true"), &[Kind::Kill], 2)), [Kind::Kill, Kind::Stop]);
-    assert_eq!(found(question(&scenario("false"), &[Kind::Kill], 2)), []);
+    assert_eq!(found_fault_kinds(search_spec(&scenario("true"), &[FaultKind::Kill], 2)), [FaultKind::Kill, FaultKind::Stop]);
+    assert_eq!(found_fault_kinds(search_spec(&scenario("false"), &[FaultKind::Kill], 2)), []);
 }
 
 #[test]
@@ -83,13 +85,13 @@ fn the_last_replica_standing_loses_records_without_elr() {
     // Why: without ELR, a replica that came back with an empty log can win a clean election (KIP-966).
     let with = |elr: &str| {
         let scenario = format!(
-            "cluster brokers=2 elr={elr} {SOON}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p\nproduce p t value=x\nwait 2s\n"
+            "cluster brokers=2 elr={elr} {SHORT_TIMEOUTS}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p\nproduce p t value=x\nwait 2s\n"
         );
         // If both lose power, no setting helps.
         let spared = vec!["power-loss 2".to_owned()];
-        found(Question { spared, ..question(&scenario, &[Kind::Stop, Kind::PowerLoss], 2) })
+        found_fault_kinds(SearchSpec { spared, ..search_spec(&scenario, &[FaultKind::Stop, FaultKind::PowerLoss], 2) })
     };
-    assert_eq!(with("off"), [Kind::PowerLoss, Kind::Stop]);
+    assert_eq!(with("off"), [FaultKind::PowerLoss, FaultKind::Stop]);
     assert_eq!(with("on"), []);
 }
 
@@ -98,12 +100,12 @@ fn truncation_to_the_high_watermark_loses_records() {
     // Why: a follower learns the high watermark one fetch late, so two planned restarts lose what was committed (KIP-101).
     let with = |truncate: &str| {
         let scenario = format!(
-            "cluster brokers=3 truncate={truncate} elr=off {SOON}\ntopic t replicas=3,1,2 min.insync.replicas=2\nproducer p linger.ms=0\n\
+            "cluster brokers=3 truncate={truncate} elr=off {SHORT_TIMEOUTS}\ntopic t replicas=3,1,2 min.insync.replicas=2\nproducer p linger.ms=0\n\
              produce p t value=x\nwait 2s\n"
         );
-        found(question(&scenario, &[Kind::Stop], 2))
+        found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 2))
     };
-    assert_eq!(with("hw"), [Kind::Stop, Kind::Stop]);
+    assert_eq!(with("hw"), [FaultKind::Stop, FaultKind::Stop]);
     assert_eq!(with("kip101"), []);
 }
 
@@ -112,19 +114,19 @@ fn logs_that_differ_lose_records_with_the_next_restart() {
     // Why: after two quick failovers, an OffsetForLeaderEpoch response without its epoch leaves the two logs diverged (KIP-279).
     let with = |truncate: &str| {
         let scenario = format!(
-            "cluster brokers=2 truncate={truncate} elr=off {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\n\
+            "cluster brokers=2 truncate={truncate} elr=off {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\n\
              producer p acks=1 request.timeout.ms=2000 delivery.timeout.ms=4000\nproduce p t value=m0\nwait 2s\ncut 1 2\nproduce p t value=m1\n\
              pause 1\nwait 8s\nproducer q acks=1 request.timeout.ms=2000 delivery.timeout.ms=8000\nproduce q t value=m2\nkill 2\nheal\nresume 1\n\
              wait 12s\nproduce p t value=m3\nstart 2\nwait 8s\n"
         );
-        found(Question { meanwhile: commands(&["wait 1s"]), ..question(&scenario, &[Kind::Stop], 1) })
+        found_fault_kinds(SearchSpec { meanwhile: commands(&["wait 1s"]), ..search_spec(&scenario, &[FaultKind::Stop], 1) })
     };
-    assert_eq!(with("kip101"), [Kind::Stop]);
+    assert_eq!(with("kip101"), [FaultKind::Stop]);
     assert_eq!(with("kip279"), []);
 }
 
 #[test]
-fn a_slow_link_leaves_a_hole_in_the_order() {
+fn a_slow_link_leaves_a_gap_in_the_key_order() {
     // Why: a new partition accepts any sequence number as a producer's first. If the second record is stored first, the first is rejected
     // forever (KAFKA-15591).
     let scenario =
@@ -135,31 +137,31 @@ fn a_slow_link_leaves_a_hole_in_the_order() {
         "after 17ms send p orders value=created",
         "after 27ms send p orders value=paid",
     ];
-    let question = Question {
+    let question = SearchSpec {
         promise: Promise::KeyOrder,
-        nodes: vec![NodeSelector::Role(Role::Brokers), NodeSelector::Role(Role::Controllers)],
+        nodes: vec![NodeSelector::Role(NodeClass::Brokers), NodeSelector::Role(NodeClass::Controllers)],
         meanwhile: commands(&meanwhile),
-        ..question(scenario, &[Kind::Slow], 1)
+        ..search_spec(scenario, &[FaultKind::Slow], 1)
     };
     let found = search(question).found.expect("a hole");
     assert_eq!(found.steps.iter().map(|step| &*step.line).collect::<Vec<_>>(), ["slow 3 3001 latency=40ms"]);
 }
 
 #[test]
-fn no_two_crashes_restarts_pauses_or_cuts_lose_what_all_in_sync_replicas_have() {
+fn no_two_crashes_restarts_pauses_or_cuts_lose_records_with_acks_all() {
     // Why: this is what acks=all promises, with min.insync.replicas=2 and clean elections.
     let scenario = format!(
-        "cluster brokers=3 {SOON}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=3 {SHORT_TIMEOUTS}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let report = search(question(&scenario, &Kind::USUAL, 2));
+    let report = search(search_spec(&scenario, &FaultKind::DEFAULTS, 2));
     assert_eq!(report.found, None);
     let level = report.levels[2];
     assert!(level.is_done && level.cases > 500 && level.tally.tried() == level.cases, "{level:?}");
 }
 
 /// Searches every case. Returns the faults that begin a run with a loss, and the number of runs needed.
-fn losing(question: Question) -> (BTreeSet<String>, u64) {
-    let mut search = Search::new(question, Share::ALL).expect("a search");
+fn faults_that_lose_records(question: SearchSpec) -> (BTreeSet<String>, u64) {
+    let mut search = FaultSearch::new(question, Shard::ALL).expect("a search");
     while search.advance(100_000) {}
     let report = search.report();
     let squares = report.squares.iter().filter(|square| square.tally.is_some_and(|tally| tally.broken > 0));
@@ -167,12 +169,13 @@ fn losing(question: Question) -> (BTreeSet<String>, u64) {
 }
 
 #[test]
-fn faults_are_only_left_out_where_they_do_nothing_new() {
+fn the_reduced_search_finds_the_same_faults_as_a_full_search() {
     // Why: "nothing lost" is reliable only if the skipped cases are redundant. A search of every step must find exactly the same faults.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
-    let usual = question(&scenario, &[Kind::Stop, Kind::Pause, Kind::Kill], 1);
-    let (few, fewer_runs) = losing(usual.clone());
-    let (all, runs) = losing(Question { every_step: true, equal_states: true, ..usual });
+    let scenario =
+        format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
+    let usual = search_spec(&scenario, &[FaultKind::Stop, FaultKind::Pause, FaultKind::Kill], 1);
+    let (few, fewer_runs) = faults_that_lose_records(usual.clone());
+    let (all, runs) = faults_that_lose_records(SearchSpec { every_step: true, equal_states: true, ..usual });
     assert_eq!(few, all);
     assert!(!all.is_empty() && fewer_runs * 5 < runs, "{fewer_runs} of {runs} runs");
 }
@@ -181,26 +184,26 @@ fn faults_are_only_left_out_where_they_do_nothing_new() {
 fn a_restart_is_tried_again_while_messages_cross() {
     // Why: with acks=1, a restart loses a record that arrives after the next leader was elected but before the old leader knows it. Apart
     // from that, the states just before and after look the same.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1\nproduce p t value=x\nwait 1s\n");
-    assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop]);
+    let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1\nproduce p t value=x\nwait 1s\n");
+    assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop]);
 }
 
 #[test]
-fn a_restart_is_tried_as_closely_as_messages_are_fast() {
+fn fault_instants_are_spaced_according_to_the_latency() {
     // Why: the window in which a restart loses a record is only one message latency long. In a fast network, steps of 2 ms missed it.
     for (seed, latency) in (1..=5).flat_map(|seed| ["200us", "2ms", "10ms"].map(|latency| (seed, latency))) {
         let scenario = format!("cluster brokers=2 seed={seed} latency={latency}\ntopic t replicas=1,2\nproducer p acks=1\nwait 1200ms\n");
-        assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop], "{scenario}");
+        assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop], "{scenario}");
     }
 }
 
 #[test]
-fn whoever_writes_with_other_acks_is_searched_too() {
+fn producers_with_different_acks_are_all_searched() {
     // Why: a single old service with acks=1 can lose records, even if the producers that were created first are safe.
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p\nproducer old acks=1\nproduce p t value=x\nproduce old t value=x\nwait 1s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p\nproducer old acks=1\nproduce p t value=x\nproduce old t value=x\nwait 1s\n"
     );
-    assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop]);
+    assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop]);
 }
 
 #[test]
@@ -208,38 +211,43 @@ fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
     // Why: a consumer that stayed dead would never read a record twice, and the promise would seem to hold.
     let scenario = "cluster brokers=1 offsets.topic.num.partitions=1 offsets.topic.replication.factor=1\ntopic t replicas=1\nproducer p
         consumer c topics=t group=g\nwait 12s\n";
-    let with = |kind: Kind| {
+    let with = |kind: FaultKind| {
         let (promise, meanwhile) = (Promise::ReadOnce, commands(&["send p t value=x"]));
-        found(Question { promise, meanwhile, nodes: vec![NodeSelector::Role(Role::Clients)], ..question(scenario, &[kind], 1) })
+        found_fault_kinds(SearchSpec {
+            promise,
+            meanwhile,
+            nodes: vec![NodeSelector::Role(NodeClass::Clients)],
+            ..search_spec(scenario, &[kind], 1)
+        })
     };
-    assert_eq!(with(Kind::Kill), [Kind::Kill]);
-    assert_eq!(with(Kind::Stop), []);
+    assert_eq!(with(FaultKind::Kill), [FaultKind::Kill]);
+    assert_eq!(with(FaultKind::Stop), []);
 }
 
 #[test]
-fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
+fn a_report_lists_the_roles_and_topics_that_were_not_searched() {
     // Why: "no loss found" in one topic says nothing about another topic, which may have a single replica.
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nproduce p a value=x\nwait 2s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nproduce p a value=x\nwait 2s\n"
     );
-    let usual = question(&scenario, &[Kind::LoseDisk], 1);
+    let usual = search_spec(&scenario, &[FaultKind::LoseDisk], 1);
     let report = search(usual.clone());
     assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
-    assert_eq!(report.other_roles, [Role::Controllers, Role::Clients]);
+    assert_eq!(report.other_roles, [NodeClass::Controllers, NodeClass::Clients]);
     // A producer that has not written yet may be meant for any of the topics.
-    assert_eq!(found(Question { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
-    let other = Question { topic: Some("b".into()), ..usual };
-    assert_eq!(found(other.clone()).len(), 1);
-    assert_eq!(found(Question { spared: vec!["broker-2".into()], ..other }), []);
+    assert_eq!(found_fault_kinds(SearchSpec { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
+    let other = SearchSpec { topic: Some("b".into()), ..usual };
+    assert_eq!(found_fault_kinds(other.clone()).len(), 1);
+    assert_eq!(found_fault_kinds(SearchSpec { spared: vec!["broker-2".into()], ..other }), []);
 }
 
 #[test]
 fn records_of_compacted_topics_are_lost_as_well() {
     // Why: a compacted topic rejects records without a key. If nothing is written during the faults, "no loss found" is meaningless.
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic t replicas=1,2 cleanup.policy=compact\nproducer p acks=1\nproduce p t key=k value=x\nwait 1s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 cleanup.policy=compact\nproducer p acks=1\nproduce p t key=k value=x\nwait 1s\n"
     );
-    assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop]);
+    assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop]);
 }
 
 #[test]
@@ -247,67 +255,70 @@ fn equal_states_and_interchangeable_brokers_count_once() {
     // Why: a state that is wrongly treated as equal to an earlier one could hide a loss. Brokers 3 and 4 have no replica, so they are
     // interchangeable.
     let scenario = format!(
-        "cluster brokers=4 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=4 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let usual = question(&scenario, &[Kind::Kill], 2);
-    let (once, fewer_runs) = losing(usual.clone());
-    let (again, runs) = losing(Question { equal_states: true, ..usual });
+    let usual = search_spec(&scenario, &[FaultKind::Kill], 2);
+    let (once, fewer_runs) = faults_that_lose_records(usual.clone());
+    let (again, runs) = faults_that_lose_records(SearchSpec { equal_states: true, ..usual });
     assert_eq!(once, again);
     assert!(!again.is_empty() && fewer_runs < runs, "{fewer_runs} of {runs} runs");
 }
 
 #[test]
-fn a_search_can_be_stopped_kept_and_resumed() {
+fn a_search_can_be_stopped_saved_and_resumed() {
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let question = question(&scenario, &[Kind::Kill, Kind::Pause], 2);
-    let mut whole = Search::new(question.clone(), Share::ALL).expect("a search");
+    let question = search_spec(&scenario, &[FaultKind::Kill, FaultKind::Pause], 2);
+    let mut whole = FaultSearch::new(question.clone(), Shard::ALL).expect("a search");
     while whole.advance(100_000) {}
-    let mut stopped = Search::new(question, Share::ALL).expect("a search");
+    let mut stopped = FaultSearch::new(question, Shard::ALL).expect("a search");
     while stopped.level().faults < 2 || stopped.level().tally.tried() < 20 {
         assert!(stopped.advance(1_000));
     }
     let kept = serde_json::to_string(stopped.report()).expect("a text");
-    let mut resumed = Search::resume(serde_json::from_str(&kept).expect("a report")).expect("a search");
+    let mut resumed = FaultSearch::resume(serde_json::from_str(&kept).expect("a report")).expect("a search");
     while resumed.advance(100_000) {}
-    let counts =
-        |search: &Search| search.report().levels.iter().map(|level| (level.cases, level.tally.tried(), level.is_done)).collect::<Vec<_>>();
+    let counts = |search: &FaultSearch| {
+        search.report().levels.iter().map(|level| (level.cases, level.tally.tried(), level.is_done)).collect::<Vec<_>>()
+    };
     assert_eq!(counts(&resumed), counts(&whole));
 }
 
 #[test]
-fn a_resumed_search_still_tells_how_records_are_lost() {
+fn a_resumed_search_still_reports_how_records_are_lost() {
     // Why: the search may have been stopped after it found a loss, but before it determined the mildest faults that cause it.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
-    let mut stopped = Search::new(question(&scenario, &[Kind::Stop], 1), Share::ALL).expect("a search");
+    let scenario =
+        format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
+    let mut stopped = FaultSearch::new(search_spec(&scenario, &[FaultKind::Stop], 1), Shard::ALL).expect("a search");
     while stopped.level().tally.broken == 0 {
         assert!(stopped.advance(1_000));
     }
-    let mut resumed = Search::resume(stopped.report().clone()).expect("a search");
+    let mut resumed = FaultSearch::resume(stopped.report().clone()).expect("a search");
     while resumed.advance(100_000) {}
-    assert_eq!(resumed.report().found.as_ref().map(|found| &*found.kinds), Some(&[Kind::Stop][..]));
+    assert_eq!(resumed.report().found.as_ref().map(|found| &*found.kinds), Some(&[FaultKind::Stop][..]));
 }
 
 #[test]
-fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
+fn a_job_reports_the_estimate_the_result_and_the_remedies() {
     // Why: the page shows these three results in this order.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
-    let asked = question(&scenario, &[Kind::Stop, Kind::Kill], 1);
+    let scenario =
+        format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
+    let asked = search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 1);
     let now = Cell::new(0);
     let clock = || {
         now.set(now.get() + 50_000);
         now.get()
     };
-    let mut price = Inquiry::new(Task::Price(asked.clone())).expect("a question");
-    let Some(News::Price(price)) = price.advance(clock) else { panic!("no estimate") };
+    let mut price = Job::new(JobRequest::Price(asked.clone())).expect("a question");
+    let Some(JobProgress::Price(price)) = price.advance(clock) else { panic!("no estimate") };
 
-    let mut inquiry = Inquiry::new(Task::Search(asked)).expect("a question");
+    let mut inquiry = Job::new(JobRequest::Search(asked)).expect("a question");
     let (mut answer, mut settings) = (None, Vec::new());
     while let Some(news) = inquiry.advance(clock) {
         match news {
-            News::Searched { report, .. } => answer = Some(report),
-            News::Remedies(tried) => settings = tried,
+            JobProgress::Searched { report, .. } => answer = Some(report),
+            JobProgress::Remedies(tried) => settings = tried,
             other => panic!("{other:?}"),
         }
     }
@@ -320,8 +331,8 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
     // Each case opens a run that shows its result.
     for is_broken in [true, false] {
         let square = answer.squares.iter().position(|square| square.tally.is_some_and(|tally| (tally.broken > 0) == is_broken));
-        inquiry.hear(Wish::Open(square.expect("a case")));
-        let Some(News::Run(run)) = inquiry.advance(clock) else { panic!("no run") };
+        inquiry.on_control(JobControl::Open(square.expect("a case")));
+        let Some(JobProgress::Run(run)) = inquiry.advance(clock) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
         assert_eq!(player.lab.world().ledger.lost().count() > 0, is_broken, "{}", run.scenario);
     }
@@ -332,10 +343,10 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
     // Why: with acks=1, one fault is enough. acks=all survived that one fault, so a user nearly left without learning about unclean
     // elections.
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let mut inquiry = Inquiry::new(Task::Search(question(&scenario, &[Kind::Stop, Kind::Kill], 2))).expect("a question");
-    let Some(News::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
+    let mut inquiry = Job::new(JobRequest::Search(search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 2))).expect("a question");
+    let Some(JobProgress::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
     let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
     assert_eq!(outcome_of(Lang::En, all), "helps, but not against 2 faults");
 }
@@ -343,11 +354,12 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
 #[test]
 fn some_settings_that_people_trust_do_not_help() {
     // Why: min.insync.replicas has no effect on acks=1 writes, but users raise it anyway.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
+    let scenario =
+        format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let helps = |setting: &str| {
         let remedy = remedies(&scenario).into_iter().find(|remedy| remedy.setting == setting);
         let remedy = remedy.unwrap_or_else(|| panic!("{setting} is not among {:?}", remedies(&scenario)));
-        found(question(&remedy.scenario, &[Kind::Stop], 1)).is_empty()
+        found_fault_kinds(search_spec(&remedy.scenario, &[FaultKind::Stop], 1)).is_empty()
     };
     assert!(helps("acks=all"));
     assert!(!helps("min.insync.replicas=2"));
@@ -358,9 +370,9 @@ fn a_rolling_restart_loses_records_now_and_then() {
     // Why: with acks=1, a rolling restart succeeds often enough for users to trust it.
     let outcomes = |acks: &str, most: usize| {
         let scenario = format!(
-            "cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nwait 2s\nrate p t 200/s\nwait 1s\n"
+            "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nwait 2s\nrate p t 200/s\nwait 1s\n"
         );
-        let mut odds = Odds::new(&scenario, &Plan::RESTART, Share::ALL).expect("a plan");
+        let mut odds = OddsSampler::new(&scenario, &OddsPlan::RESTART, Shard::ALL).expect("a plan");
         while odds.outcomes().len() < most && odds.outcomes().iter().all(|outcome| outcome.lost_at.is_none()) {
             odds.advance(100_000);
         }
@@ -372,17 +384,18 @@ fn a_rolling_restart_loses_records_now_and_then() {
     assert!(replayed.lab.world().ledger.lost().count() > 0);
     assert!(outcomes("all", 1).outcomes().iter().all(|outcome| outcome.lost_at.is_none()));
     // The loss is decided when the leader acknowledges the record alone, shortly before the next leader turns out to lack it.
-    let (decided_at, lost_at) = (odds.decided_at(lost).expect("an instant"), lost.lost_at.expect("a loss"));
+    let (decided_at, lost_at) = (odds.point_of_no_return(lost).expect("an instant"), lost.lost_at.expect("a loss"));
     assert!((lost_at - SECOND..=lost_at).contains(&decided_at), "{decided_at} of {lost_at}");
 }
 
 #[test]
-fn the_traffic_of_the_odds_is_the_same_whenever_they_are_asked_for() {
+fn odds_use_the_same_traffic_whenever_they_are_computed() {
     // Why: the probability of a loss differs by partition and grows with the rate. Records without keys used to all go to the producer's
     // sticky partition, and a producer that had just been reopened sent at twice the configured rate.
-    let start = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2/2,1\nproducer p acks=1\nrate p t 1/3s\nwait 1s\n");
+    let start = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2/2,1\nproducer p acks=1\nrate p t 1/3s\nwait 1s\n");
     for since in ["", "wait 7s\n", "close p\nproducer p acks=1\n"] {
-        let mut odds = Odds::new(&format!("{start}{since}"), &Plan { rate: Some(10), ..Plan::RESTART }, Share::ALL).expect("a plan");
+        let mut odds =
+            OddsSampler::new(&format!("{start}{since}"), &OddsPlan { rate: Some(10), ..OddsPlan::RESTART }, Shard::ALL).expect("a plan");
         while odds.outcomes().is_empty() {
             odds.advance(100_000);
         }
@@ -400,9 +413,9 @@ fn the_traffic_of_the_odds_is_the_same_whenever_they_are_asked_for() {
 fn the_bars_are_named_after_the_acks_that_producers_have_now() {
     // Why: after a producer was switched to acks=1, its bars had no heading.
     let settings = |producers: &str| {
-        let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\n{producers}\nwait 1s\n");
-        let mut inquiry = Inquiry::new(Task::Odds { scenario, plan: Plan::RESTART, runs: 1 }).expect("a plan");
-        let Some(News::Counted { counts, .. }) = inquiry.advance(|| 0) else { panic!("no counts") };
+        let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\n{producers}\nwait 1s\n");
+        let mut inquiry = Job::new(JobRequest::Odds { scenario, plan: OddsPlan::RESTART, runs: 1 }).expect("a plan");
+        let Some(JobProgress::Counted { counts, .. }) = inquiry.advance(|| 0) else { panic!("no counts") };
         counts.into_iter().map(|count| count.setting).collect::<Vec<_>>()
     };
     assert_eq!(settings("producer p\nclose p\nproducer p acks=1"), ["acks=1", "acks=all"]);
@@ -422,9 +435,9 @@ fn a_result_says_how_precise_it_is() {
 #[test]
 fn a_rack_is_back_before_its_failure_is_judged() {
     // Why: returning brokers truncate their logs to match the leader's, so a loss may become visible only after they are back.
-    let scenario = format!("cluster brokers=2 racks=a,b {SOON}\ntopic t replicas=1,2\nproducer p linger.ms=0\nwait 2s\n");
-    let plan = Plan { event: Event::RackOutage("a".into()), rate: Some(1) };
-    let mut odds = Odds::new(&scenario, &plan, Share::ALL).expect("a plan");
+    let scenario = format!("cluster brokers=2 racks=a,b {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p linger.ms=0\nwait 2s\n");
+    let plan = OddsPlan { event: Disruption::RackOutage("a".into()), rate: Some(1) };
+    let mut odds = OddsSampler::new(&scenario, &plan, Shard::ALL).expect("a plan");
     while odds.outcomes().is_empty() {
         odds.advance(100_000);
     }
@@ -438,34 +451,34 @@ fn a_rack_is_back_before_its_failure_is_judged() {
 #[test]
 fn the_page_counts_runs_and_opens_one_of_each_kind() {
     // Why: a count alone is not convincing. Users compare the settings, watch a run, and ask when the loss became inevitable.
-    let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nwait 2s\n");
-    let plan = Plan { event: Event::RollingRestart, rate: Some(200) };
-    let mut inquiry = Inquiry::new(Task::Odds { scenario, plan, runs: 12 }).expect("a plan");
+    let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nwait 2s\n");
+    let plan = OddsPlan { event: Disruption::RollingRestart, rate: Some(200) };
+    let mut inquiry = Job::new(JobRequest::Odds { scenario, plan, runs: 12 }).expect("a plan");
     let clock = Cell::new(0);
-    let mut next = |wish: Option<Wish>| {
-        wish.into_iter().for_each(|wish| inquiry.hear(wish));
+    let mut next = |wish: Option<JobControl>| {
+        wish.into_iter().for_each(|wish| inquiry.on_control(wish));
         // The fake clock advances on every read, so that each time slice ends.
         inquiry.advance(|| clock.replace(clock.get() + 20 * MILLISECOND))
     };
-    let Some(News::Counted { counts, goes_on: true }) = next(None) else { panic!("no progress after the first time slice") };
+    let Some(JobProgress::Counted { counts, goes_on: true }) = next(None) else { panic!("no progress after the first time slice") };
     assert!(counts.iter().all(|count| count.runs < 12));
-    assert_eq!(next(Some(Wish::Stop)), None);
-    let mut told = next(Some(Wish::GoOn));
-    while let Some(News::Counted { goes_on: true, .. }) = told {
+    assert_eq!(next(Some(JobControl::Stop)), None);
+    let mut told = next(Some(JobControl::GoOn));
+    while let Some(JobProgress::Counted { goes_on: true, .. }) = told {
         told = next(None);
     }
-    let Some(News::Counted { counts, .. }) = told else { panic!("{told:?}") };
+    let Some(JobProgress::Counted { counts, .. }) = told else { panic!("{told:?}") };
     let [one, all] = &counts[..] else { panic!("{counts:?}") };
     assert_eq!([&*one.setting, &*all.setting], ["acks=1", "acks=all"]);
     assert_eq!([one.runs, all.runs], [12, 12]);
     assert!(!one.lost_at.is_empty() && all.lost_at.is_empty(), "{counts:?}");
 
     for (of, loses) in [(0, true), (1, false)] {
-        let Some(News::Opened(run)) = next(Some(Wish::OpenRun { of, loses })) else { panic!("no run") };
+        let Some(JobProgress::Opened(run)) = next(Some(JobControl::OpenRun { of, loses })) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
         assert_eq!(player.lab.world().ledger.lost().count() > 0, loses, "{}", run.scenario);
         let mut decided = None;
-        while let Some(News::Decided(at)) = next(None) {
+        while let Some(JobProgress::Decided(at)) = next(None) {
             decided = at;
         }
         assert_eq!(decided.is_some(), loses);
@@ -477,21 +490,21 @@ fn the_page_counts_runs_and_opens_one_of_each_kind() {
 fn random_runs_follow_the_ordered_ones() {
     // Why: random runs try cases that the ordered levels don't, such as more faults and other durations. Their findings are shrunk as well.
     let scenario = format!(
-        "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nproduce p t value=x\nwait 2s\n"
+        "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nproduce p t value=x\nwait 2s\n"
     );
-    let report = search(Question { random: 200, ..question(&scenario, &[Kind::Kill], 0) });
+    let report = search(SearchSpec { random: 200, ..search_spec(&scenario, &[FaultKind::Kill], 0) });
     let found = report.found.expect("a run that loses a record");
     assert!(found.steps.len() <= 3, "{:?}", found.steps);
     assert!(report.random.run > 0 && report.levels.len() == 1);
 }
 
 #[test]
-fn what_cannot_be_searched_says_why() {
-    let wrong = |question: Question| Search::new(question, Share::ALL).err();
-    assert!(matches!(wrong(Question::new("")), Some(SearchError::Scenario(ScenarioError { line: 1, .. }))));
-    assert!(matches!(wrong(Question::new("cluster brokers=2\nkil 1")), Some(SearchError::Scenario(ScenarioError { line: 2, .. }))));
-    let usual = Question::new("cluster brokers=2");
-    assert!(matches!(wrong(Question { nodes: vec![NodeSelector::Name("5".into())], ..usual.clone() }), Some(SearchError::Nodes(_))));
-    assert!(matches!(wrong(Question { meanwhile: commands(&["send p t"]), ..usual }), Some(SearchError::Meanwhile(_, _))));
-    assert!(matches!(kafka_playground::search::promise("promise nothing").err(), Some(SearchError::Promise(_, _))));
+fn an_invalid_search_spec_is_rejected_with_a_reason() {
+    let wrong = |question: SearchSpec| FaultSearch::new(question, Shard::ALL).err();
+    assert!(matches!(wrong(SearchSpec::new("")), Some(SearchError::Scenario(ScenarioError { line: 1, .. }))));
+    assert!(matches!(wrong(SearchSpec::new("cluster brokers=2\nkil 1")), Some(SearchError::Scenario(ScenarioError { line: 2, .. }))));
+    let usual = SearchSpec::new("cluster brokers=2");
+    assert!(matches!(wrong(SearchSpec { nodes: vec![NodeSelector::Name("5".into())], ..usual.clone() }), Some(SearchError::Nodes(_))));
+    assert!(matches!(wrong(SearchSpec { meanwhile: commands(&["send p t"]), ..usual }), Some(SearchError::Meanwhile(_, _))));
+    assert!(matches!(kafka_playground::search::parse_promise("promise nothing").err(), Some(SearchError::Promise(_, _))));
 }

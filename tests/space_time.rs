@@ -3,17 +3,19 @@
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::messages::Way;
-use kafka_playground::lab::player::{OPENING, Player};
-use kafka_playground::lab::why::{CauseStep, Question, What, why};
-use kafka_playground::scene::space_time::{DiagramInput, Ignored, SpaceTime, Step, partition, stretches, subject};
-use kafka_playground::scene::timeline::{Chronicle, CloseUp, TimelineInput};
+use kafka_playground::lab::messages::DeliveryStatus;
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, why};
+use kafka_playground::scene::space_time::{
+    DiagramInput, IgnoreReason, NavigationDirection, SpaceTime, default_subject, partition, stretches,
+};
+use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput};
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A planned restart that loses a record with acks=1, because the fetch response reaches the next leader too late (KAFKA-20554).
-pub(crate) const TOO_LATE: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\nwait 3500ms\n\
+pub(crate) const LATE_FETCH_SCENARIO: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\nwait 3500ms\n\
      rate p1 off\nwait 900ms\nsend p1 orders key=apple value=7\nwait 4ms\nstop 1\nwait 3s\n";
 
 fn diagram(lab: &Lab, chain: &[CauseStep]) -> (SpaceTime, Vec<(Micros, Micros)>) {
@@ -26,10 +28,10 @@ fn diagram(lab: &Lab, chain: &[CauseStep]) -> (SpaceTime, Vec<(Micros, Micros)>)
 /// Why: the view exists to explain this loss, and nothing else on the page shows its cause.
 #[test]
 fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
-    let lab = Player::open(TOO_LATE).expect("the scenario").lab;
-    let (of, position) = subject(&lab).expect("a lost record");
+    let lab = Player::open(LATE_FETCH_SCENARIO).expect("the scenario").lab;
+    let (of, position) = default_subject(&lab).expect("a lost record");
     assert_eq!((of.to_string().as_str(), position.offset), ("orders-0", 7));
-    let chain = why(&lab, &Question::Record(of, position));
+    let chain = why(&lab, &WhyTarget::Record(of, position));
     let (run, _) = diagram(&lab, &chain);
     let named = |name: &str| run.lanes.iter().position(|lane| &*lane.name == name).expect("a lane");
     let [p1, first, second] = ["p1", "broker-1", "broker-2"].map(named);
@@ -37,18 +39,21 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     // The message that carried the record is crossed out, and has the number of its step in the causal chain.
     let at = chain
         .iter()
-        .position(|moment| matches!(&moment.what, What::Fact(entry) if matches!(entry.fact, Fact::FetchIgnored { leads: true, .. })));
+        .position(|moment| matches!(&moment.what, CauseKind::Fact(entry) if matches!(entry.fact, Fact::FetchIgnored { leads: true, .. })));
     let place = run.moments[at.expect("the chain has the ignored fetch")].expect("it has a place");
     let line = &run.lines[place.line.expect("a message brought it")];
-    assert_eq!((line.lanes, line.way, line.ignored, line.is_cause), ((first, second), Way::Arrived, Some(Ignored::Leads), true));
-    assert_eq!(line.loads[0].offset, Some(7));
+    assert_eq!(
+        (line.lanes, line.way, line.ignored, line.is_cause),
+        ((first, second), DeliveryStatus::Arrived, Some(IgnoreReason::Leads), true)
+    );
+    assert_eq!(line.records[0].offset, Some(7));
 
     // The receiver was already the leader when the message arrived. During the handover there may be no leader, or two.
     let [old, new] = [first, second].map(|lane| run.lanes[lane].leads.as_slice());
     assert_eq!((old.len(), old[0].epoch, new.len(), new[0].epoch), (1, 0, 1, 1));
     assert!(new[0].from < line.arrives_at && old[0].to < new[0].to && new[0].to == Micros::MAX, "{old:?} {new:?}");
     let late = run.too_late.as_ref().expect("a sentence");
-    assert_eq!((late.by, late.acknowledged), (line.arrives_at - new[0].from, Some(run.lanes[p1].node)));
+    assert_eq!((late.late_by, late.acknowledged), (line.arrives_at - new[0].from, Some(run.lanes[p1].node)));
     let (headline, because) = text::space_time::too_late(Lang::En, lab.world(), late);
     assert_eq!(headline.text(), "broker-2 became the leader 2 ms before orders-0@7 reached it.");
     assert_eq!(because.text(), "A leader does not copy from other brokers, so it ignored the record. p1 still has an ack for it.");
@@ -57,10 +62,10 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
 /// Why: an invented or missing line would teach users the wrong protocol.
 #[test]
 fn lines_are_the_messages_that_travelled() {
-    for scenario in [OPENING, TOO_LATE] {
+    for scenario in [DEFAULT_SCENARIO, LATE_FETCH_SCENARIO] {
         let mut lab = Player::open(scenario).expect("the scenario").lab;
-        let (of, position) = subject(&lab).expect("a record");
-        let chain = why(&lab, &Question::Record(of, position));
+        let (of, position) = default_subject(&lab).expect("a record");
+        let chain = why(&lab, &WhyTarget::Record(of, position));
         let (run, stretches) = diagram(&lab, &chain);
         let nodes: BTreeSet<_> = run.lanes.iter().map(|lane| lane.node).collect();
         let mut travelled = BTreeMap::new();
@@ -89,7 +94,7 @@ fn lines_are_the_messages_that_travelled() {
 
 /// Why: a bar that ends at a fold in the time axis looks like a lost leadership, and a line without an arrowhead looks like a lost message.
 #[test]
-fn what_goes_on_is_shown_to_go_on_in_a_fold() {
+fn leaderships_and_messages_continue_into_folded_time() {
     let scenario = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nwait 2s\non Produce delay response 500ms\n\
          send p1 orders key=a value=1\nwait 3s\n";
     let lab = Player::open(scenario).expect("the scenario").lab;
@@ -108,20 +113,24 @@ fn what_goes_on_is_shown_to_go_on_in_a_fold() {
     let led: Vec<_> = run.lanes.iter().flat_map(|lane| &lane.leads).map(|term| (term.from, term.to)).collect();
     assert_eq!(led, [(sent_at, Micros::MAX)]);
     let ack = run.lines.iter().find(|line| line.api == "Produce" && line.is_response).expect("an ack");
-    assert!(ack.way == Way::Arrived && ack.seen_at > sent_at + 500 * MILLISECOND, "{ack:?}");
+    assert!(ack.way == DeliveryStatus::Arrived && ack.seen_at > sent_at + 500 * MILLISECOND, "{ack:?}");
     assert!(run.lines.iter().all(|line| line.sent_at <= stretches[0].1));
 }
 
 /// Why: keyboard users must be able to reach every message.
 #[test]
 fn arrow_keys_reach_every_message() {
-    let lab = Player::open(TOO_LATE).expect("the scenario").lab;
-    let (of, position) = subject(&lab).expect("a lost record");
-    let (run, _) = diagram(&lab, &why(&lab, &Question::Record(of, position)));
+    let lab = Player::open(LATE_FETCH_SCENARIO).expect("the scenario").lab;
+    let (of, position) = default_subject(&lab).expect("a lost record");
+    let (run, _) = diagram(&lab, &why(&lab, &WhyTarget::Record(of, position)));
     let (mut reached, mut next) = (BTreeSet::new(), vec![(run.lines[0].lanes.0, 0)]);
     while let Some(at) = next.pop() {
         if reached.insert(at) {
-            next.extend([Step::Earlier, Step::Later, Step::Up, Step::Down].into_iter().filter_map(|step| run.step(at, step)));
+            next.extend(
+                [NavigationDirection::Earlier, NavigationDirection::Later, NavigationDirection::Up, NavigationDirection::Down]
+                    .into_iter()
+                    .filter_map(|step| run.navigate(at, step)),
+            );
         }
     }
     let lines: BTreeSet<usize> = reached.into_iter().map(|(_, line)| line).collect();
@@ -131,10 +140,10 @@ fn arrow_keys_reach_every_message() {
 /// Why: the view and the timeline share one playhead, so they must place each instant at the same position.
 #[test]
 fn a_close_up_has_one_scale_and_folds_the_rest() {
-    let lab = Player::open(TOO_LATE).expect("the scenario").lab;
+    let lab = Player::open(LATE_FETCH_SCENARIO).expect("the scenario").lab;
     let (from, width) = (lab.end_at() - 2 * SECOND, 7_000);
     let close_up = CloseUp { stretches: vec![(from, from + 10 * MILLISECOND), (from + SECOND, from + SECOND + 5 * MILLISECOND)], width };
-    let mut chronicle = Chronicle::default();
+    let mut chronicle = TimelineBuilder::default();
     chronicle.follow(lab.facts());
     let run =
         TimelineInput { lab: &lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.end_at(), close_up: Some(&close_up) };

@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::story::article::Article;
-use kafka_playground::story::{Control, Playback, Press, StoryError};
+use kafka_playground::story::{Playback, PlaybackControl, Press, StoryError};
 use kafka_playground::text::Lang;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -35,7 +35,7 @@ fn example() -> Vec<(String, String)> {
 }
 
 /// Parses the example with one replacement in one of its files.
-fn changed(name: &str, from: &str, to: &str) -> Result<Article, StoryError> {
+fn parse_example_with(name: &str, from: &str, to: &str) -> Result<Article, StoryError> {
     let read = |wanted: &str| {
         let (_, text) = example().into_iter().find(|(name, _)| name == wanted)?;
         assert!(wanted != name || text.contains(from), "{name} has no {from:?}");
@@ -84,13 +84,13 @@ fn a_mistake_is_named_with_its_file_and_line() {
         ("spare.txt", "leader=2", "leader=1", "spare.txt:12: found the answer\norders-0 leader=2"),
     ];
     for (file, from, to, expected) in mistakes {
-        let found = changed(file, from, to).err().map(|error| error.to_string()).unwrap_or_default();
+        let found = parse_example_with(file, from, to).err().map(|error| error.to_string()).unwrap_or_default();
         assert!(found.starts_with(expected), "with {to:?} in {file}: {found:?}");
     }
 }
 
 #[test]
-fn a_teacher_s_story_becomes_pages_and_a_mistake_fails_the_build() {
+fn a_teachers_story_becomes_pages_and_a_mistake_fails_the_build() {
     // Teachers start from the guide's example, so it must build as it is.
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("story");
     let (story, site) = (place.join("stories/spare"), place.join("site"));
@@ -122,7 +122,7 @@ fn every_figure_opens_in_the_lab_as_it_is() {
         let mut playback = start(&article, &worded.figure.name);
         for frame in 0..400 {
             if frame % 100 == 10 {
-                let step = if let Some(Control::Step(step)) = playback.control() { step } else { 0 };
+                let step = if let Some(PlaybackControl::Step(step)) = playback.control() { step } else { 0 };
                 playback.press(Press::Action(step)).and_then(|()| playback.press(Press::Answer(0))).expect("a press");
             }
             if frame % 50 == 15 {

@@ -4,18 +4,18 @@
 //! run. These tests ignore that plan, and compare each caption with the picture and the run in every frame.
 
 use crate::story::front_page;
-use kafka_playground::scene::view::{BrokerState, CellView, PartitionView};
+use kafka_playground::scene::view::{BrokerStatus, CellView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use kafka_playground::story::picture::{Load, Picture, Status, Token};
-use kafka_playground::story::{Caption, Control, Moment, Playback, Press, Subject};
+use kafka_playground::story::picture::{FigureView, LastRecordStatus, Token, TokenPayload};
+use kafka_playground::story::{CaptionSubject, CaptionTrigger, FigureCaption, Playback, PlaybackControl, Press};
 use kafka_playground::text::{Lang, reading_time};
 use std::collections::BTreeSet;
 
 /// The longest frame that the page allows. Long frames make the test faster and skip the most states.
 const FRAME: Micros = 100 * MILLISECOND;
 /// The longest real time that a figure may keep playing after a press.
-const LONGEST_PLAY: Micros = 90 * SECOND;
+const MAX_PLAY_DURATION: Micros = 90 * SECOND;
 
 macro_rules! ensure {
     ($holds:expr) => {
@@ -26,16 +26,16 @@ macro_rules! ensure {
 }
 
 /// The contents of a figure in one frame.
-struct Screen<'a> {
+struct FigureFrame<'a> {
     playback: &'a Playback,
-    picture: Picture,
+    picture: FigureView,
     tokens: Vec<Token>,
 }
 
-impl Screen<'_> {
-    fn of(playback: &Playback) -> Screen<'_> {
+impl FigureFrame<'_> {
+    fn of(playback: &Playback) -> FigureFrame<'_> {
         let picture = playback.picture();
-        Screen { playback, tokens: playback.tokens(&picture), picture }
+        FigureFrame { playback, tokens: playback.tokens(&picture), picture }
     }
 
     fn column(&self, partition: i32) -> &PartitionView {
@@ -43,7 +43,7 @@ impl Screen<'_> {
     }
 
     fn is_off(&self, broker: i32) -> bool {
-        let is_drawn_off = self.picture.cluster.broker(broker).expect("a broker in the picture").state == BrokerState::Down;
+        let is_drawn_off = self.picture.cluster.broker(broker).expect("a broker in the picture").state == BrokerStatus::Down;
         assert_eq!(is_drawn_off, !self.playback.lab().world().is_up(NodeId(broker)), "the picture differs from the run");
         is_drawn_off
     }
@@ -61,7 +61,7 @@ impl Screen<'_> {
         self.cells(0, broker).iter().filter(|cell| cell.mark.is_none()).filter_map(|cell| cell.key.as_deref()).collect()
     }
 
-    fn status(&self) -> Option<Status> {
+    fn status(&self) -> Option<LastRecordStatus> {
         self.picture.last_record.as_ref().map(|(_, status)| *status)
     }
 
@@ -70,20 +70,20 @@ impl Screen<'_> {
         let text = self.playback.sentences().joined().text();
         ensure!(!text.is_empty() && !text.contains(['{', '–']) && !text.contains("-1"));
         match self.playback.caption() {
-            Caption::Moment(moment, subject) => {
+            FigureCaption::Moment(moment, subject) => {
                 ensure!(subject.partition == self.picture.lane);
                 if subject.record.is_some() { self.check_record(*moment, subject, is_over) } else { self.check_cluster(*moment, subject) }
             }
-            Caption::Said(key) => self.check_said(key, is_over),
-            Caption::Ask => {
-                ensure!(self.is_off(2) && self.column(0).leader == Some(2) && self.status() == Some(Status::Waiting));
+            FigureCaption::Said(key) => self.check_authored_caption(key, is_over),
+            FigureCaption::Ask => {
+                ensure!(self.is_off(2) && self.column(0).leader == Some(2) && self.status() == Some(LastRecordStatus::Waiting));
                 Ok(())
             }
-            Caption::Blank => Err("no caption".into()),
+            FigureCaption::Blank => Err("no caption".into()),
         }
     }
 
-    fn check_record(&self, moment: Moment, subject: &Subject, is_over: bool) -> Result<(), String> {
+    fn check_record(&self, moment: CaptionTrigger, subject: &CaptionSubject, is_over: bool) -> Result<(), String> {
         let world = self.playback.lab().world();
         let (_, producer) = world.producers().next().expect("a producer");
         // The caption must be about the visitor's last record, and the producer's card must show that record.
@@ -95,21 +95,21 @@ impl Screen<'_> {
         }
         let all = || self.picture.cluster.brokers.iter().map(|broker| broker.id);
         match moment {
-            Moment::Sent => return Ok(()),
-            Moment::Searching => {
-                ensure!(self.status() == Some(Status::Waiting));
+            CaptionTrigger::Sent => return Ok(()),
+            CaptionTrigger::Searching => {
+                ensure!(self.status() == Some(LastRecordStatus::Waiting));
                 return Ok(());
             }
-            Moment::Failed => {
-                ensure!(self.status() == Some(Status::Failed));
+            CaptionTrigger::Failed => {
+                ensure!(self.status() == Some(LastRecordStatus::Failed));
                 return Ok(());
             }
-            Moment::Waiting | Moment::Refused | Moment::Delayed => {
-                ensure!(self.status() == Some(Status::Waiting));
+            CaptionTrigger::Waiting | CaptionTrigger::Refused | CaptionTrigger::Delayed => {
+                ensure!(self.status() == Some(LastRecordStatus::Waiting));
                 let column = subject.partition.map(|partition| self.column(partition));
                 match (moment, column) {
-                    (Moment::Delayed, _) => ensure!(self.is_starting(subject.broker)),
-                    (Moment::Refused, Some(column)) => ensure!(column.under_min_isr && all().any(|id| self.is_off(id))),
+                    (CaptionTrigger::Delayed, _) => ensure!(self.is_starting(subject.broker)),
+                    (CaptionTrigger::Refused, Some(column)) => ensure!(column.under_min_isr && all().any(|id| self.is_off(id))),
                     (_, Some(column)) if column.leader.is_some() => ensure!(column.isr.iter().any(|id| self.is_off(*id))),
                     (_, Some(_)) => ensure!(all().any(|id| self.is_off(id))),
                     (_, None) => ensure!(all().all(|id| self.is_off(id))),
@@ -127,24 +127,24 @@ impl Screen<'_> {
         ensure!(cell(leader).is_none_or(|cell| cell.key == subject.key));
         let followers = || column.replicas.iter().copied().filter(|id| *id != leader && !self.is_fenced(*id));
         match moment {
-            Moment::Appended => {
+            CaptionTrigger::Appended => {
                 ensure!(cell(leader).is_some() || !is_over);
                 // The caption of the figure `copies` says: "It is orange: not safe yet."
                 ensure!(self.playback.figure().name != "copies" || cell(leader).is_none_or(|cell| cell.pending));
             }
-            Moment::Copied => {
+            CaptionTrigger::Copied => {
                 ensure!(cell(leader).is_some() && followers().count() > 0 && followers().all(|id| !self.is_off(id)));
                 ensure!(!is_over || followers().all(|id| cell(id).is_some()));
             }
-            Moment::Committed => {
+            CaptionTrigger::Committed => {
                 ensure!(cell(leader).is_some_and(|cell| !cell.pending || !is_over));
                 ensure!(!is_over || column.isr.iter().all(|id| cell(*id).is_some()));
             }
-            Moment::Delivered => {
+            CaptionTrigger::Delivered => {
                 ensure!(cell(leader).is_some_and(|cell| !cell.pending));
                 let mut positions = self.picture.cluster.consumers().flat_map(|consumer| &consumer.positions);
                 let is_read = positions.all(|position| position.partition != column.partition || position.next > Some(offset));
-                ensure!(!is_over || is_read && self.status() == Some(Status::Stored));
+                ensure!(!is_over || is_read && self.status() == Some(LastRecordStatus::Stored));
             }
             _ => return Err("a caption about the cluster names a record".into()),
         }
@@ -152,10 +152,10 @@ impl Screen<'_> {
     }
 
     fn is_starting(&self, broker: Option<i32>) -> bool {
-        broker.and_then(|id| self.picture.cluster.broker(id)).is_some_and(|broker| broker.state == BrokerState::Starting)
+        broker.and_then(|id| self.picture.cluster.broker(id)).is_some_and(|broker| broker.state == BrokerStatus::Starting)
     }
 
-    fn check_cluster(&self, moment: Moment, subject: &Subject) -> Result<(), String> {
+    fn check_cluster(&self, moment: CaptionTrigger, subject: &CaptionSubject) -> Result<(), String> {
         let (cluster, broker) = (&self.picture.cluster, subject.broker.unwrap_or(-1));
         let is_in_sync = |broker: i32| {
             let has_all = |column: &PartitionView| {
@@ -167,22 +167,24 @@ impl Screen<'_> {
         // The captions claim: "Nothing that was stored is lost."
         ensure!(cluster.health.lost_after_ack == 0);
         match moment {
-            Moment::Silent => ensure!(self.is_off(broker) && !self.is_fenced(broker)),
-            Moment::Fenced | Moment::Down => ensure!(self.is_off(broker) && self.is_fenced(broker)),
-            Moment::Elected => ensure!(!self.is_off(broker) && subject.partition.is_some_and(|of| self.column(of).leader == Some(broker))),
-            Moment::Offline => {
+            CaptionTrigger::Silent => ensure!(self.is_off(broker) && !self.is_fenced(broker)),
+            CaptionTrigger::Fenced | CaptionTrigger::Down => ensure!(self.is_off(broker) && self.is_fenced(broker)),
+            CaptionTrigger::Elected => {
+                ensure!(!self.is_off(broker) && subject.partition.is_some_and(|of| self.column(of).leader == Some(broker)))
+            }
+            CaptionTrigger::Offline => {
                 ensure!(subject.partition.is_some_and(|of| self.column(of).leader.is_none()));
                 ensure!(cluster.brokers.iter().any(|broker| self.is_off(broker.id)));
             }
-            Moment::Starting => ensure!(self.is_starting(subject.broker)),
-            Moment::Behind => ensure!(!self.is_off(broker) && !self.is_starting(subject.broker) && !is_in_sync(broker)),
-            Moment::Synced => ensure!(!self.is_off(broker) && is_in_sync(broker)),
-            Moment::Together | Moment::Apart | Moment::Split => {
+            CaptionTrigger::Starting => ensure!(self.is_starting(subject.broker)),
+            CaptionTrigger::Behind => ensure!(!self.is_off(broker) && !self.is_starting(subject.broker) && !is_in_sync(broker)),
+            CaptionTrigger::Synced => ensure!(!self.is_off(broker) && is_in_sync(broker)),
+            CaptionTrigger::Together | CaptionTrigger::Apart | CaptionTrigger::Split => {
                 let sends = self.playback.lab().world().ledger.sends(cluster.producers[0].node);
                 let partitions: BTreeSet<i32> = sends.rev().take(4).map(|sent| sent.partition.partition).collect();
-                let expected = [(Moment::Together, 1..=1), (Moment::Split, 2..=3), (Moment::Apart, 4..=4)];
+                let expected = [(CaptionTrigger::Together, 1..=1), (CaptionTrigger::Split, 2..=3), (CaptionTrigger::Apart, 4..=4)];
                 ensure!(expected.iter().any(|(of, count)| *of == moment && count.contains(&partitions.len())));
-                ensure!(moment != Moment::Together || partitions.first().copied() == subject.partition);
+                ensure!(moment != CaptionTrigger::Together || partitions.first().copied() == subject.partition);
             }
             _ => return Err("a caption about a record names no record".into()),
         }
@@ -190,7 +192,7 @@ impl Screen<'_> {
     }
 
     /// Checks the claims of the captions that the story's author wrote for specific figures.
-    fn check_said(&self, key: &str, is_over: bool) -> Result<(), String> {
+    fn check_authored_caption(&self, key: &str, is_over: bool) -> Result<(), String> {
         let figure = self.playback.figure();
         let is_acks_1 = figure.choices.get(self.playback.choice()).is_some_and(|choice| choice == "1");
         let leader = self.column(0).leader;
@@ -207,16 +209,18 @@ impl Screen<'_> {
             ("groups", "joined") => ensure!(self.picture.cluster.groups[0].members.iter().map(|member| member.positions.len()).eq([2, 2])),
             ("failover" | "acks", "silence") => ensure!(self.is_off(2) && leader == Some(2)),
             ("failover", "why") => {
-                ensure!(leader == Some(3) && self.keys(3) == ["apple", "lime", "fig"] && self.status() == Some(Status::Stored))
+                ensure!(leader == Some(3) && self.keys(3) == ["apple", "lime", "fig"] && self.status() == Some(LastRecordStatus::Stored))
             }
             ("acks", "cutting") => ensure!(holders.iter().all(|broker| *broker == 2) && (!is_over || holders == [2])),
             ("acks", "stored") => {
-                ensure!(holders == [2] && self.status() == Some(if is_acks_1 { Status::Stored } else { Status::Waiting }))
+                ensure!(
+                    holders == [2] && self.status() == Some(if is_acks_1 { LastRecordStatus::Stored } else { LastRecordStatus::Waiting })
+                )
             }
             ("acks", "after") if is_acks_1 => ensure!(leader == Some(3) && holders == [2]),
             ("acks", "after") => ensure!(leader == Some(3) && (!is_over || holders == [1, 2, 3])),
             ("acks", "returning") => ensure!(leader == Some(3) && !self.is_off(2)),
-            ("acks", "end") if is_acks_1 => ensure!(holders.is_empty() && self.status() == Some(Status::Stored)),
+            ("acks", "end") if is_acks_1 => ensure!(holders.is_empty() && self.status() == Some(LastRecordStatus::Stored)),
             ("acks", "end") => ensure!((1..=3).all(|broker| self.keys(broker) == ["apple", "lime", "plum"])),
             _ => return Err("a sentence whose claim this test doesn't know".into()),
         }
@@ -231,16 +235,16 @@ struct Visit {
     shown_for: Micros,
     /// The presses and waits so far, for failure messages.
     history: String,
-    seen: BTreeSet<Moment>,
+    seen: BTreeSet<CaptionTrigger>,
 }
 
 impl Visit {
     fn verify(&mut self, playback: &Playback, is_over: bool) {
-        if let Err(why) = Screen::of(playback).check(is_over) {
+        if let Err(why) = FigureFrame::of(playback).check(is_over) {
             let (caption, at) = (playback.caption(), playback.lab().now() - kafka_playground::sim::EPOCH);
             panic!("{}: {why}\n{caption:?} at {at}\nafter{}\n{}", playback.figure().name, self.history, playback.lab().scenario_so_far());
         }
-        if let Caption::Moment(moment, _) = playback.caption() {
+        if let FigureCaption::Moment(moment, _) = playback.caption() {
             self.seen.insert(*moment);
         }
     }
@@ -271,16 +275,18 @@ impl Visit {
                 self.shown_for = 0;
                 // The event that the previous caption announced must have happened by now.
                 match self.playback.caption() {
-                    Caption::Moment(moment, subject) if subject.offset.is_some() => {
-                        let checked = Screen::of(&playback).check_record(*moment, subject, true);
+                    FigureCaption::Moment(moment, subject) if subject.offset.is_some() => {
+                        let checked = FigureFrame::of(&playback).check_record(*moment, subject, true);
                         assert_eq!(checked, Ok(()), "{moment:?} did not come true, after{}", self.history);
                     }
-                    Caption::Said(_) if self.playback.lab().now() + 1 >= playback.lab().now() => self.verify(&self.playback.clone(), true),
+                    FigureCaption::Said(_) if self.playback.lab().now() + 1 >= playback.lab().now() => {
+                        self.verify(&self.playback.clone(), true)
+                    }
                     _ => {}
                 }
             }
             // When the figure waits for "Next", the picture must already show the event that the caption describes.
-            let is_over = playback.is_finished() || !playback.needs_frames() && playback.control() == Some(Control::Next);
+            let is_over = playback.is_finished() || !playback.needs_frames() && playback.control() == Some(PlaybackControl::Next);
             self.verify(&playback, is_over);
             self.playback = playback;
         }
@@ -288,7 +294,7 @@ impl Visit {
 }
 
 /// Presses a figure's controls in random order, once per seed. Returns the moments that appeared in captions.
-fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
+fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
     let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start(&front_page(lang), name));
     let figure = starts[0].figure().clone();
     let mut presses: Vec<Press> = (0..figure.actions().len()).map(Press::Action).collect();
@@ -300,14 +306,14 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
         let mut rng = Rng::stream(seed, name);
         let mut below = |count: usize| rng.up_to(count as i64 - 1) as usize;
         let mut playback = starts[below(2)].clone();
-        playback.is_still = below(8) == 0;
+        playback.reduced_motion = below(8) == 0;
         let mut visit = Visit { playback, shown_for: 0, history: format!(" seed {seed}:"), seen };
         for _ in 0..2 + below(11) {
             let offered = match visit.playback.control() {
-                Some(Control::Pause | Control::Resume) => Press::Pause,
-                Some(Control::Skip) => Press::Skip,
-                Some(Control::Next) => [Press::Next, Press::Next, Press::Back][below(3)],
-                Some(Control::Step(step)) => Press::Action(step),
+                Some(PlaybackControl::Pause | PlaybackControl::Resume) => Press::Pause,
+                Some(PlaybackControl::Skip) => Press::Skip,
+                Some(PlaybackControl::Next) => [Press::Next, Press::Next, Press::Back][below(3)],
+                Some(PlaybackControl::Step(step)) => Press::Action(step),
                 None => Press::Answer(below(3)),
             };
             visit.press(if below(4) == 0 { offered } else { presses[below(presses.len())] });
@@ -316,11 +322,11 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
         }
         // After any sequence of presses, the figure must finish with a true caption.
         for _ in 0..50 {
-            visit.watch(LONGEST_PLAY);
+            visit.watch(MAX_PLAY_DURATION);
             match visit.playback.control() {
                 _ if visit.playback.is_finished() => break,
-                Some(Control::Resume) => visit.press(Press::Pause),
-                Some(Control::Next) => visit.press(Press::Next),
+                Some(PlaybackControl::Resume) => visit.press(Press::Pause),
+                Some(PlaybackControl::Next) => visit.press(Press::Next),
                 None => visit.press(Press::Answer(0)),
                 _ => panic!("{name} plays for too long, after{}", visit.history),
             }
@@ -333,7 +339,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
 
 #[test]
 fn the_first_screen_tells_the_truth() {
-    use Moment::*;
+    use CaptionTrigger::*;
     let seen = visit("first", 0..1_000);
     // All these moments must appear. Otherwise the random presses cover too little to prove anything.
     let expected = [
@@ -341,7 +347,7 @@ fn the_first_screen_tells_the_truth() {
     ];
     assert_eq!(
         expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(),
-        [] as [&Moment; 0],
+        [] as [&CaptionTrigger; 0],
         "these moments never appeared"
     );
 }
@@ -368,9 +374,9 @@ fn ten_quick_clicks_make_ten_records_flow() {
             playback.press(Press::Choose(frame / 10 % 4)).and_then(|()| playback.press(Press::Action(0))).expect("a press");
         }
         playback.frame(16_667);
-        let screen = Screen::of(&playback);
+        let screen = FigureFrame::of(&playback);
         for token in screen.tokens.iter().filter(|token| screen.picture.cluster.consumer(token.to).is_some()) {
-            if let Load::Records { partition, offset: Some(first), keys, .. } = &token.load {
+            if let TokenPayload::Records { partition, offset: Some(first), keys, .. } = &token.load {
                 flown.extend((*first..).take(keys.len()).map(|offset| (token.to, *partition, offset)));
             }
         }
@@ -380,15 +386,15 @@ fn ten_quick_clicks_make_ten_records_flow() {
 }
 
 #[test]
-fn a_delivered_record_is_not_told_again_after_an_election() {
+fn a_delivered_record_is_not_narrated_again_after_an_election() {
     // With the exact presses that the page suggests, the election's caption was once replaced by a caption about the earlier record.
     let playback = crate::story::start(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
     for press in [Press::Action(0), Press::Switch(2)] {
         visit.press(press);
-        visit.watch(LONGEST_PLAY);
+        visit.watch(MAX_PLAY_DURATION);
     }
-    assert!(matches!(visit.playback.caption(), Caption::Moment(Moment::Elected, _)), "{:?}", visit.playback.caption());
+    assert!(matches!(visit.playback.caption(), FigureCaption::Moment(CaptionTrigger::Elected, _)), "{:?}", visit.playback.caption());
 }
 
 #[test]
@@ -399,7 +405,7 @@ fn a_producer_that_gives_up_says_so() {
     let presses = [Press::Action(0), Press::Switch(2), Press::Switch(3), Press::Switch(1), Press::Action(0)];
     for press in presses.into_iter().chain([Press::Switch(3); 40]) {
         visit.press(press);
-        visit.watch(LONGEST_PLAY);
+        visit.watch(MAX_PLAY_DURATION);
     }
-    assert!(visit.seen.contains(&Moment::Failed));
+    assert!(visit.seen.contains(&CaptionTrigger::Failed));
 }

@@ -1,6 +1,6 @@
 //! Tests text formatting in both languages: Korean particles depend on the preceding sound, and templates show every argument.
 
-use kafka_playground::text::{Arg, Kind, Lang, Particle, Term, clock, clock_short, fill, local_time, particle, span, speed};
+use kafka_playground::text::{Arg, Lang, Particle, PieceStyle, Term, clock, clock_short, fill, local_time, particle, span, speed};
 
 #[test]
 fn particles_follow_the_last_sound() {
@@ -33,12 +33,12 @@ fn a_template_keeps_names_and_their_particles_together() {
     // Korean never breaks a line between a name and its particle.
     let told = fill("%0|이 `kill 1`을 %1.", &[Arg::Broker(2), Arg::Text(&3)]);
     assert_eq!(told.text(), "broker-2가 kill 1을 3.");
-    assert_eq!((told.0[0].text.as_str(), told.0[0].tail.as_str(), told.0[0].kind), ("broker-2", "가", Kind::Name));
-    assert_eq!((told.0[2].text.as_str(), told.0[2].tail.as_str(), told.0[2].kind), ("kill 1", "을", Kind::Code));
+    assert_eq!((told.0[0].text.as_str(), told.0[0].tail.as_str(), told.0[0].kind), ("broker-2", "가", PieceStyle::Name));
+    assert_eq!((told.0[2].text.as_str(), told.0[2].tail.as_str(), told.0[2].kind), ("kill 1", "을", PieceStyle::Code));
 }
 
 #[test]
-fn one_thing_is_not_many() {
+fn a_count_of_one_uses_the_singular() {
     // "1 partitions" makes a reader doubt the number itself.
     let told = |count| fill("%0 partition|s × **%1 replica|s**", &[Arg::Text(&count), Arg::Text(&3)]).text();
     assert_eq!((told(1), told(21)), ("1 partition × 3 replicas".to_owned(), "21 partitions × 3 replicas".to_owned()));
@@ -49,8 +49,8 @@ fn bold_words_may_wrap_and_names_may_not() {
     // A whole question is shown in bold below the scene, where it needs two lines.
     let told = fill("**broker-2**가 `orders-1`을 이끕니다. **다음 리더는 누구일까요?**", &[]);
     let pieces: Vec<_> = told.0.iter().map(|piece| (piece.kind, piece.text.as_str(), piece.tail.as_str())).collect();
-    assert_eq!(pieces[0], (Kind::Name, "broker-2", "가"));
-    assert_eq!(pieces.last(), Some(&(Kind::Strong, "다음 리더는 누구일까요?", "")));
+    assert_eq!(pieces[0], (PieceStyle::Name, "broker-2", "가"));
+    assert_eq!(pieces.last(), Some(&(PieceStyle::Strong, "다음 리더는 누구일까요?", "")));
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn times_and_speeds_print_as_designed() {
 }
 
 #[test]
-fn the_browser_s_language_is_understood() {
+fn browser_language_tags_are_parsed() {
     // `kok` is Konkani, not Korean.
     assert_eq!(
         [Lang::from_tag("ko-KR"), Lang::from_tag("ko"), Lang::from_tag("kok-IN"), Lang::from_tag("en-US")],
@@ -84,10 +84,10 @@ fn the_browser_s_language_is_understood() {
 }
 
 #[test]
-fn kafka_s_words_are_found_where_they_stand() {
+fn kafka_terms_are_found_in_text() {
     // Why: terms such as ISR and epoch are explained on hover, focus and tap. A missed term gets no explanation, and a partly marked word
     // looks broken.
-    let marked = |text| Term::marked(text).into_iter().filter_map(|(word, term)| Some((word, term?))).collect::<Vec<_>>();
+    let marked = |text| Term::split_marked(text).into_iter().filter_map(|(word, term)| Some((word, term?))).collect::<Vec<_>>();
     assert_eq!(
         marked("broker-2 leads in leader epoch 3; the ISR is 1,3, and its ISR may grow."),
         [("leader epoch", Term::LeaderEpoch), ("ISR", Term::Isr)]
@@ -99,7 +99,7 @@ fn kafka_s_words_are_found_where_they_stand() {
     assert_eq!(marked("A package is unfencedly slack."), []);
     // Concatenating the pieces gives the original text.
     for text in ["", "ISR", "The high watermark", "epoch epoch 에포크입니다"] {
-        assert_eq!(Term::marked(text).into_iter().map(|(piece, _)| piece).collect::<String>(), text);
+        assert_eq!(Term::split_marked(text).into_iter().map(|(piece, _)| piece).collect::<String>(), text);
     }
     assert_eq!(
         [Term::named("HW"), Term::named("로그 끝"), Term::named("isr"), Term::named("name")],

@@ -1,17 +1,17 @@
 //! Tests twins, which repeat a run with one change: the first difference between the two runs, and their outcomes.
 
-use crate::stock_clients::{Server, produce};
+use crate::stock_clients::{TestServer, produce};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::alternatives::{Alternatives, Sort};
+use kafka_playground::lab::alternatives::{Alternatives, ChangeKind};
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::comparison::{Comparison, Contrast, Difference, Heard, Side};
-use kafka_playground::lab::pair::Pair;
-use kafka_playground::lab::player::{OPENING, Player};
-use kafka_playground::lab::twin::{Stopped, Twin};
-use kafka_playground::scene::difference::{Difference as Colours, Differs, Pictured};
-use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{ViewOptions, ends, view};
+use kafka_playground::lab::comparison::{Comparison, DifferenceKind, RunDifference, RunDigest, Side};
+use kafka_playground::lab::pair::TwinPair;
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
+use kafka_playground::lab::twin::{Twin, TwinStopReason};
+use kafka_playground::scene::difference::{RecordDifference, SceneDifference as Colours, WorldWithView};
+use kafka_playground::scene::memory::SceneHistory;
+use kafka_playground::scene::read::{ViewOptions, max_end_offsets, view};
 use kafka_playground::sim::SECOND;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, twin as say};
@@ -19,13 +19,13 @@ use kafka_playground::world::canon;
 use kafka_playground::world::command::Command;
 use std::collections::BTreeMap;
 
-fn lived(scenario: &str) -> Lab {
+fn run_scenario(scenario: &str) -> Lab {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
 fn twin(lab: &Lab, change: &str) -> Twin {
     let change = Change::parse(change, lab.commands()).unwrap_or_else(|error| panic!("{change}: {error}"));
-    let twin = Twin::whole(lab, change).expect("the change applies to this run");
+    let twin = Twin::simulate_to_playhead(lab, change).expect("the change applies to this run");
     assert_eq!(twin.stopped, None, "{}", twin.change);
     twin
 }
@@ -52,7 +52,7 @@ fn twins_without_a_change_never_differ() {
     // Why: every difference is attributed to the change. So a change without effect must give no difference, wherever the twin starts and
     // however the playhead moves.
     for seed in 0..6 {
-        let mut lab = lived(&random_run(seed));
+        let mut lab = run_scenario(&random_run(seed));
         let end = lab.now();
         let change =
             Change::setting(["seed", "linger.ms"][seed as usize % 2].to_owned() + &format!("={}", if seed % 2 == 0 { seed } else { 0 }));
@@ -68,15 +68,15 @@ fn twins_without_a_change_never_differ() {
         while twin.follow(&lab, 100) {}
         assert!(lab.all_facts().iter().eq(twin.lab.all_facts()), "seed {seed}: every fact is the same, with its time");
         let compared = twin.compare(&lab);
-        assert_eq!((&compared.differences[..], compared.outcomes[0]), (&[][..], compared.outcomes[1]), "seed {seed}");
+        assert_eq!((&compared.differences[..], compared.metrics[0]), (&[][..], compared.metrics[1]), "seed {seed}");
     }
 }
 
 #[test]
-fn a_dead_leader_is_no_leader() {
+fn a_partition_with_a_dead_leader_counts_as_leaderless() {
     // Why: the nine seconds until the controller fences the dead leader are the main difference between a crash and a planned stop.
-    let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 20s\n");
-    let [killed, stopped] = twin(&lab, "stop 1 instead of kill 1").compare(&lab).outcomes.map(|outcome| outcome.leaderless);
+    let lab = run_scenario("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 20s\n");
+    let [killed, stopped] = twin(&lab, "stop 1 instead of kill 1").compare(&lab).metrics.map(|outcome| outcome.leaderless);
     let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().rfind(|entry| is_it(&entry.fact)).expect("the fact").at;
     assert_eq!(killed, at(|fact| matches!(fact, Fact::BecameLeader { .. })) - at(|fact| *fact == Fact::Killed));
     assert!(killed > 7 * SECOND && stopped < SECOND / 10, "{killed} and {stopped}");
@@ -86,7 +86,9 @@ fn a_dead_leader_is_no_leader() {
 fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
     // Why: when broker 2 resumes, it becomes leader and then follower in one instant. That once started a leaderless period, although
     // broker 3 was the leader.
-    let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n");
+    let lab = run_scenario(
+        "cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n",
+    );
     let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().find(|entry| is_it(&entry.fact)).expect("the fact").at;
     let [deposed, next] = [
         at(|fact| matches!(fact, Fact::BecameLeader { leader_epoch: 1, .. })),
@@ -98,7 +100,7 @@ fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
 
 /// Counts the facts of a run, keyed by their text without times, batches and epochs. Returns the count before the instant `before`, and the
 /// total.
-fn counted(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
+fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];
     let mut counts: BTreeMap<String, (usize, usize)> = BTreeMap::new();
     for entry in lab.all_facts() {
@@ -129,14 +131,14 @@ fn the_first_difference_is_the_earliest_that_the_facts_show() {
     // occur in the other run, at any time.
     let mut found = 0;
     for seed in 0..10 {
-        let lab = lived(&random_run(seed));
+        let lab = run_scenario(&random_run(seed));
         let act = lab.commands()[7].command.to_string();
         for change in ["acks=all", "acks=1", "min.insync.replicas=3", "seed=99", &format!("without {act}")] {
             let twin = twin(&lab, change);
             let compared = twin.compare(&lab);
             let first = compared.differences.first();
             let before = first.map_or(lab.now() - SECOND, |first| first.entry.at);
-            let both = [counted(&lab, before), counted(&twin.lab, before)];
+            let both = [count_facts(&lab, before), count_facts(&twin.lab, before)];
             for (side, other) in [(0, 1), (1, 0)] {
                 for (words, (early, _)) in &both[side] {
                     let there = both[other].get(words).map_or(0, |(_, all)| *all);
@@ -158,27 +160,27 @@ const LOST: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.in
 #[test]
 fn acks_all_would_have_kept_the_record() {
     // Why: this is the main use case of the comparison. It must show correctly which record was lost, and why the twin kept it.
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     let twin = twin(&lab, "acks=all");
     let compared = twin.compare(&lab);
-    assert_eq!(compared.outcomes.map(|outcome| (outcome.acknowledged, outcome.lost)), [(2, 1), (2, 0)]);
-    let Some(Difference { side: Side::A, contrast: Contrast::EarlyAck, .. }) = compared.differences.first() else {
+    assert_eq!(compared.metrics.map(|outcome| (outcome.acknowledged, outcome.lost)), [(2, 1), (2, 0)]);
+    let Some(RunDifference { side: Side::A, kind: DifferenceKind::EarlyAck, .. }) = compared.differences.first() else {
         panic!("{:?}", compared.differences)
     };
     let (headline, because) = say::difference(Lang::En, [&lab, &twin.lab], &compared.differences[0]);
     assert_eq!(headline.text(), "Only in A does p1 get an ack before the record is committed: orders-0@0.");
     assert_eq!(because.text(), "With acks=1, a leader doesn't wait for its followers.");
     // The twin is an independent run, and its scenario opens like any other.
-    assert_eq!(lived(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash());
+    assert_eq!(run_scenario(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash());
 }
 
 #[test]
-fn a_record_that_was_kept_says_what_kept_it() {
+fn the_comparison_explains_how_the_twin_kept_the_record() {
     // Why: an early ack alone doesn't explain the loss to a new user. The explanation needs both runs: a producer retries only records that
     // have no ack.
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     let kept_by = |twin: &Twin| {
-        let is_it = |difference: &Difference| matches!(difference.contrast, Contrast::SentAgain(_));
+        let is_it = |difference: &RunDifference| matches!(difference.kind, DifferenceKind::SentAgain(_));
         twin.compare(&lab).differences.into_iter().find(is_it)
     };
     let all = twin(&lab, "acks=all");
@@ -195,35 +197,35 @@ fn records_of_overlapping_commands_differ_in_their_order_alone() {
     // run.
     let set_up =
         "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 linger.ms=0\n@4 produce p1 orders key=lemon value=1 count=6\n";
-    let contrasts = |lab: &Lab| -> Vec<Contrast> {
-        twin(lab, "acks=1").compare(lab).differences.into_iter().map(|difference| difference.contrast).collect()
+    let contrasts = |lab: &Lab| -> Vec<DifferenceKind> {
+        twin(lab, "acks=1").compare(lab).differences.into_iter().map(|difference| difference.kind).collect()
     };
-    assert_eq!(contrasts(&lived(&format!("{set_up}@9\n"))), [Contrast::EarlyAck]);
+    assert_eq!(contrasts(&run_scenario(&format!("{set_up}@9\n"))), [DifferenceKind::EarlyAck]);
     let overlapping = "@4.020 produce p1 orders key=lemon value=2 count=6\n@4.033 produce p1 orders key=apple value=3 count=6\n@9\n";
-    let found = contrasts(&lived(&format!("{set_up}{overlapping}")));
-    assert!(matches!(found[..], [Contrast::EarlyAck, Contrast::Order { is_sent_so: true, .. }]), "{found:?}");
+    let found = contrasts(&run_scenario(&format!("{set_up}{overlapping}")));
+    assert!(matches!(found[..], [DifferenceKind::EarlyAck, DifferenceKind::Order { is_send_order_different: true, .. }]), "{found:?}");
 }
 
 #[test]
 fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
     // Why: the twin used to get the commands of the first six seconds all at once, so the old Kafka version seemed to acknowledge fewer
     // records.
-    let lab = lived("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 2/s\nwait 3250ms\nrate p off\nwait 9s");
+    let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 2/s\nwait 3250ms\nrate p off\nwait 9s");
     for profile in ["profile=3.9-zk", "profile=2.3-zk"] {
-        let outcomes = twin(&lab, profile).compare(&lab).outcomes;
+        let outcomes = twin(&lab, profile).compare(&lab).metrics;
         assert_eq!(outcomes.map(|outcome| outcome.acknowledged), [7, 7], "{profile}");
     }
 }
 
 #[test]
-fn the_set_up_of_a_twin_is_nobodys_act() {
+fn the_setup_of_a_twin_does_not_count_as_user_actions() {
     // Why: a user who keeps the twin must find only their own actions on its timeline, and Undo must stop at the same point as before.
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     for change in ["acks=all", "min.insync.replicas=1", "profile=3.9-zk", "brokers=4"] {
         let twin = twin(&lab, change);
-        assert_eq!(twin.lab.opening(), lab.opening(), "{change}");
+        assert_eq!(twin.lab.setup_len(), lab.setup_len(), "{change}");
         // The twin is saved as scenario text, in which the setup commands have explicit instants.
-        assert_eq!(lived(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash(), "{change}");
+        assert_eq!(run_scenario(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash(), "{change}");
     }
 }
 
@@ -231,11 +233,11 @@ fn the_set_up_of_a_twin_is_nobodys_act() {
 fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
     let worlds = runs.map(Lab::world);
     let views = runs.map(|run| {
-        let mut memory = Memory::default();
+        let mut memory = SceneHistory::default();
         memory.follow(run.facts());
-        view(run.world(), &memory, &ViewOptions { ends: ends(worlds), ..ViewOptions::default() })
+        view(run.world(), &memory, &ViewOptions { aligned_end_offsets: max_end_offsets(worlds), ..ViewOptions::default() })
     });
-    let [a, b] = [0, 1].map(|side| Pictured { world: worlds[side], view: &views[side] });
+    let [a, b] = [0, 1].map(|side| WorldWithView { world: worlds[side], view: &views[side] });
     [Colours::new(a, b), Colours::new(b, a)]
 }
 
@@ -245,7 +247,7 @@ fn only_what_differs_has_colour() {
     // the other run.
     let mut filled = 0;
     for seed in 0..4 {
-        let mut lab = lived(&random_run(seed));
+        let mut lab = run_scenario(&random_run(seed));
         let end = lab.now();
         let (mut same, mut other) = (twin(&lab, &format!("seed={seed}")), twin(&lab, "without rate p t 5/s key=a,b,c,d"));
         let mut late = twin(&lab, "retries=0");
@@ -258,7 +260,7 @@ fn only_what_differs_has_colour() {
             for there in [&other.lab, &late.lab] {
                 let [here, _] = colours([&lab, there]);
                 for ((broker, partition), replica) in here.replicas.iter() {
-                    for (offset, _) in replica.records.iter().filter(|(_, differs)| **differs == Differs::OnlyHere) {
+                    for (offset, _) in replica.records.iter().filter(|(_, differs)| **differs == RecordDifference::OnlyHere) {
                         let log = lab.world().brokers[broker].log(partition).expect("it is shown");
                         let record = log.batches(*offset, offset + 1).flat_map(|batch| batch.iter()).find(|(at, _)| at == offset);
                         let id = record.expect("it is shown").1.id;
@@ -277,7 +279,7 @@ fn only_what_differs_has_colour() {
 #[test]
 fn the_record_that_was_kept_stands_out() {
     // Why: this is the picture that answers "what if it had been acks=all?".
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     let twin = twin(&lab, "acks=all");
     let [here, there] = colours([&lab, &twin.lab]);
     let only = |of: &Colours| -> Vec<(i32, i64)> {
@@ -285,19 +287,19 @@ fn the_record_that_was_kept_stands_out() {
             .replicas
             .iter()
             .flat_map(|((broker, _), replica)| replica.records.iter().map(move |(offset, differs)| (broker, offset, differs)));
-        records.filter(|(.., differs)| **differs == Differs::OnlyHere).map(|(broker, offset, _)| (*broker, *offset)).collect()
+        records.filter(|(.., differs)| **differs == RecordDifference::OnlyHere).map(|(broker, offset, _)| (*broker, *offset)).collect()
     };
     assert_eq!((only(&here), only(&there)), (vec![], vec![(1, 1), (2, 1), (3, 1)]));
     assert_eq!([here.sends.len(), there.sends.len()], [1, 1], "it was lost here, and acknowledged there");
 }
 
 #[test]
-fn a_pair_is_compared_as_far_as_it_was_lived() {
+fn a_pair_is_compared_up_to_the_end_of_the_recording() {
     // Why: a user who rewinds to one difference still wants to see the later ones. A command applied there starts a new run, which must be
     // compared again.
-    let mut lab = lived(LOST);
-    let mut pair = Pair::new(&lab, Change::setting("acks=all")).expect("a producer");
-    let settle = |pair: &mut Pair, lab: &Lab| while pair.follow(lab, 500) || pair.compare(lab, 500) {};
+    let mut lab = run_scenario(LOST);
+    let mut pair = TwinPair::new(&lab, Change::setting("acks=all")).expect("a producer");
+    let settle = |pair: &mut TwinPair, lab: &Lab| while pair.follow(lab, 500) || pair.compare(lab, 500) {};
     settle(&mut pair, &lab);
     let all = pair.differences().to_vec();
     assert_eq!(all, twin(&lab, "acks=all").compare(&lab).differences);
@@ -305,7 +307,7 @@ fn a_pair_is_compared_as_far_as_it_was_lived() {
     lab.seek(first);
     settle(&mut pair, &lab);
     assert_eq!((pair.differences(), pair.twin.lab.now()), (&all[..], first));
-    assert!(pair.next(first).is_some_and(|next| next.entry.at > first));
+    assert!(pair.next_difference(first).is_some_and(|next| next.entry.at > first));
     lab.apply(&Command::parse("kill 2").expect("a command")).expect("it runs");
     lab.advance_to(first + 5 * SECOND, usize::MAX);
     settle(&mut pair, &lab);
@@ -316,27 +318,27 @@ fn a_pair_is_compared_as_far_as_it_was_lived() {
 #[test]
 fn every_alternative_is_tried() {
     // Why: the panel shows the result of each alternative before the user opens it.
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     let mut all = Alternatives::new(&lab);
     while all.advance(500) {}
     let lost = |change: &str| {
         let row = all.rows.iter().find(|row| row.change.to_string() == change).unwrap_or_else(|| panic!("{change} is missing"));
-        row.result.as_ref().expect("it was tried").as_ref().map(|compared| compared.outcomes[1].lost)
+        row.result.as_ref().expect("it was tried").as_ref().map(|compared| compared.metrics[1].lost)
     };
-    assert_eq!(all.outcome().lost, 1);
+    assert_eq!(all.metrics().lost, 1);
     assert_eq!([lost("acks=all"), lost("min.insync.replicas=3"), lost("without kill 1")], [Ok(0), Ok(1), Ok(0)]);
-    assert!(all.rows.iter().filter(|row| row.sort == Sort::Chance).all(|row| lost(&row.change.to_string()) == Ok(1)));
+    assert!(all.rows.iter().filter(|row| row.sort == ChangeKind::Chance).all(|row| lost(&row.change.to_string()) == Ok(1)));
     assert!(all.rows.iter().any(|row| row.change.to_string() == "profile=3.9-zk"));
 }
 
 #[test]
-fn only_the_user_s_commands_are_left_out() {
+fn only_the_users_own_commands_are_offered_for_removal() {
     // Why: the opening scene used to offer "without produce p1 orders …", and a change of acks offered "without close p1". The user had
     // entered neither command.
     let offered = |lab: &Lab| -> Vec<String> {
-        Alternatives::new(lab).rows.iter().filter(|row| row.sort == Sort::Act).map(|row| row.change.to_string()).collect()
+        Alternatives::new(lab).rows.iter().filter(|row| row.sort == ChangeKind::Act).map(|row| row.change.to_string()).collect()
     };
-    let mut lab = lived(OPENING);
+    let mut lab = run_scenario(DEFAULT_SCENARIO);
     assert_eq!(offered(&lab), [""; 0]);
     for line in ["close p1", "producer p1 acks=1", "rate p1 orders 1/s", "send p1 orders value=mine"] {
         lab.apply(&Command::parse(line).expect("a command")).expect("it runs");
@@ -351,12 +353,12 @@ fn the_first_difference_stays_when_a_new_leader_commits_again() {
     // the first difference vanished while the user watched.
     let before = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 2s\nsend p t value=a\nwait 100ms\n";
     let first = |scenario: &str| {
-        let lab = lived(scenario);
+        let lab = run_scenario(scenario);
         let differences = twin(&lab, "acks=all").compare(&lab).differences;
-        differences.first().map(|first| (first.side, first.contrast.clone(), first.entry.at))
+        differences.first().map(|first| (first.side, first.kind.clone(), first.entry.at))
     };
     let expected = first(&format!("{before}wait 2s\n"));
-    assert!(matches!(expected, Some((Side::A, Contrast::EarlyAck, _))), "{expected:?}");
+    assert!(matches!(expected, Some((Side::A, DifferenceKind::EarlyAck, _))), "{expected:?}");
     assert_eq!(first(&format!("{before}stop 1\nwait 5s\n")), expected);
 }
 
@@ -364,13 +366,13 @@ fn the_first_difference_stays_when_a_new_leader_commits_again() {
 fn two_recordings_name_the_acks_that_were_changed() {
     // Why: both runs got the same ack, but the comparison used to report it as unique to each run.
     let [before, after] = [1, -1].map(|acks| {
-        let mut server = Server::new();
+        let mut server = TestServer::new();
         server.connect(1, "shop", 1);
         server.request(1, 1, produce(acks, &["apple=1"]));
         server.run(3 * SECOND);
-        server.opened()
+        server.open_recording()
     });
-    let comparison = Comparison::new([&Heard::of(&before), &Heard::of(&after)], &Default::default());
+    let comparison = Comparison::new([&RunDigest::of(&before), &RunDigest::of(&after)], &Default::default());
     let said = say::comparison(Lang::En, [&before, &after], &comparison, 9).join("\n");
     assert!(said.contains("Only in A does shop write with acks=1.") && said.contains("Only in B does shop write with acks=all."), "{said}");
     assert!(!said.contains("gets the ack"), "{said}");
@@ -379,20 +381,20 @@ fn two_recordings_name_the_acks_that_were_changed() {
 #[test]
 fn what_cannot_be_compared_is_refused_with_its_reason() {
     // Why: a comparison of two unrelated runs would look like a meaningful result.
-    let lab = lived(LOST);
+    let lab = run_scenario(LOST);
     let error = |line: &str| Change::parse(line, lab.commands()).expect_err(line).to_string();
     assert!(error("akcs=all").contains("expected a setting of this run"), "{}", error("akcs=all"));
     assert!(error("without kill 2").contains("expected a command of this run"), "{}", error("without kill 2"));
     assert!(error("acks=9").contains("one of"), "{}", error("acks=9"));
     assert!(error("profile=9").contains("one of"), "{}", error("profile=9"));
-    let refused = Twin::whole(&lab, Change::setting("acks=9")).expect("a producer").stopped;
-    assert!(matches!(refused, Some(Stopped::Refused(_))), "{refused:?}");
-    let other = lived("cluster brokers=1\ntopic invoices\n");
-    let nothing = Comparison::is_possible([&lab, &other]).expect_err("no topic in common");
+    let refused = Twin::simulate_to_playhead(&lab, Change::setting("acks=9")).expect("a producer").stopped;
+    assert!(matches!(refused, Some(TwinStopReason::Refused(_))), "{refused:?}");
+    let other = run_scenario("cluster brokers=1\ntopic invoices\n");
+    let nothing = Comparison::check_comparable([&lab, &other]).expect_err("no topic in common");
     assert!(say::nothing_in_common(Lang::En, &nothing).text().contains("A has the topics orders, and B has invoices"));
     // The same test before and after a change of the application.
-    let after = lived(&LOST.replace("acks=1", "acks=all").replace("seed=1", "seed=2"));
-    let compared = Comparison::new([&Heard::of(&lab), &Heard::of(&after)], &Default::default());
-    assert_eq!(compared.outcomes.map(|outcome| outcome.lost), [1, 0]);
+    let after = run_scenario(&LOST.replace("acks=1", "acks=all").replace("seed=1", "seed=2"));
+    let compared = Comparison::new([&RunDigest::of(&lab), &RunDigest::of(&after)], &Default::default());
+    assert_eq!(compared.metrics.map(|outcome| outcome.lost), [1, 0]);
     assert!(!compared.differences.is_empty());
 }

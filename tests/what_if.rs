@@ -4,25 +4,25 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::storm::Storm;
-use kafka_playground::lab::what_if::{Failure, FailureMode, Fork, Outcome, Table};
-use kafka_playground::scene::summary::{Summary, outage};
+use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, WhatIfTable};
+use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::world::account::{Client, Report, Tally, Wait};
+use kafka_playground::world::account::{AccountReport, ClientStats, ClientWait, ReportedClient};
 use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-fn lived(scenario: &str) -> Lab {
+fn run_scenario(scenario: &str) -> Lab {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}")).lab
 }
 
-fn give(lab: &mut Lab, line: &str) {
+fn apply_line(lab: &mut Lab, line: &str) {
     let command = Command::parse(line).unwrap_or_else(|error| panic!("{line}: {error}"));
     lab.apply(&command).unwrap_or_else(|refusal| panic!("{line}: {refusal:?}"));
 }
 
-fn outcome(lab: &Lab, failure: Failure, brokers: &[i32]) -> Outcome {
+fn outcome(lab: &Lab, failure: BrokerFailure, brokers: &[i32]) -> FailureImpact {
     let mut fork = Fork::new(lab.world(), failure, brokers);
     loop {
         if let Some(outcome) = fork.advance(100_000) {
@@ -31,64 +31,64 @@ fn outcome(lab: &Lab, failure: Failure, brokers: &[i32]) -> Outcome {
     }
 }
 
-fn of<'a>(report: &'a Report, name: &str) -> &'a Tally {
+fn tally_of<'a>(report: &'a AccountReport, name: &str) -> &'a ClientStats {
     &report.clients.iter().find(|client| &*client.name == name).unwrap_or_else(|| panic!("no {name}")).tally
 }
 
-fn seconds(wait: &Option<Wait>) -> i64 {
-    wait.as_ref().map_or(0, |wait| wait.lasts() / SECOND)
+fn seconds(wait: &Option<ClientWait>) -> i64 {
+    wait.as_ref().map_or(0, |wait| wait.duration() / SECOND)
 }
 
 /// Applies the commands of a table row to the real run, and returns the report that the page shows afterwards.
-fn really(lab: &mut Lab, failure: Failure, brokers: &[i32], until: Micros) -> Report {
+fn apply_failure(lab: &mut Lab, failure: BrokerFailure, brokers: &[i32], until: Micros) -> AccountReport {
     let first = lab.commands().len();
     for command in failure.commands(lab.world(), brokers) {
-        give(lab, &command.to_string());
+        apply_line(lab, &command.to_string());
     }
     // Advance in frames, as the page does.
     while lab.now() < until {
         let next = (lab.now() + 333_333).min(until);
         assert!(lab.advance_to(next, usize::MAX));
     }
-    Summary::default().follow(lab, first).expect("a report")
+    ImpactTracker::default().follow(lab, first).expect("a report")
 }
 
 #[test]
-fn a_row_says_what_then_happens() {
+fn a_row_predicts_the_real_outcome() {
     // Why: "nothing acknowledged would be lost" must not be followed by 27 lost records, whatever state the cluster is in.
     let seeds = std::env::var("SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(24);
     let (mut lost, mut waited) = (0, 0);
     for seed in 0..seeds {
         let mut storm = Storm::new(seed).unwrap_or_else(|why| panic!("{why}"));
         storm.inject_faults(1_500 + seed % 7 * 500).unwrap_or_else(|why| panic!("{why}"));
-        let mut lab = lived(&storm.script);
+        let mut lab = run_scenario(&storm.script);
         let mut rng = Rng::stream(seed, "what if");
         let mode = [FailureMode::Crash, FailureMode::PowerLoss, FailureMode::DiskLoss, FailureMode::CutOff][rng.below(4) as usize];
-        let failure = Failure { mode, lasts: [Some(20 * SECOND), Some(60 * SECOND), None][rng.below(3) as usize] };
-        let mut table = Table::new(Rc::new(lab.world().clone()), failure);
+        let failure = BrokerFailure { mode, duration: [Some(20 * SECOND), Some(60 * SECOND), None][rng.below(3) as usize] };
+        let mut table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
         if table.rows.is_empty() {
             continue;
         }
         let row = rng.below(table.rows.len() as u64) as usize;
         while table.advance([row], 10_000) {}
         let (brokers, outcome) = (table.rows[row].brokers.clone(), table.rows[row].outcome.clone().expect("an outcome"));
-        let began = lab.happened();
-        let report = really(&mut lab, failure, &brokers, outcome.report.until);
+        let began = lab.fact_count_at_playhead();
+        let report = apply_failure(&mut lab, failure, &brokers, outcome.report.until);
         assert_eq!(report, outcome.report, "seed {seed}, {failure:?} of {brokers:?}\n{}", storm.script);
         recount(&lab, began, &report, seed);
         lost += report.lost();
-        waited += report.clients.iter().filter(|client| seconds(&client.tally.unanswered) > 5).count();
+        waited += report.clients.iter().filter(|client| seconds(&client.tally.longest_ack_wait) > 5).count();
     }
     println!("{lost} lost records, {waited} producers that waited");
     assert!(waited > 0, "the failures did nothing");
 }
 
 /// Checks each producer's ack count and longest wait in `report` by recomputing them from the facts.
-fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
+fn recount(lab: &Lab, began: usize, report: &AccountReport, seed: u64) {
     let world = lab.world();
     let mut waits: BTreeMap<i32, Micros> = BTreeMap::new();
     let mut acknowledged: BTreeMap<i32, u64> = BTreeMap::new();
-    for entry in lab.all_facts().range(began..lab.happened()) {
+    for entry in lab.all_facts().range(began..lab.fact_count_at_playhead()) {
         let sent_at = match &entry.fact {
             Fact::RecordAcknowledged { offset: Some(_), sent_at, record, .. } => {
                 *acknowledged.entry(record.producer).or_default() += 1;
@@ -101,13 +101,13 @@ fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
         *wait = (*wait).max(entry.at - sent_at.max(report.since));
     }
     for client in &report.clients {
-        if let Client::Producer(node) = client.client {
+        if let ReportedClient::Producer(node) = client.client {
             let tally = &client.tally;
             assert_eq!(tally.acknowledged, acknowledged.get(&node.0).copied().unwrap_or(0), "seed {seed}: acks of {}", client.name);
-            let longest = tally.unanswered.as_ref().map_or(0, Wait::lasts);
+            let longest = tally.longest_ack_wait.as_ref().map_or(0, ClientWait::duration);
             let answered = waits.get(&node.0).copied().unwrap_or(0);
             // A record that is still pending at the end also counts as waiting.
-            let is_open = tally.unanswered.as_ref().is_some_and(|wait| wait.to == report.until);
+            let is_open = tally.longest_ack_wait.as_ref().is_some_and(|wait| wait.to == report.until);
             assert!(
                 longest == answered || (is_open && longest > answered) || !world.is_up(node),
                 "seed {seed}: {} {longest} {answered}",
@@ -120,28 +120,28 @@ fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
 #[test]
 fn a_dead_follower_holds_up_every_write() {
     // Why: the page once said "everything would go on" for this cluster, although every write with acks=all stalled for ten seconds.
-    let lab = lived(
+    let lab = run_scenario(
         "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=all\nproducer p2 acks=1\n\
          consumer c1 topics=orders group=g\nwait 5s\nrate p1 orders 5/s\nrate p2 orders 5/s\nwait 3s\n",
     );
-    let outcome = outcome(&lab, Failure { mode: FailureMode::Crash, lasts: Some(60 * SECOND) }, &[2]);
+    let outcome = outcome(&lab, BrokerFailure { mode: FailureMode::Crash, duration: Some(60 * SECOND) }, &[2]);
     assert!(outcome.healed);
-    assert!((8..=10).contains(&seconds(&of(&outcome.report, "p1").unanswered)), "{:?}", of(&outcome.report, "p1"));
+    assert!((8..=10).contains(&seconds(&tally_of(&outcome.report, "p1").longest_ack_wait)), "{:?}", tally_of(&outcome.report, "p1"));
     // With acks=1, p2 needs only its healthy leader. But consumers can't read the records until they are committed.
-    assert_eq!(seconds(&of(&outcome.report, "p2").unanswered), 0);
-    assert!((8..=10).contains(&seconds(&of(&outcome.report, "g").unread)));
+    assert_eq!(seconds(&tally_of(&outcome.report, "p2").longest_ack_wait), 0);
+    assert!((8..=10).contains(&seconds(&tally_of(&outcome.report, "g").unread)));
     assert_eq!(outcome.report.lost(), 0);
 }
 
 #[test]
 fn disks_of_brokers_that_are_down_can_be_lost_too() {
     // Why: the table once predicted no loss for brokers "1, 3" after simulating a different failure, and then 27 records were lost.
-    let lab = lived(
+    let lab = run_scenario(
         "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 3s\nrate p1 orders 5/s\nwait 5s\n\
          kill 2\nwait 15s\nkill 3\nwait 15s\nrate p1 off\nwait 5s\n",
     );
-    let failure = Failure { mode: FailureMode::DiskLoss, lasts: Some(30 * SECOND) };
-    let table = Table::new(Rc::new(lab.world().clone()), failure);
+    let failure = BrokerFailure { mode: FailureMode::DiskLoss, duration: Some(30 * SECOND) };
+    let table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
     assert!(table.rows.iter().any(|row| row.brokers == [1, 3]));
     let commands: Vec<String> = failure.commands(lab.world(), &[1, 3]).iter().map(Command::to_string).collect();
     assert_eq!(commands, ["lose-disk 1", "lose-disk 3", "after 30s start 1", "after 30s start 2", "after 30s start 3"]);
@@ -153,7 +153,7 @@ fn disks_of_brokers_that_are_down_can_be_lost_too() {
 fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
     // Why: broker 3 was elected while it was paused, and took over when another broker was already the leader. That leader's records were
     // once reported as lost.
-    let lab = lived(
+    let lab = run_scenario(
         "cluster brokers=3\ntopic orders replicas=1,3,2 min.insync.replicas=2\nproducer p1\nwait 8s\nrate p1 orders 1/s\npause 1\nwait 3s\npause 3\n\
          wait 12s\nresume 1\nwait 3s\nresume 3\nwait 30s\n",
     );
@@ -162,8 +162,8 @@ fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
 
 #[test]
 fn racks_and_pairs_are_included() {
-    let lab = lived("cluster brokers=4 racks=a,a,b,b seed=1 broker.session.timeout.ms=3000\ntopic t partitions=4 replication=2\n");
-    let table = Table::new(Rc::new(lab.world().clone()), Failure::default());
+    let lab = run_scenario("cluster brokers=4 racks=a,a,b,b seed=1 broker.session.timeout.ms=3000\ntopic t partitions=4 replication=2\n");
+    let table = WhatIfTable::new(Rc::new(lab.world().clone()), BrokerFailure::default());
     let rows: Vec<Vec<i32>> = table.rows.into_iter().map(|row| row.brokers).collect();
     let pairs = [[1, 2], [1, 3], [1, 4], [2, 3], [2, 4], [3, 4]].map(|p| p.to_vec());
     let expected = [vec![1], vec![2], vec![3], vec![4], vec![1, 2], vec![3, 4]].into_iter().chain(pairs).collect::<Vec<_>>();
@@ -173,9 +173,9 @@ fn racks_and_pairs_are_included() {
 #[test]
 fn the_table_leaves_the_run_alone() {
     // Why: computing the table must not change the user's cluster.
-    let lab = lived("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t value=a\n");
+    let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t value=a\n");
     let before = (lab.world().step, lab.all_facts().len());
-    let mut table = Table::new(Rc::new(lab.world().clone()), Failure::default());
+    let mut table = WhatIfTable::new(Rc::new(lab.world().clone()), BrokerFailure::default());
     while table.advance(0..3, 100_000) {}
     assert!(table.rows.iter().take(3).all(|row| row.outcome.is_some()));
     assert_eq!((lab.world().step, lab.all_facts().len()), before);
@@ -185,12 +185,12 @@ fn the_table_leaves_the_run_alone() {
 fn work_done_twice_and_order_are_counted() {
     // Why: a slow group reads most of its records again, and the page once advised the protocol that made it worse.
     let slow = "process=1s max.poll.interval.ms=10000 auto.offset.reset=earliest";
-    let mut lab = lived(&format!(
+    let mut lab = run_scenario(&format!(
         "cluster brokers=3\ntopic orders partitions=2 replication=3 min.insync.replicas=2\nproducer p1\n\
          consumer c1 topics=orders group=g {slow}\nconsumer c2 topics=orders group=g {slow}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d\nwait 60s\n"
     ));
-    let report = Summary::default().follow(&lab, 0).expect("a report");
-    let group = of(&report, "g");
+    let report = ImpactTracker::default().follow(&lab, 0).expect("a report");
+    let group = tally_of(&report, "g");
     // Count from the facts how many records were delivered more than once.
     let (mut seen, mut twice) = (BTreeSet::new(), 0);
     let members: BTreeSet<NodeId> = ["c1", "c2"].iter().filter_map(|name| lab.world().client(name)).collect();
@@ -201,20 +201,20 @@ fn work_done_twice_and_order_are_counted() {
     }
     assert_eq!(group.read_twice, twice);
     assert_eq!(group.out_of_order, 0);
-    assert_eq!(outage(&lab), None, "nothing has failed");
-    give(&mut lab, "kill 1");
-    assert_eq!(outage(&lab), Some(lab.commands().len() - 1));
+    assert_eq!(latest_outage_start(&lab), None, "nothing has failed");
+    apply_line(&mut lab, "kill 1");
+    assert_eq!(latest_outage_start(&lab), Some(lab.commands().len() - 1));
 }
 
 #[test]
 fn partitions_added_later_break_the_order_of_keys() {
     // Why: this is how key order is lost in practice: the key moves to a new partition, and that partition is read first.
-    let lab = lived(
+    let lab = run_scenario(
         "cluster brokers=1\ntopic t partitions=1 replication=1\nproducer p metadata.max.age.ms=1000\n\
          consumer c assign=t-0,t-1 auto.offset.reset=earliest max.poll.records=5 process=100ms\nwait 2s\n\
          send p t key=a value=v count=100\nwait 1s\npartitions t 2\nwait 3s\nsend p t key=a value=w count=20\nwait 30s\n",
     );
-    let report = Summary::default().follow(&lab, 0).expect("a report");
+    let report = ImpactTracker::default().follow(&lab, 0).expect("a report");
     let moved = lab.world().ledger.acknowledged(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
-    assert!(moved == 0 || of(&report, "c").out_of_order > 0, "{:?}", of(&report, "c"));
+    assert!(moved == 0 || tally_of(&report, "c").out_of_order > 0, "{:?}", tally_of(&report, "c"));
 }

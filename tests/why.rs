@@ -5,27 +5,27 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{Question, What, why};
-use kafka_playground::scene::memory::Memory;
+use kafka_playground::lab::why::{CauseKind, WhyTarget, why};
+use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
-use kafka_playground::scene::summary::Summary;
+use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::scene::view::OutcomeView;
-use kafka_playground::scene::waiting::{self, Waiting};
-use kafka_playground::text::{self, Kind, Lang, Rich};
-use kafka_playground::world::account::{Again, Client};
+use kafka_playground::scene::waiting::{self, WaitReason};
+use kafka_playground::text::{self, Lang, PieceStyle, Rich};
+use kafka_playground::world::account::{ReportedClient, Reread};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeSet;
 
-fn chain(player: &Player, question: &Question) -> Vec<String> {
-    let told = why(&player.lab, question).into_iter().map(|moment| text::moment(Lang::En, player.lab.world(), &moment));
+fn chain(player: &Player, question: &WhyTarget) -> Vec<String> {
+    let told = why(&player.lab, question).into_iter().map(|moment| text::describe_cause_step(Lang::En, player.lab.world(), &moment));
     told.map(|told| format!("{} {}", told.who, told.said.text())).collect()
 }
 
 const LOST: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nproduce p1 orders key=fig\nwait 5s\n\
      cut 1 2\ncut 1 3\nproduce p1 orders key=lime\nkill 1\nwait 12s\n";
 
-const LOST_BY: [&str; 8] = [
+const LOST_CHAIN: [&str; 8] = [
     "You cut 1 2",
     "You cut 1 3",
     "You send a record with key lime and acks=1",
@@ -38,13 +38,13 @@ const LOST_BY: [&str; 8] = [
 
 #[test]
 fn a_lost_record_leads_to_the_clicks_that_lost_it() {
-    let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
-    assert_eq!(chain(&Player::open(LOST).expect("the scenario"), &record), LOST_BY);
+    let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
+    assert_eq!(chain(&Player::open(LOST).expect("the scenario"), &record), LOST_CHAIN);
     // Later the last replica truncates the record too. The chain must still show the producer's acks at the time of the send, not its
     // current setting.
     let later = format!("{LOST}heal\nclose p1\nproducer p1 acks=all\nstart 1\nwait 9s\n");
     let last = ["You start 1", "broker-1 truncates orders-0 to match its leader: log end 2 → 1"];
-    assert_eq!(chain(&Player::open(&later).expect("the scenario"), &record), [&LOST_BY[..], &last].concat());
+    assert_eq!(chain(&Player::open(&later).expect("the scenario"), &record), [&LOST_CHAIN[..], &last].concat());
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn a_record_of_a_deposed_leader_leads_to_the_election_before_it() {
     // Why: the chain used to end with the ack and omit the new leader, which is the actual cause of the loss.
     let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nproduce p1 orders key=fig\nwait 1s\n\
          cut 1 3001\nwait 12s\nproduce p1 orders key=lime\nheal\nwait 20s\n";
-    let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
+    let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     let chain = chain(&Player::open(scenario).expect("the scenario"), &record);
     let steps = ["cut 1 3001", "elects broker-2", "broker-1 appends", "gets the ack", "broker-1 truncates"];
     let places = steps.map(|words| chain.iter().position(|step| step.contains(words)));
@@ -60,24 +60,24 @@ fn a_record_of_a_deposed_leader_leads_to_the_election_before_it() {
 }
 
 #[test]
-fn an_expired_member_leads_to_its_own_end() {
+fn an_expired_member_leads_to_the_kill_of_that_member() {
     // Why: the member id of `c10` has the prefix `c1`, and blaming the wrong consumer would send users to the wrong machine.
     let run = "cluster brokers=1\ntopic t partitions=2\nconsumer c1 topics=t group=g\nconsumer c10 topics=t group=g\nwait 10s\nkill c10\nwait 60s\n";
     let player = Player::open(run).expect("the scenario");
     let expired = player.lab.facts().since(0).find(|(_, entry)| matches!(entry.fact, Fact::MemberLeft { expired: true, .. }));
     let (number, _) = expired.expect("its session expires");
-    assert_eq!(chain(&player, &Question::Fact(number)).first().map(String::as_str), Some("You kill c10"));
+    assert_eq!(chain(&player, &WhyTarget::Fact(number)).first().map(String::as_str), Some("You kill c10"));
 }
 
-const THREE: &str =
+const THREE_BROKERS: &str =
     "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nproduce p1 orders key=fig\nwait 5s\n";
 
 #[test]
 fn an_offline_partition_leads_to_every_kill_that_emptied_its_isr() {
     // The last kill alone is no explanation, because any of the three brokers could have been the leader.
-    let run = format!("{THREE}kill 1\nwait 12s\nkill 2\nwait 12s\nkill 3\nwait 12s\n");
+    let run = format!("{THREE_BROKERS}kill 1\nwait 12s\nkill 2\nwait 12s\nkill 3\nwait 12s\n");
     let partition = TopicPartition::new(&"orders".into(), 0);
-    let told = chain(&Player::open(&run).expect("the scenario"), &Question::Partition(partition));
+    let told = chain(&Player::open(&run).expect("the scenario"), &WhyTarget::Partition(partition));
     let kills: Vec<&String> = told.iter().filter(|line| line.starts_with("You")).collect();
     assert_eq!(kills, ["You kill 1", "You kill 2", "You kill 3"], "{told:#?}");
     assert_eq!(told.last().map(String::as_str), Some("controller-3001 finds no replica that is eligible to lead orders-0"), "{told:#?}");
@@ -85,10 +85,10 @@ fn an_offline_partition_leads_to_every_kill_that_emptied_its_isr() {
 
 #[test]
 fn a_harmless_fail_over_says_that_the_copy_came_first() {
-    let run = format!("{THREE}kill 1\nwait 12s\n");
+    let run = format!("{THREE_BROKERS}kill 1\nwait 12s\n");
     let partition = TopicPartition::new(&"orders".into(), 0);
     assert_eq!(
-        chain(&Player::open(&run).expect("the scenario"), &Question::Partition(partition)),
+        chain(&Player::open(&run).expect("the scenario"), &WhyTarget::Partition(partition)),
         [
             "You send a record with key fig and acks=all",
             "broker-1 appends orders-0@0 in epoch 0; log end 0 → 1",
@@ -103,22 +103,22 @@ fn a_harmless_fail_over_says_that_the_copy_came_first() {
 #[test]
 fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     // The leader is up, so nothing in the scene shows why the write is stalled.
-    let run = format!("{THREE}kill 2\nwait 12s\nkill 3\nwait 12s\nsend p1 orders key=lime\nwait 1s\n");
+    let run = format!("{THREE_BROKERS}kill 2\nwait 12s\nkill 3\nwait 12s\nsend p1 orders key=lime\nwait 1s\n");
     let player = Player::open(&run).expect("the scenario");
     let sent = player.lab.world().ledger.sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
-    let refusal = Question::Refusal(TopicPartition::new(&"orders".into(), 0));
-    for question in [refusal, Question::Send(sent)] {
+    let refusal = WhyTarget::Refusal(TopicPartition::new(&"orders".into(), 0));
+    for question in [refusal, WhyTarget::Send(sent)] {
         let told = chain(&player, &question);
         for line in ["You kill 2", "You kill 3"] {
             assert!(told.iter().any(|told| told == line), "{question:?}: {line} is missing in {told:#?}");
         }
         assert!(told.iter().any(|line| line.contains("min.insync.replicas")), "{question:?}: {told:#?}");
     }
-    let mut memory = Memory::default();
+    let mut memory = SceneHistory::default();
     memory.follow(player.lab.facts());
     let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
     let waits = waiting::record(player.lab.world(), &cluster, sent);
-    assert!(waits.iter().any(|wait| matches!(wait, Waiting::Refused { isr: 1, min: 2, .. })), "{waits:?}");
+    assert!(waits.iter().any(|wait| matches!(wait, WaitReason::Refused { isr: 1, min: 2, .. })), "{waits:?}");
 }
 
 /// Declares a list of an enum's variant names, and a function that returns a value's variant name. A new variant is a compile error until
@@ -145,7 +145,7 @@ kinds! { Fact, FACTS, fact_name:
     Killed Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
 }
 
-kinds! { Waiting, WAITS, waiting_name:
+kinds! { WaitReason, WAITS, waiting_name:
     Followers IsrNews MinIsr Leader Session Copies Refused Link Resent Metadata Answer Poll Work Timeout MemberSession Rebalance Release GroupType Coordinator Assignment NewPartitions Topic Transaction Records
 }
 
@@ -302,7 +302,7 @@ const SCENES: &[&str] = &[
      share s1 topics=t group=g
      wait 8s",
     // A record that reaches the next leader too late.
-    super::space_time::TOO_LATE,
+    super::space_time::LATE_FETCH_SCENARIO,
     // Faults of brokers, disks and links.
     "cluster brokers=4 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100 replica.lag.time.max.ms=500 log.dirs=a,b
      topic t replicas=1,2,3 min.insync.replicas=2
@@ -382,18 +382,18 @@ const SCENES: &[&str] = &[
 ];
 
 /// Kafka terms, names and units that Korean engineers write in Latin letters.
-const LATIN: &[&str] = &["ISR", "ID", "ZooKeeper", "ack", "acks", "fence", "fetch", "poll", "min", "ms", "TCP"];
+const LATIN_WORDS_IN_KOREAN: &[&str] = &["ISR", "ID", "ZooKeeper", "ack", "acks", "fence", "fetch", "poll", "min", "ms", "TCP"];
 
 /// Returns the sentence if it is empty or contains words of the other language. Names and code are exempt in Korean, because they are not
 /// translated.
-fn is_wrong(lang: Lang, said: &Rich) -> Option<String> {
+fn untranslated_text(lang: Lang, said: &Rich) -> Option<String> {
     let text = said.text();
     let has_hangul = |text: &str| text.chars().any(|c| matches!(c, '가'..='힣'));
-    let plain = said.0.iter().flat_map(|piece| [if piece.kind == Kind::Plain { &*piece.text } else { "" }, &piece.tail]);
+    let plain = said.0.iter().flat_map(|piece| [if piece.kind == PieceStyle::Plain { &*piece.text } else { "" }, &piece.tail]);
     let mut words = plain.flat_map(|text| text.split(|c: char| !c.is_ascii_alphabetic())).filter(|word| !word.is_empty());
     let foreign = match lang {
         Lang::En => has_hangul(&text),
-        Lang::Ko => words.any(|word| !LATIN.contains(&word)),
+        Lang::Ko => words.any(|word| !LATIN_WORDS_IN_KOREAN.contains(&word)),
     };
     (text.trim().is_empty() || foreign).then_some(text)
 }
@@ -405,9 +405,9 @@ fn run(scene: &str, mut look: impl FnMut(&Lab)) -> Lab {
         let command = Command::parse_line(line).expect("reads").expect("a command");
         let id = lab.apply(&command).unwrap_or_else(|e| panic!("{line}: {e}"));
         while lab.take_answer(id).is_none() {
-            let happened = lab.happened();
+            let happened = lab.fact_count_at_playhead();
             assert!(lab.step(), "{line} has no answer");
-            if lab.happened() > happened {
+            if lab.fact_count_at_playhead() > happened {
                 look(&lab);
             }
         }
@@ -420,7 +420,7 @@ fn run(scene: &str, mut look: impl FnMut(&Lab)) -> Lab {
 fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
     let (mut facts, mut waits, mut wrong) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for scene in SCENES {
-        let mut memory = Memory::default();
+        let mut memory = SceneHistory::default();
         let lab = run(scene, |lab| {
             let world = lab.world();
             memory.follow(lab.facts());
@@ -433,21 +433,28 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
             for state in found {
                 waits.insert(waiting_name(&state));
                 for lang in [Lang::En, Lang::Ko] {
-                    wrong.extend(is_wrong(lang, &text::waiting(lang, &state)).map(|said| format!("{}: {said}", waiting_name(&state))));
+                    wrong.extend(
+                        untranslated_text(lang, &text::waiting(lang, &state)).map(|said| format!("{}: {said}", waiting_name(&state))),
+                    );
                 }
             }
         });
         for (number, entry) in lab.facts().since(0) {
             let name = fact_name(&entry.fact);
             facts.insert(name);
-            let chain = why(&lab, &Question::Fact(number));
-            if !matches!(chain.first().map(|moment| &moment.what), Some(What::Command(_) | What::Outside(..) | What::Timer(..))) {
+            let chain = why(&lab, &WhyTarget::Fact(number));
+            if !matches!(
+                chain.first().map(|moment| &moment.what),
+                Some(CauseKind::Command(_) | CauseKind::Outside(..) | CauseKind::Timer(..))
+            ) {
                 wrong.insert(format!("{name} begins with {:?}", chain.first()));
             }
             for lang in [Lang::En, Lang::Ko] {
-                let told = chain.iter().map(|moment| text::moment(lang, lab.world(), moment));
-                let fact = text::tell(lang, &entry.fact, "it", entry.at, &|node| lab.world().name(node).to_string());
-                wrong.extend(told.chain([fact]).filter_map(|told| is_wrong(lang, &told.said)).map(|said| format!("{name}: {said}")));
+                let told = chain.iter().map(|moment| text::describe_cause_step(lang, lab.world(), moment));
+                let fact = text::describe_fact(lang, &entry.fact, "it", entry.at, &|node| lab.world().name(node).to_string());
+                wrong.extend(
+                    told.chain([fact]).filter_map(|told| untranslated_text(lang, &told.said)).map(|said| format!("{name}: {said}")),
+                );
             }
         }
     }
@@ -457,12 +464,12 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
 }
 
 /// Returns the latest range of records that `group` read twice.
-fn again(player: &Player, group: &str) -> Option<Again> {
-    Summary::default().follow(&player.lab, 0)?.client(&Client::Group(group.into()))?.again.clone()
+fn last_reread(player: &Player, group: &str) -> Option<Reread> {
+    ImpactTracker::default().follow(&player.lab, 0)?.client(&ReportedClient::Group(group.into()))?.last_reread.clone()
 }
 
 #[test]
-fn work_done_twice_is_told_with_its_reason() {
+fn records_read_twice_are_explained() {
     // Users ask "Why was this order billed twice?" about the consumer that repeated the work, long after the slow consumer has come back.
     let run = |then: &str| {
         let text = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p\nproduce p orders value=1\nproduce p orders value=2\n\
@@ -471,24 +478,24 @@ fn work_done_twice_is_told_with_its_reason() {
         Player::open(&format!("{text}{then}")).expect("the scenario")
     };
     let player = run("wait 30s\n");
-    let twice = again(&player, "g").expect("c2 reads what c1 had read");
-    let names = [twice.before, twice.by].map(|node| player.lab.world().name(node));
+    let twice = last_reread(&player, "g").expect("c2 reads what c1 had read");
+    let names = [twice.previous_reader, twice.reader].map(|node| player.lab.world().name(node));
     assert_eq!((&*names[0], &*names[1], twice.first, twice.last), ("c1", "c2", 0, 2));
-    let told = chain(&player, &Question::Fact(twice.fact));
+    let told = chain(&player, &WhyTarget::Fact(twice.fact));
     let reason = "c1 has not called poll() for max.poll.interval.ms, so it leaves group g";
     assert!(told.iter().any(|line| line == reason), "{told:#?}");
     // If the first consumer commits before it leaves, no record is read twice.
-    assert_eq!(again(&run("close c1\nwait 30s\n"), "g"), None);
+    assert_eq!(last_reread(&run("close c1\nwait 30s\n"), "g"), None);
 }
 
 #[test]
-fn a_fenced_producer_is_told_who_took_its_place() {
+fn a_fenced_producer_leads_to_the_producer_that_fenced_it() {
     // "Who fenced my producer?" takes minutes to answer when the other producer is named, and days when only the error is shown.
     let text = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer a transactional.id=x\nbegin a\nproduce a t value=1\n\
                 producer b transactional.id=x\nproduce a t value=2\nwait 1s\n";
     let player = Player::open(text).expect("the scenario");
     let a = player.lab.world().client("a").expect("a");
-    let told = chain(&player, &Question::Send(RecordId { producer: a.0, number: 1 }));
+    let told = chain(&player, &WhyTarget::Send(RecordId { producer: a.0, number: 1 }));
     for line in ["You producer b transactional.id=x", "b gets producer id 0, epoch 2: writes with an older epoch are refused from now on"] {
         assert!(told.iter().any(|told| told == line), "{line} is missing in {told:#?}");
     }
@@ -501,7 +508,7 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
                 producer p acks=1\nproduce p t value=2\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &ViewOptions::default());
+    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
     let node = world.client("p").expect("p");
     assert_eq!(waiting::producer(world, &cluster, node), []);
     let last = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
@@ -509,56 +516,56 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
 }
 
 #[test]
-fn an_idle_consumer_is_told_of_partitions_that_its_group_does_not_know() {
+fn an_idle_consumer_waits_for_partitions_that_its_group_has_not_discovered() {
     // A user adds partitions for the idle members, and nothing changes for five minutes. "The others read them all" would be a false
     // explanation.
     let text = "cluster brokers=1\ntopic t partitions=1\nconsumer a topics=t group=g\nwait 5s\nconsumer b topics=t group=g\nwait 10s\n\
                 partitions t 2\nwait 5s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &ViewOptions::default());
+    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
     let idle = cluster.consumers().find(|consumer| consumer.positions.is_empty()).expect("one has nothing to read");
     let waits = waiting::consumer(world, &cluster, idle.node);
     assert!(
-        matches!(&waits[..], [Waiting::NewPartitions { partitions, .. }] if partitions[..] == [TopicPartition::new(&"t".into(), 1)]),
+        matches!(&waits[..], [WaitReason::NewPartitions { partitions, .. }] if partitions[..] == [TopicPartition::new(&"t".into(), 1)]),
         "{waits:?}"
     );
 }
 
 #[test]
-fn what_a_consumer_read_in_another_group_is_no_work_done_twice() {
+fn records_read_in_another_group_do_not_count_as_read_twice() {
     // Groups read independently, so a consumer's reads in its previous group don't count for its new group.
     let text = "cluster brokers=1\ntopic t partitions=1\nproducer p\nconsumer a topics=t group=g auto.offset.reset=earliest\n\
                 consumer b topics=t group=h auto.offset.reset=earliest\nwait 8s\nproduce p t value=1\nwait 2s\nclose a\n\
                 consumer a topics=t group=h auto.offset.reset=earliest\nwait 12s\n";
     let player = Player::open(text).expect("the scenario");
-    assert_eq!(again(&player, "h"), None);
+    assert_eq!(last_reread(&player, "h"), None);
 }
 
 #[test]
-fn an_idle_share_consumer_is_told_what_it_lacks() {
+fn an_idle_share_consumer_waits_for_its_missing_topic() {
     // The consumer joined long ago. "The coordinator has to answer first" would make users look for a broken broker.
     let text = "cluster brokers=1 auto.create.topics.enable=false\nshare s topics=missing group=g\nwait 12s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &ViewOptions::default());
-    assert_eq!(waiting::consumer(world, &cluster, world.client("s").expect("s")), [Waiting::Topic]);
+    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
+    assert_eq!(waiting::consumer(world, &cluster, world.client("s").expect("s")), [WaitReason::Topic]);
 }
 
 /// Runs a scenario and returns the player and the view that the page would show.
-fn seen(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
+fn open_with_view(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
     let player = Player::open(text).expect("the scenario");
-    let mut memory = Memory::default();
+    let mut memory = SceneHistory::default();
     memory.follow(player.lab.facts());
     let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
     (player, cluster)
 }
 
 #[test]
-fn a_committed_record_was_copied_by_everybody_in_sync() {
+fn a_committed_record_leads_to_every_in_sync_follower() {
     // Why: a chain that names only one of two followers would wrongly suggest that two copies are enough for a commit.
-    let (player, cluster) = seen(&format!("{THREE}produce p1 orders key=lime\n"));
-    let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
+    let (player, cluster) = open_with_view(&format!("{THREE_BROKERS}produce p1 orders key=lime\n"));
+    let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     let told = chain(&player, &record);
     for line in ["broker-2 copies orders-0@1", "broker-3 copies orders-0@1"] {
         assert!(told.iter().any(|told| told == line), "{line} is missing in {told:#?}");
@@ -575,7 +582,7 @@ fn an_empty_disk_that_is_elected_is_explained() {
     // blame Kafka.
     let text = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nproduce p1 orders value=a\nkill 2\nwait 12s\n\
                 kill 3\nwait 12s\nlose-disk 1\nwait 12s\nstart 1\nwait 12s\nstart 3\nwait 15s\n";
-    let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 0 });
+    let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 0 });
     let told = chain(&Player::open(text).expect("the scenario"), &record);
     let reason = "With ISR and ELR empty, only the last leader may lead. The controller can't see what is in the log of broker-3";
     assert!(told.iter().any(|line| line.contains(reason)), "{told:#?}");
@@ -587,19 +594,19 @@ fn a_record_sent_with_acks_0_is_not_called_acknowledged() {
     // Why: the main lesson of acks=0 is that a record can be lost without any error.
     let text = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p0 acks=0\n\
                 @0.053333 send p0 orders value=one\n@0.079 kill 1\n@12 describe records\n";
-    let (player, cluster) = seen(text);
+    let (player, cluster) = open_with_view(text);
     let (record, outcome) = cluster.producers[0].outcomes.last().expect("an outcome");
     assert!(matches!(outcome, OutcomeView::Unasked { gone: true, .. }), "{outcome:?}");
-    let told = chain(&player, &Question::Send(*record));
+    let told = chain(&player, &WhyTarget::Send(*record));
     assert!(told.iter().any(|line| line == "You kill 1"), "{told:#?}");
     // A record that is stored is shown as neither acknowledged nor lost.
-    let (_, cluster) = seen("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p0 acks=0\nproduce p0 t value=one\nwait 1s\n");
+    let (_, cluster) = open_with_view("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p0 acks=0\nproduce p0 t value=one\nwait 1s\n");
     let outcome = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
     assert!(matches!(outcome, Some(OutcomeView::Unasked { gone: false, offset: Some(0), .. })), "{outcome:?}");
 }
 
 #[test]
-fn nobody_waits_for_a_broker_that_has_left_the_isr() {
+fn no_waiting_state_names_a_follower_that_has_left_the_isr() {
     // Why: "waits for broker-2" was once shown beside a header that listed the ISR as 1,3. In slow motion such an instant lasts for
     // seconds.
     let scene = "cluster brokers=3 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100
@@ -608,17 +615,17 @@ fn nobody_waits_for_a_broker_that_has_left_the_isr() {
      kill 2
      send p1 t value=a
      wait 2s";
-    let (mut memory, mut has_news) = (Memory::default(), false);
+    let (mut memory, mut has_news) = (SceneHistory::default(), false);
     run(scene, |lab| {
         let world = lab.world();
         memory.follow(lab.facts());
         let cluster = view(world, &memory, &ViewOptions::default());
         for column in cluster.partitions() {
             for wait in waiting::partition(world, &cluster, &column.partition) {
-                if let Waiting::Followers { followers, .. } = &wait {
+                if let WaitReason::Followers { followers, .. } = &wait {
                     assert!(followers.iter().all(|id| column.isr.contains(id)), "{wait:?} beside ISR {:?}", column.isr);
                 }
-                has_news |= matches!(&wait, Waiting::IsrNews { gone, .. } if gone[..] == [2]);
+                has_news |= matches!(&wait, WaitReason::IsrNews { gone, .. } if gone[..] == [2]);
             }
         }
     });
@@ -626,12 +633,13 @@ fn nobody_waits_for_a_broker_that_has_left_the_isr() {
 }
 
 #[test]
-fn a_wrong_value_is_told_as_what_it_is() {
+fn an_invalid_config_value_is_reported_as_an_invalid_value() {
     // Why: the error for `message.max.bytes=abc` used to be "the nearest known name is message.max.bytes", and the error for `10s` was only
     // "ConfigException".
     let lab = run("cluster brokers=1\ntopic t\nconfig message.max.bytes=abc\nconfig t min.insync.replica=3", |_| {});
     let refused = lab.all_facts().iter().filter(|entry| matches!(entry.fact, Fact::AdminRefused { .. }));
-    let told: Vec<String> = refused.map(|entry| text::tell(Lang::En, &entry.fact, "", entry.at, &|_| String::new()).said.text()).collect();
+    let told: Vec<String> =
+        refused.map(|entry| text::describe_fact(Lang::En, &entry.fact, "", entry.at, &|_| String::new()).said.text()).collect();
     assert!(told[0].ends_with("Found message.max.bytes=abc, expected a 32-bit integer."), "{told:?}");
     assert!(told[1].ends_with("The nearest known name is min.insync.replicas."), "{told:?}");
     let command = Command::parse("consumer c1 topics=t group=g max.poll.interval.ms=10s").expect("reads");

@@ -6,22 +6,22 @@ use std::{env, fs, path::Path};
 
 /// An inclusive range of message versions.
 #[derive(Clone, Copy, PartialEq)]
-struct Versions(i16, i16);
+struct VersionRange(i16, i16);
 
-impl Versions {
+impl VersionRange {
     /// Parses "3", "3-5", "3+" or "none".
-    fn parse(text: &str) -> Versions {
+    fn parse(text: &str) -> VersionRange {
         let number = |text: &str| text.parse().unwrap_or_else(|_| panic!("{text} is not a version"));
         match (text.strip_suffix('+'), text.split_once('-')) {
-            _ if text.is_empty() || text == "none" => Versions(i16::MAX, i16::MIN),
-            (Some(first), _) => Versions(number(first), i16::MAX),
-            (_, Some((first, last))) => Versions(number(first), number(last)),
-            _ => Versions(number(text), number(text)),
+            _ if text.is_empty() || text == "none" => VersionRange(i16::MAX, i16::MIN),
+            (Some(first), _) => VersionRange(number(first), i16::MAX),
+            (_, Some((first, last))) => VersionRange(number(first), number(last)),
+            _ => VersionRange(number(text), number(text)),
         }
     }
 
-    fn and(self, other: Versions) -> Versions {
-        Versions(self.0.max(other.0), self.1.min(other.1))
+    fn intersect(self, other: VersionRange) -> VersionRange {
+        VersionRange(self.0.max(other.0), self.1.min(other.1))
     }
 
     fn is_empty(self) -> bool {
@@ -30,7 +30,7 @@ impl Versions {
 }
 
 /// Generates code that evaluates `yes` for the versions in `versions`, and `no` for the other versions in `all`.
-fn choose(coder: &str, versions: Versions, all: Versions, yes: &str, no: &str) -> String {
+fn version_branch(coder: &str, versions: VersionRange, all: VersionRange, yes: &str, no: &str) -> String {
     let condition = match (versions.0 > all.0, versions.1 < all.1) {
         _ if versions.is_empty() => return no.to_owned(),
         (false, false) => return yes.to_owned(),
@@ -46,14 +46,14 @@ struct Field {
     about: String,
     kind: String,
     default: String,
-    versions: Versions,
+    versions: VersionRange,
     /// The versions in which the field is nullable.
-    nullable: Versions,
+    nullable: VersionRange,
     tag: Option<u64>,
 }
 
 impl Field {
-    fn new(json: &Value, message: Versions) -> Field {
+    fn new(json: &Value, message: VersionRange) -> Field {
         let (is_array, kind) = json.text("type").strip_prefix("[]").map_or((false, json.text("type")), |element| (true, element));
         let (kind, zero) = match kind {
             "bool" => ("bool", "false"),
@@ -69,9 +69,9 @@ impl Field {
             name => (name, "Default::default()"),
         };
         let (kind, zero) = if is_array { (format!("Vec<{kind}>"), "Vec::new()") } else { (kind.to_owned(), zero) };
-        let versions = message.and(Versions::parse(json.text("versions")));
-        let nullable = versions.and(Versions::parse(json.text("nullableVersions")));
-        let tagged = versions.and(Versions::parse(json.text("taggedVersions")));
+        let versions = message.intersect(VersionRange::parse(json.text("versions")));
+        let nullable = versions.intersect(VersionRange::parse(json.text("nullableVersions")));
+        let tagged = versions.intersect(VersionRange::parse(json.text("taggedVersions")));
         assert!(tagged.is_empty() || tagged == versions, "the field is tagged in only some of its versions: {json}");
         let name = snake_case(json.text("name"));
         let (kind, default) = match &json["default"] {
@@ -93,18 +93,18 @@ impl Field {
 
     fn decode(&self) -> String {
         let plain = if self.nullable.is_empty() { "Value::decode(from)?" } else { "Some(Value::decode(from)?)" };
-        choose("from", self.nullable, self.versions, "Value::decode(from)?", plain)
+        version_branch("from", self.nullable, self.versions, "Value::decode(from)?", plain)
     }
 
     fn encode(&self) -> String {
         let value = format!("self.{}.encode(to);", self.name);
         let plain = if self.nullable.is_empty() { value.clone() } else { format!("encode_plain(&self.{}, to);", self.name) };
-        choose("to", self.nullable, self.versions, &value, &plain)
+        version_branch("to", self.nullable, self.versions, &value, &plain)
     }
 }
 
 /// Generates the struct `name`, preceded by the nested structs that its fields define.
-fn write_struct(name: &str, fields: &[Value], versions: Versions, out: &mut String) {
+fn write_struct(name: &str, fields: &[Value], versions: VersionRange, out: &mut String) {
     for field in fields {
         let inner = field.list("fields");
         if !inner.is_empty() {
@@ -120,13 +120,13 @@ fn write_struct(name: &str, fields: &[Value], versions: Versions, out: &mut Stri
         defaults += &format!("{name}: {default},\n");
         if let Some(tag) = field.tag {
             decode += &format!("{name}: {default},\n");
-            let known = choose("from", field.versions, versions, &format!("value.{name} = Value::decode(from)?;"), "");
+            let known = version_branch("from", field.versions, versions, &format!("value.{name} = Value::decode(from)?;"), "");
             decode_tags += &format!("{tag} => {{ {known} }}\n");
             let changed = format!("if self.{name} != {default} {{ to.tag(tags, {tag}, &self.{name}); }}");
-            encode_tags += &choose("to", field.versions, versions, &changed, "");
+            encode_tags += &version_branch("to", field.versions, versions, &changed, "");
         } else {
-            decode += &format!("{name}: {},\n", choose("from", field.versions, versions, &field.decode(), default));
-            encode += &choose("to", field.versions, versions, &field.encode(), "");
+            decode += &format!("{name}: {},\n", version_branch("from", field.versions, versions, &field.decode(), default));
+            encode += &version_branch("to", field.versions, versions, &field.encode(), "");
         }
     }
     if decode_tags.is_empty() {
@@ -193,7 +193,7 @@ fn main() {
         let json: String = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
         let json: Value = serde_json::from_str(&json).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
 
-        let mut versions = Versions::parse(json.text("validVersions"));
+        let mut versions = VersionRange::parse(json.text("validVersions"));
         // Leave out an unstable latest version: brokers offer it only when configured to.
         versions.1 -= i16::from(json["latestVersionUnstable"] == true);
         let name = json.text("name");
@@ -209,7 +209,7 @@ fn main() {
         out += &format!("}}\npub use {module}::{name};\n");
 
         if let Some(api) = name.strip_suffix("Request") {
-            let (Versions(first, last), flexible) = (versions, Versions::parse(json.text("flexibleVersions")).0);
+            let (VersionRange(first, last), flexible) = (versions, VersionRange::parse(json.text("flexibleVersions")).0);
             let key = json["apiKey"].as_i64().expect("a request has a key");
             apis.insert(key, format!("{api} = {key}, {first}..={last}, {flexible}, {name}, {api}Response;\n"));
         }

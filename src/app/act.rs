@@ -4,15 +4,15 @@ use kafka_playground::incident::File;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::lab::what_if::Failure;
-use kafka_playground::lab::why::Question;
-use kafka_playground::question::{Choice, Texts};
-use kafka_playground::scene::inside::members::Glance;
+use kafka_playground::lab::what_if::BrokerFailure;
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::question::{AxisChoice, QuestionFiles};
+use kafka_playground::scene::inside::members::MemberCategory;
 use kafka_playground::scene::metrics::Metric;
 pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
-use kafka_playground::search::fault::{Kind, Role};
-use kafka_playground::search::inquiry::News;
-use kafka_playground::search::odds::{Event, Plan};
+use kafka_playground::search::fault::{FaultKind, NodeClass};
+use kafka_playground::search::inquiry::JobProgress;
+use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::Lang;
 use kafka_playground::world::command::{Acknowledgement, Command};
@@ -37,12 +37,12 @@ pub(crate) enum Selected {
     Link(NodeId, NodeId),
     Message(u64),
     /// The subject of a "Why?" request, such as a fact, a caption or a producer's error.
-    Why(Question),
+    Why(WhyTarget),
 }
 
 /// The target of a config change: a topic, one broker, all brokers, or a client.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum ConfigOf {
+pub(crate) enum ConfigTarget {
     Topic(Rc<str>),
     Broker(i32),
     Brokers,
@@ -51,7 +51,7 @@ pub(crate) enum ConfigOf {
 
 /// Which facts the event log shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Filter {
+pub(crate) enum FactFilter {
     /// Facts about records and about the cluster.
     #[default]
     Main,
@@ -62,14 +62,14 @@ pub(crate) enum Filter {
     All,
 }
 
-impl Filter {
+impl FactFilter {
     /// All filters, in menu order.
-    pub(crate) const ALL: [Filter; 4] = [Filter::Main, Filter::Records, Filter::Cluster, Filter::All];
+    pub(crate) const ALL: [FactFilter; 4] = [FactFilter::Main, FactFilter::Records, FactFilter::Cluster, FactFilter::All];
 }
 
 /// A tab of an opened item's inside view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Inside {
+pub(crate) enum InsideTab {
     /// A producer's batches, from `send()` to completion.
     Batches,
     /// A group's latest rebalance, in this run and under other protocols.
@@ -120,7 +120,7 @@ impl Sheet {
 
 /// An action that moves the playhead or changes the playback speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Time {
+pub(crate) enum TimeAct {
     /// Play or pause.
     Toggle,
     /// Steps forward by this many events, or backward if negative.
@@ -144,7 +144,7 @@ pub(crate) enum Time {
 
 /// The part of a run that the summary covers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Summary {
+pub(crate) enum SummaryRange {
     /// Since the latest outage began.
     #[default]
     Outage,
@@ -153,9 +153,9 @@ pub(crate) enum Summary {
 
 /// An action in the "What if" table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum WhatIf {
+pub(crate) enum WhatIfAct {
     /// Sets how brokers fail, and for how long.
-    Fail(Failure),
+    Fail(BrokerFailure),
     /// Expands a row and illustrates it in the scene, or collapses it if it is expanded.
     Select(Option<usize>),
     /// Sets whether pairs of brokers are shown too.
@@ -170,9 +170,9 @@ pub(crate) struct SearchForm {
     /// The selected promise, as the argument of the `promise` command. Empty if the user wrote a custom promise in `own`.
     pub(crate) chosen: String,
     pub(crate) own: String,
-    pub(crate) kinds: Vec<Kind>,
+    pub(crate) kinds: Vec<FaultKind>,
     /// The roles of the nodes that may fail. `spared` names the nodes that are excluded.
-    pub(crate) roles: Vec<Role>,
+    pub(crate) roles: Vec<NodeClass>,
     pub(crate) spared: Vec<String>,
     /// The topic that producers write to during the search. If `None`, each continues where it last wrote.
     pub(crate) topic: Option<String>,
@@ -185,8 +185,8 @@ impl Default for SearchForm {
         SearchForm {
             chosen: "nothing-lost".into(),
             own: "describe records answer=\"\"".into(),
-            kinds: Kind::USUAL.to_vec(),
-            roles: vec![Role::Brokers],
+            kinds: FaultKind::DEFAULTS.to_vec(),
+            roles: vec![NodeClass::Brokers],
             spared: Vec::new(),
             topic: None,
             faults: 1,
@@ -203,16 +203,16 @@ impl SearchForm {
 
 /// An action in the search for faults that break a promise.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Search {
+pub(crate) enum SearchAct {
     Choose(SearchForm),
     /// Toggles whether a node is excluded from faults.
-    Spare(Rc<str>),
+    ToggleExcluded(Rc<str>),
     Begin,
     /// Starts another search of the same run with these settings.
     Next(SearchForm),
     Stop,
     /// Resumes a stopped search.
-    GoOn,
+    Resume,
     /// Continues the search with random runs.
     AtRandom,
     /// Shows the same run with `acks=1`, and searches that.
@@ -220,7 +220,7 @@ pub(crate) enum Search {
     /// Discards the result and shows the form again.
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
-    News(Option<Rc<News>>),
+    WorkerMessage(Option<Rc<JobProgress>>),
     /// Shows the found run, from the start of the search or at the given instant.
     Replay(Option<Micros>),
     /// Shows the run of the grid cell with this index.
@@ -233,16 +233,16 @@ pub(crate) enum Search {
 
 /// An action in the "How likely is it?" panel, which counts how many runs of a plan lose a record.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Odds {
+pub(crate) enum OddsAct {
     /// Opens the panel with this operation preselected.
-    Ask(Event),
-    Choose(Plan),
+    Ask(Disruption),
+    Choose(OddsPlan),
     Begin,
     Stop,
-    GoOn,
+    Resume,
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
-    News(Option<Rc<News>>),
+    WorkerMessage(Option<Rc<JobProgress>>),
     /// Shows a run, chosen by the index of its setting and by whether it loses a record.
     Open(usize, bool),
     /// Seeks to an instant of the opened run.
@@ -251,17 +251,17 @@ pub(crate) enum Odds {
 
 /// An action on questions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Questions {
+pub(crate) enum QuestionAct {
     /// Fetches the question in this folder.
     Open(Rc<str>),
     /// Asks the named question. The texts are `None` if they could not be fetched.
-    Ask(Rc<str>, Option<Texts>),
+    Ask(Rc<str>, Option<QuestionFiles>),
     /// The text of the question index, or `None` if it could not be fetched.
     Shelf(Option<Rc<str>>),
     /// Guesses the option with this index.
     Guess(usize),
     /// Shows a "Try it" run.
-    Try(Choice),
+    Try(AxisChoice),
     /// Asks the open question again.
     Again,
     /// Opens the next unanswered question.
@@ -272,7 +272,7 @@ pub(crate) enum Questions {
 
 /// The form in which a run is copied for sharing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Share {
+pub(crate) enum ShareFormat {
     Link,
     /// The HTML for an `<iframe>` that embeds the run.
     Frame,
@@ -282,13 +282,13 @@ pub(crate) enum Share {
 
 /// An action in the list of runs. Runs are identified by their `RunId`.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Run {
+pub(crate) enum RunAct {
     /// Switches back to a saved run.
     Return(u64),
     Rename(u64, Rc<str>),
     Delete(u64),
     /// Copies the current run's link, embed HTML or report.
-    Share(Share),
+    Share(ShareFormat),
     /// Reports whether copying to the clipboard succeeded.
     Copied(bool),
     /// Saves the current run as a file.
@@ -301,7 +301,7 @@ pub(crate) enum Run {
 
 /// An action in the incident view, which shows the history of a real cluster.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Incident {
+pub(crate) enum IncidentAct {
     /// Reads a log from the named folder's files.
     Read(Rc<str>, Rc<Vec<File>>),
     /// A sample log could not be fetched.
@@ -320,18 +320,18 @@ pub(crate) enum Incident {
     Why,
     Report,
     /// Sets whether the names of topics and racks are anonymized.
-    Neutral(bool),
+    Anonymize(bool),
     /// Copies the report.
     Copy,
     /// Starts a simulation from the playhead.
-    GoOn,
+    SimulateFromHere,
     /// Starts a simulation from before the first failure.
     TryAgain,
 }
 
 /// Which keys are listed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Which {
+pub(crate) enum KeyFilter {
     #[default]
     All,
     /// Keys that the two clients send to different partitions.
@@ -352,7 +352,7 @@ pub(crate) enum KeysAct {
     Topic(Rc<str>),
     /// Sets the increased partition count to preview.
     Partitions(u32),
-    List(Which),
+    List(KeyFilter),
     MoreRows,
     Select(Option<usize>),
 }
@@ -417,11 +417,11 @@ pub(crate) enum Act {
     Link(NodeId, NodeId, LinkFault),
     /// Changes a config, and restarts the brokers or reopens the client if required.
     Configure {
-        of: ConfigOf,
+        of: ConfigTarget,
         name: Rc<str>,
         value: Rc<str>,
     },
-    Time(Time),
+    Time(TimeAct),
     /// Undoes the last action.
     Undo,
     /// Starts again with the opening scene.
@@ -436,11 +436,11 @@ pub(crate) enum Act {
     /// Replaces the scene with an item's inside view. `None` returns to the scene.
     OpenInside(Option<Selected>),
     /// Switches to another tab of the inside view.
-    Inside(Inside),
+    Inside(InsideTab),
     /// Makes the named consumer, or a new one if `None`, join a group.
     Join(Option<Rc<str>>, Rc<str>),
     /// Dims all group members except the matching ones.
-    Glance(Option<Glance>),
+    Glance(Option<MemberCategory>),
     Keys(KeysAct),
     /// Switches to a twin that the inside view compared this run with.
     OpenTwin(Change),
@@ -449,7 +449,7 @@ pub(crate) enum Act {
     /// Switches to the twin that is shown side by side with this run.
     KeepTwin,
     /// Acknowledges the selected record on behalf of the share consumer that holds it.
-    Answer(Acknowledgement),
+    Acknowledge(Acknowledgement),
     Open(RailPage),
     /// Shows another view.
     Go(MainView),
@@ -457,7 +457,7 @@ pub(crate) enum Act {
     GoInOut,
     Paste(Rc<str>),
     /// Corrects a pasted line as suggested.
-    Mend(usize),
+    CorrectLine(usize),
     /// Loads the pasted cluster.
     Load,
     /// Closes the notice above the scene.
@@ -472,16 +472,16 @@ pub(crate) enum Act {
     AddressCopied(bool),
     Sheet(Sheet),
     Tab(Tab),
-    WhatIf(WhatIf),
-    Search(Search),
-    Odds(Odds),
+    WhatIf(WhatIfAct),
+    Search(SearchAct),
+    Odds(OddsAct),
     /// Sets the part of the run that the summary covers.
-    Summary(Summary),
-    Questions(Questions),
-    Run(Run),
-    Incident(Incident),
+    Summary(SummaryRange),
+    Questions(QuestionAct),
+    Run(RunAct),
+    Incident(IncidentAct),
     /// Sets which facts the event log shows.
-    Filter(Filter),
+    Filter(FactFilter),
     /// Pauses playback and lists earlier facts.
     EarlierFacts,
     /// Changes a page setting.

@@ -1,9 +1,9 @@
 //! The JavaScript API, `window.playground`: coarse-grained calls on the session that return plain objects.
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
-use super::act::Share;
+use super::act::ShareFormat;
 use super::panels::runs::share;
-use super::session::{Given, Session, Shared};
+use super::session::{AppliedLine, Session, SharedSession};
 use js_sys::{Array, Error, Object, Promise, Reflect, Uint8Array};
 use kafka_playground::incident::{File, reader};
 use kafka_playground::lab::{export, golden, runner};
@@ -21,7 +21,7 @@ use yew::Callback;
 
 /// The kind of change that a JavaScript call made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+pub(crate) enum ApiChange {
     /// The run changed or its playhead moved.
     Run,
     /// A new cluster replaced the current one.
@@ -30,27 +30,28 @@ pub(crate) enum Change {
 
 thread_local! {
     /// The session that the API operates on, and the callback that is notified of changes.
-    static FOCUS: RefCell<Option<(Shared, Callback<Change>)>> = RefCell::default();
+    static ACTIVE_SESSION: RefCell<Option<(SharedSession, Callback<ApiChange>)>> = RefCell::default();
 }
 
 /// Directs all further API calls to this session.
-pub(crate) fn focus(run: Shared, on_change: Callback<Change>) {
-    FOCUS.set(Some((run, on_change)));
+pub(crate) fn set_active_session(run: SharedSession, on_change: Callback<ApiChange>) {
+    ACTIVE_SESSION.set(Some((run, on_change)));
 }
 
 /// Returns the active session and its callback. Creates a standalone session if no page has set one.
-fn in_focus() -> (Shared, Callback<Change>) {
-    FOCUS.with_borrow_mut(|focus| focus.get_or_insert_with(|| (Rc::new(RefCell::new(Session::default())), Callback::noop())).clone())
+fn active_session() -> (SharedSession, Callback<ApiChange>) {
+    ACTIVE_SESSION
+        .with_borrow_mut(|focus| focus.get_or_insert_with(|| (Rc::new(RefCell::new(Session::default())), Callback::noop())).clone())
 }
 
-fn shared() -> Shared {
-    in_focus().0
+fn shared() -> SharedSession {
+    active_session().0
 }
 
 /// Serialized as an object with a property for each name.
-struct Named<T>(Vec<(String, T)>);
+struct ObjectEntries<T>(Vec<(String, T)>);
 
-impl<T: Serialize> Serialize for Named<T> {
+impl<T: Serialize> Serialize for ObjectEntries<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self.0.iter().map(|(name, value)| (name, value)))
     }
@@ -75,7 +76,7 @@ struct BrokerState {
     registered: bool,
     fenced: bool,
     metadata_offset: f64,
-    logs: Named<ReplicaState>,
+    logs: ObjectEntries<ReplicaState>,
 }
 
 #[derive(Serialize)]
@@ -102,7 +103,7 @@ struct MessageState {
 #[derive(Serialize)]
 struct ConsumerState {
     group: Option<String>,
-    positions: Named<f64>,
+    positions: ObjectEntries<f64>,
     read: f64,
 }
 
@@ -114,9 +115,9 @@ struct ClusterState {
     steps: f64,
     facts: f64,
     hash: String,
-    topics: Named<Vec<PartitionState>>,
-    brokers: Named<BrokerState>,
-    consumers: Named<ConsumerState>,
+    topics: ObjectEntries<Vec<PartitionState>>,
+    brokers: ObjectEntries<BrokerState>,
+    consumers: ObjectEntries<ConsumerState>,
     messages: Vec<MessageState>,
 }
 
@@ -159,12 +160,14 @@ pub fn run(script: &str) -> Result<String, JsValue> {
 /// command's output lines when the playhead reaches them, and rejects if the user leaves the run first.
 #[wasm_bindgen]
 pub fn apply(line: &str) -> Promise {
-    let given = shared().borrow_mut().line(line);
-    changed(if matches!(given, Ok(Given::Scene)) { Change::Scene } else { Change::Run });
+    let given = shared().borrow_mut().apply_line(line);
+    notify_changed(if matches!(given, Ok(AppliedLine::Scene)) { ApiChange::Scene } else { ApiChange::Run });
     future_to_promise(async move {
         let lines = match given.map_err(|error| Error::new(&error.to_string()))? {
-            Given::Command(answer) => answer.await.map_err(|_| Error::new("the run was left before the playhead reached the answer"))?,
-            Given::Scene | Given::Nothing => Vec::new(),
+            AppliedLine::Command(answer) => {
+                answer.await.map_err(|_| Error::new("the run was left before the playhead reached the answer"))?
+            }
+            AppliedLine::Scene | AppliedLine::Nothing => Vec::new(),
         };
         Ok(lines.into_iter().map(JsValue::from).collect::<Array>().into())
     })
@@ -205,15 +208,15 @@ pub fn state() -> Result<JsValue, JsValue> {
             registered: registration.is_some(),
             fenced: registration.is_none_or(|r| r.fenced),
             metadata_offset: broker.image.end_offset as f64 - 1.0,
-            logs: Named(logs.collect()),
+            logs: ObjectEntries(logs.collect()),
         };
         (id.to_string(), state)
     });
     let consumers = world.consumers().map(|(_, c)| {
-        let positions = c.client.positions().filter_map(|(p, position)| position.known().map(|o| (p.to_string(), o as f64)));
+        let positions = c.client.positions().filter_map(|(p, position)| position.valid_offset().map(|o| (p.to_string(), o as f64)));
         let state = ConsumerState {
             group: c.group.as_ref().map(|g| g.to_string()),
-            positions: Named(positions.collect()),
+            positions: ObjectEntries(positions.collect()),
             read: c.client.received().total() as f64,
         };
         (c.name.to_string(), state)
@@ -221,7 +224,7 @@ pub fn state() -> Result<JsValue, JsValue> {
     let shares = world.share_consumers().map(|(_, share)| {
         let state = ConsumerState {
             group: Some(share.group.to_string()),
-            positions: Named(Vec::new()),
+            positions: ObjectEntries(Vec::new()),
             read: share.client.received().total() as f64,
         };
         (share.name.to_string(), state)
@@ -243,9 +246,9 @@ pub fn state() -> Result<JsValue, JsValue> {
         steps: world.step as f64,
         facts: lab.facts().end() as f64,
         hash: format!("{:016x}", world.state_hash()),
-        topics: Named(topics.collect()),
-        brokers: Named(brokers.collect()),
-        consumers: Named(consumers.chain(shares).collect()),
+        topics: ObjectEntries(topics.collect()),
+        brokers: ObjectEntries(brokers.collect()),
+        consumers: ObjectEntries(consumers.chain(shares).collect()),
         messages: messages.collect(),
     })
 }
@@ -272,7 +275,7 @@ pub fn facts(from: f64) -> Result<JsValue, JsValue> {
 /// Returns a URL that opens this page with the whole run and the playhead position.
 #[wasm_bindgen]
 pub fn link() -> String {
-    share(&shared().borrow(), Share::Link, Lang::default())
+    share(&shared().borrow(), ShareFormat::Link, Lang::default())
 }
 
 /// Returns the facts up to the playhead as JSON Lines.
@@ -308,25 +311,25 @@ pub fn incident(files: &Object, offset: f64) -> Result<String, JsValue> {
 pub fn seek(time: f64) {
     let session = shared();
     session.borrow_mut().player.lab.seek(EPOCH + time.max(0.0) as Micros);
-    changed(Change::Run);
+    notify_changed(ApiChange::Run);
 }
 
 #[wasm_bindgen]
 pub fn play() {
     shared().borrow_mut().set_playing(true);
-    changed(Change::Run);
+    notify_changed(ApiChange::Run);
 }
 
 #[wasm_bindgen]
 pub fn pause() {
     shared().borrow_mut().set_playing(false);
-    changed(Change::Run);
+    notify_changed(ApiChange::Run);
 }
 
 /// The fingerprint of a long run, as sixteen hexadecimal digits: equal natively and in every browser, since the core is deterministic.
 #[wasm_bindgen]
 pub fn fingerprint() -> String {
-    format!("{:016x}", golden::golden_run())
+    format!("{:016x}", golden::golden_fingerprint())
 }
 
 /// The ids of the messages that the page draws, ascending.
@@ -335,13 +338,13 @@ pub fn drawn() -> Vec<f64> {
     let session = shared();
     let session = session.borrow();
     let picture = session.drawn.borrow();
-    let flights: BTreeSet<u64> = picture.spots.iter().map(|s| s.flight).collect();
+    let flights: BTreeSet<u64> = picture.hit_areas.iter().map(|s| s.flight).collect();
     flights.into_iter().map(|id| id as f64).collect()
 }
 
 /// Delivers pending command results and notifies the page of the change.
-fn changed(change: Change) {
-    let (session, on_change) = in_focus();
-    session.borrow_mut().tell();
+fn notify_changed(change: ApiChange) {
+    let (session, on_change) = active_session();
+    session.borrow_mut().deliver_outputs();
     on_change.emit(change);
 }

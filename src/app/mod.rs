@@ -18,7 +18,7 @@ use web_sys::Element;
 
 /// Renders the page into `place`. If the page has a live cluster, the element keeps its placeholder content until the server responds.
 pub(crate) async fn start(place: Element) {
-    let connection = session::live::Connection::open().await;
+    let connection = session::live::ServerConnection::open().await;
     place.set_inner_html("");
     yew::Renderer::<page::Page>::with_root_and_props(place, page::PageProps { connection }).render();
 }

@@ -1,33 +1,33 @@
 //! One displayed run: its session, scene, timeline, selection and caption. A twin can be shown side by side with it.
 
-use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, Time};
-use crate::app::browser::{prefers, window_width};
+use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, TimeAct};
+use crate::app::browser::{matches_media, window_width};
 use crate::app::session::runs::Source;
-use crate::app::session::{Answer, Session, Shared};
-use crate::app::stage::caption::Caption;
+use crate::app::session::{PendingOutput, Session, SharedSession};
+use crate::app::stage::caption::CaptionBar;
 use crate::app::stage::inside;
 use crate::app::stage::narration::Narration;
-use crate::app::stage::racks;
 use crate::app::stage::rings::Ring;
 use crate::app::stage::scene::{PaintOptions, Scene};
+use crate::app::stage::side_by_side;
 use crate::app::stage::space_time;
-use crate::app::stage::supposed::Supposed;
-use crate::app::stage::targets::Targets;
-use crate::app::stage::why::{Chain, Line};
-use crate::app::stage::{Cards, Hint, Stage, clicks, producer_card};
+use crate::app::stage::supposed::WhatIfOverlay;
+use crate::app::stage::targets::AnswerTargets;
+use crate::app::stage::why::{CauseChain, ChainLine};
+use crate::app::stage::{Hint, NextRecords, Stage, clicks, producer_card};
 use crate::app::timeline::charts::{ChartView, ChartsView};
 use crate::app::timeline::rhythm::Rhythm;
-use crate::app::timeline::{self, Unfolded, asked, is_waiting};
+use crate::app::timeline::{self, Unfolded, is_waiting, pending_command};
 use crate::app::ui::Ui;
-use crate::app::ui::open::Open;
+use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::lab::{Prefix, is_act};
-use kafka_playground::scene::layout::{Fold, Layout};
+use kafka_playground::lab::{CommandPrefix, is_user_action};
+use kafka_playground::scene::layout::{Layout, LayoutMode};
 use kafka_playground::scene::read::ViewOptions;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
@@ -43,33 +43,33 @@ use yew::{AttrValue, Callback, Html, html};
 const STREAM_KEYS: &str = "lemon,apple,lime,banana,cherry,mango,plum,fig";
 
 pub(crate) struct RunView {
-    pub(crate) session: Shared,
+    pub(crate) session: SharedSession,
     pub(crate) scene: Scene,
     /// The scene as it was when last visible, which is what the stage renders.
-    in_sight: (Rc<ClusterView>, Rc<Layout>),
+    last_visible: (Rc<ClusterView>, Rc<Layout>),
     pub(crate) timeline: timeline::TimelineState,
     pub(crate) narration: Narration,
     pub(crate) selected: Option<Selected>,
     /// The chain of causes for the selected item.
-    pub(crate) why: Chain,
+    pub(crate) why: CauseChain,
     pub(crate) inside: inside::InsideState,
     /// The side-by-side comparison with a twin.
-    pub(crate) racks: racks::RacksState,
+    pub(crate) side_by_side: side_by_side::SideBySideState,
     space_time: space_time::SpaceTimeState,
     pub(crate) overlay: Overlay,
-    cards: Rc<Cards>,
+    cards: Rc<NextRecords>,
     /// How many times the user has clicked Send, and a broker's power button.
     clicks: (u32, u32),
     /// Why the last command was rejected, and its line.
     pub(crate) refused: Option<(LineError, Rc<str>)>,
     /// The broker that the user has just taken down.
-    pub(crate) failed: Option<i32>,
+    pub(crate) failed_broker: Option<i32>,
     /// The index of the command at which the summary starts, if the user applied a specific outage.
     pub(crate) outage: Option<usize>,
     /// Whether the playhead has jumped, rather than advanced by playback, since the panels were last refreshed.
     pub(crate) has_moved: bool,
     /// The cached review, with the commands and the end time for which it was computed.
-    review: Option<(Prefix, Micros, Rc<Review>)>,
+    review: Option<(CommandPrefix, Micros, Rc<Review>)>,
 }
 
 /// The overlays that panels put on a run. Each panel updates its own overlays when it refreshes.
@@ -78,15 +78,15 @@ pub(crate) struct Overlay {
     /// A replacement for the run's name.
     pub(crate) name: Option<AttrValue>,
     /// The hypothetical failure of the expanded "What if" row.
-    pub(crate) supposed: Option<Rc<Supposed>>,
+    pub(crate) supposed: Option<Rc<WhatIfOverlay>>,
     /// The items that the user can click to answer a question.
-    pub(crate) targets: Option<Rc<Targets>>,
+    pub(crate) targets: Option<Rc<AnswerTargets>>,
     /// The nodes that may fail in a search.
     pub(crate) rings: Vec<Ring>,
     /// Overrides the hint for new users.
     pub(crate) hint: Option<Hint>,
     /// Overrides the selected item's chain of causes.
-    pub(crate) chain: Option<Rc<Vec<Line>>>,
+    pub(crate) chain: Option<Rc<Vec<ChainLine>>>,
     /// Lanes for acks and reads that replace the timeline's cluster and record lanes.
     pub(crate) rhythm: Option<Rc<Rhythm>>,
     /// The charts above the timeline, and how many the user chose (`None` while they are hidden).
@@ -99,21 +99,21 @@ impl RunView {
     /// `on_size` receives the stage's size in CSS pixels, and `on_rack_size` the size of one side-by-side pane.
     pub(crate) fn new(session: Session, on_size: Callback<(f64, f64)>, on_rack_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RunView {
         RunView {
-            racks: racks::RacksState::new(on_rack_size, on),
+            side_by_side: side_by_side::SideBySideState::new(on_rack_size, on),
             scene: Scene::new(session.drawn.clone(), on_size),
             clicks: clicks(&session.player.lab),
             session: Rc::new(RefCell::new(session)),
-            in_sight: Default::default(),
+            last_visible: Default::default(),
             timeline: timeline::TimelineState::default(),
             narration: Narration::default(),
             selected: None,
-            why: Chain::default(),
+            why: CauseChain::default(),
             inside: inside::InsideState::default(),
             space_time: space_time::SpaceTimeState::default(),
             overlay: Overlay::default(),
             cards: Rc::default(),
             refused: None,
-            failed: None,
+            failed_broker: None,
             outage: None,
             has_moved: false,
             review: None,
@@ -127,7 +127,7 @@ impl RunView {
         if promises(lab.commands()).is_empty() {
             return None;
         }
-        let commands = Prefix::of(lab.commands());
+        let commands = CommandPrefix::of(lab.commands());
         let is_known = self.review.as_ref().is_some_and(|(known, end, _)| *known == commands && *end == lab.end_at());
         if !is_known {
             if lab.is_followed() || (player.playing && !lab.is_in_past()) {
@@ -144,8 +144,8 @@ impl RunView {
     pub(crate) fn frame(&mut self, real: i64) -> bool {
         let mut session = self.session.borrow_mut();
         let may_differ = self.timeline.run(&mut session, &mut self.narration.narrator, real);
-        session.tell();
-        may_differ | self.inside.repeat(&session.player) | self.racks.advance(&session.player, real)
+        session.deliver_outputs();
+        may_differ | self.inside.advance_twins(&session.player) | self.side_by_side.advance(&session.player, real)
     }
 
     /// Whether the caption would lag behind the next painted frame.
@@ -154,7 +154,7 @@ impl RunView {
     }
 
     /// Rebuilds the scene, caption and timeline for the playhead.
-    pub(crate) fn refresh(&mut self, ui: &Ui, open: &Open, is_embedded: bool) {
+    pub(crate) fn refresh(&mut self, ui: &Ui, open: &OpenPanels, is_embedded: bool) {
         let session = self.session.borrow();
         let (player, lang, window) = (&session.player, ui.lang, window_width());
         let record = match &self.selected {
@@ -162,11 +162,11 @@ impl RunView {
             _ => self.narration.survivor.clone(),
         };
         // An embedded page on a slide uses the wide layout at any size, and the scene is scaled down.
-        let is_slide = is_embedded && prefers("(orientation: landscape)");
-        let fold = if is_slide { Fold::Wide } else { Fold::of_window(window) };
+        let is_slide = is_embedded && matches_media("(orientation: landscape)");
+        let fold = if is_slide { LayoutMode::Wide } else { LayoutMode::of_window(window) };
         self.scene.refresh(&player.lab, fold, ViewOptions { record, ports: session.ports(), ..ViewOptions::default() });
         if !self.is_hidden(open) {
-            self.in_sight = (self.scene.view.clone(), self.scene.layout.clone());
+            self.last_visible = (self.scene.view.clone(), self.scene.layout.clone());
         }
         let cluster = &*self.scene.view;
         let (is_space_time, told) = (open.main == MainView::SpaceTime, self.narration.subject.clone());
@@ -177,8 +177,8 @@ impl RunView {
         }
         let selected = self.selected.as_ref();
         let asks_why = is_space_time || matches!(open.page, RailPage::Selection | RailPage::Question);
-        self.racks.refresh(lang, player, selected, window);
-        let answers = self.racks.asked_twin().map_or(&player.lab, |(twin, _)| twin);
+        self.side_by_side.refresh(lang, player, selected, window);
+        let answers = self.side_by_side.selected_twin().map_or(&player.lab, |(twin, _)| twin);
         self.why.refresh(lang, answers, selected.filter(|_| asks_why));
         if is_space_time {
             let end_at = self.timeline.horizon.map_or(player.lab.end_at(), |horizon| horizon.at);
@@ -190,23 +190,27 @@ impl RunView {
         self.timeline.close_up = is_space_time.then(|| self.space_time.close_up(window, inside::stage_width(window)));
         self.timeline.refresh(lang, player, cluster, window);
         self.inside.refresh(player, selected, window);
-        self.timeline.refresh_beside(lang, player.lab.now(), self.racks.pair().filter(|_| self.racks.is_open() && !is_space_time));
-        if let Some(line) = asked(player) {
-            let (headline, because) = text::asked(lang, &line);
-            self.narration.say(headline, because);
+        self.timeline.refresh_twin(
+            lang,
+            player.lab.now(),
+            self.side_by_side.pair().filter(|_| self.side_by_side.is_open() && !is_space_time),
+        );
+        if let Some(line) = pending_command(player) {
+            let (headline, because) = text::queued_command(lang, &line);
+            self.narration.set_caption(headline, because);
         } else if is_waiting(player) {
             let (headline, because) = text::waits_for_application(lang);
-            self.narration.say(headline, because);
+            self.narration.set_caption(headline, because);
         } else if let Some((headline, because)) = self.space_time.too_late(&player.lab) {
-            self.narration.say(headline, because);
+            self.narration.set_caption(headline, because);
             // The diagram and the rail already show the explanation.
             self.narration.why = None;
         }
     }
 
     /// Paints the moving parts of the scene on the canvas.
-    pub(crate) fn paint(&mut self, open: &Open, settings: &Settings) {
-        let is_beside = self.racks.is_open();
+    pub(crate) fn paint(&mut self, open: &OpenPanels, settings: &Settings) {
+        let is_beside = self.side_by_side.is_open();
         if open.main != MainView::Cluster || self.inside.opened().is_some() {
             return;
         }
@@ -215,7 +219,7 @@ impl RunView {
             rate: self.timeline.pace.rate,
             is_paused: !player.playing,
             is_live: player.is_live(),
-            is_still: settings.is_still,
+            is_still: settings.prefers_reduced_motion,
             has_background: settings.has_background && !is_beside,
             selected: match self.selected {
                 Some(Selected::Message(id)) => Some(id),
@@ -223,7 +227,7 @@ impl RunView {
             },
         };
         if is_beside {
-            self.racks.paint(&player.lab, &options);
+            self.side_by_side.paint(&player.lab, &options);
         } else {
             self.scene.paint(&player.lab, &options);
         }
@@ -232,73 +236,73 @@ impl RunView {
     /// Called after each render, which may have replaced the canvas element.
     pub(crate) fn rendered(&mut self) {
         self.scene.rendered();
-        self.racks.rendered();
+        self.side_by_side.rendered();
     }
 
     /// Reloads the canvas colours after a theme change.
     pub(crate) fn apply_theme(&mut self) {
         self.scene.apply_theme();
-        self.racks.apply_theme();
+        self.side_by_side.apply_theme();
     }
 
     /// Whether another view replaces the scene.
-    pub(crate) fn is_hidden(&self, open: &Open) -> bool {
-        open.main != MainView::Cluster || self.inside.opened().is_some() || self.racks.is_open()
+    pub(crate) fn is_hidden(&self, open: &OpenPanels) -> bool {
+        open.main != MainView::Cluster || self.inside.opened().is_some() || self.side_by_side.is_open()
     }
 
     /// Called when the playhead has jumped, rather than advanced by playback.
-    pub(crate) fn moved(&mut self) {
+    pub(crate) fn on_seek(&mut self) {
         self.timeline.moved();
-        self.narration.moved();
+        self.narration.on_seek();
         self.has_moved = true;
     }
 
     /// Clears the selection and the caption after the run was replaced.
-    pub(crate) fn begin_again(&mut self) {
+    pub(crate) fn on_run_replaced(&mut self) {
         (self.selected, self.outage) = (None, None);
         self.inside.open(None);
         self.compare(None);
-        self.moved();
+        self.on_seek();
         self.narration.subject = None;
-        self.narration.narrator.begin_again();
+        self.narration.narrator.reset_read_kinds();
     }
 
     // ---- user actions
 
     /// Moves the playhead, or changes the playback speed.
-    pub(crate) fn time(&mut self, time: Time) {
+    pub(crate) fn time(&mut self, time: TimeAct) {
         let mut session = self.session.borrow_mut();
-        let before = session.player.lab.place();
+        let before = session.player.lab.playhead_position();
         self.timeline.act(&mut session, time);
-        if matches!(time, Time::Toggle | Time::Steps(_)) {
-            session.is_held = !session.player.playing;
+        if matches!(time, TimeAct::Toggle | TimeAct::Steps(_)) {
+            session.is_paused_by_user = !session.player.playing;
         }
-        let has_moved = session.player.lab.place() != before;
+        let has_moved = session.player.lab.playhead_position() != before;
         drop(session);
         if has_moved {
-            self.moved();
+            self.on_seek();
         }
     }
 
     /// Undoes the last action.
     pub(crate) fn undo(&mut self) {
         self.session.borrow_mut().undo();
-        self.moved();
+        self.on_seek();
     }
 
     /// Applies a command. If it is rejected, the console shows the error.
-    pub(crate) fn give(&mut self, command: &Command) -> Option<Answer> {
+    pub(crate) fn apply(&mut self, command: &Command) -> Option<PendingOutput> {
         let mut session = self.session.borrow_mut();
         let is_in_past = session.player.lab.is_in_past();
-        let given = session.give(command);
+        let given = session.apply(command);
         // After an action in the past, start playback so that the user sees its effect.
-        session.player.playing |= is_in_past && given.is_ok() && is_act(command);
+        session.player.playing |= is_in_past && given.is_ok() && is_user_action(command);
         drop(session);
-        self.taken(given, &command.to_string())
+        self.record_result(given, &command.to_string())
     }
 
     /// Stores a line's error for the console, or clears the error on success. Returns the success value.
-    pub(crate) fn taken<T>(&mut self, given: Result<T, LineError>, line: &str) -> Option<T> {
+    pub(crate) fn record_result<T>(&mut self, given: Result<T, LineError>, line: &str) -> Option<T> {
         let (given, refused) = match given {
             Ok(given) => (Some(given), None),
             Err(error) => (None, Some((error, line.into()))),
@@ -308,14 +312,14 @@ impl RunView {
     }
 
     /// Applies a command that the user chose, and records which broker it takes down, if any.
-    pub(crate) fn give_by_hand(&mut self, command: &Command) {
+    pub(crate) fn apply_user_command(&mut self, command: &Command) {
         let fails = match command {
             Command::Kill { node: NodeName::Node(id) }
             | Command::PowerLoss { node: NodeName::Node(id), .. }
             | Command::LoseDisk { node: NodeName::Node(id) } => Some(*id).filter(|id| self.is_up(*id)),
             _ => None,
         };
-        self.failed = self.give(command).and(fails);
+        self.failed_broker = self.apply(command).and(fails);
     }
 
     fn is_up(&self, broker: i32) -> bool {
@@ -326,14 +330,14 @@ impl RunView {
     pub(crate) fn press_power(&mut self, broker: i32) -> bool {
         self.clicks.1 += 1;
         let (node, is_up) = (NodeName::Node(broker), self.is_up(broker));
-        self.give_by_hand(&if is_up { Command::Kill { node } } else { Command::Start { node, configs: Vec::new() } });
+        self.apply_user_command(&if is_up { Command::Kill { node } } else { Command::Start { node, configs: Vec::new() } });
         is_up
     }
 
     /// Applies a routine's next command, and schedules the rest for when that command completes.
-    pub(crate) fn go_on(&mut self, mut routine: Routine, on: &Callback<Act>) {
+    pub(crate) fn continue_routine(&mut self, mut routine: Routine, on: &Callback<Act>) {
         let next = routine.next(self.session.borrow().player.lab.world());
-        let Some(answer) = next.and_then(|command| self.give(&command)) else { return };
+        let Some(answer) = next.and_then(|command| self.apply(&command)) else { return };
         let on = on.clone();
         spawn_local(async move {
             if answer.await.is_ok() {
@@ -349,7 +353,7 @@ impl RunView {
         self.clicks.0 += 1;
         let value = Some(self.clicks.0.to_string().into());
         let send = Send { topic: topic.name.clone(), partition: None, key: next.key, value, count: None };
-        _ = self.give(&Command::Send { producer: card.name.clone(), send });
+        _ = self.apply(&Command::Send { producer: card.name.clone(), send });
     }
 
     /// Starts a producer's stream, or stops it.
@@ -359,11 +363,11 @@ impl RunView {
         let (producer, key) = (card.name.clone(), next.key.map(|_| STREAM_KEYS.into()));
         let send = Send { topic: topic.name.clone(), partition: None, key, value: None, count: None };
         let rate = Rate { count: 1, per: 3 * SECOND };
-        _ = self.give(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
+        _ = self.apply(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
     }
 
     /// Sets the record that a producer's card sends next.
-    pub(crate) fn choose(&mut self, producer: NodeId, next: NextRecord) {
+    pub(crate) fn set_next_record(&mut self, producer: NodeId, next: NextRecord) {
         Rc::make_mut(&mut self.cards).insert(producer, next);
     }
 
@@ -374,7 +378,7 @@ impl RunView {
 
     /// Shows this run side by side with a twin that has `change`. `None` closes the comparison.
     pub(crate) fn compare(&mut self, change: Option<Change>) {
-        self.racks.open(&self.session.borrow().player.lab, change);
+        self.side_by_side.open(&self.session.borrow().player.lab, change);
     }
 
     /// Switches to a twin that the inside view compared this run with.
@@ -382,25 +386,25 @@ impl RunView {
         let Some(mut twin) = self.inside.twin(change).cloned() else { return };
         // Catch up first: the twin stops advancing once nothing more happens to the opened item.
         while twin.follow(&self.session.borrow().player.lab, usize::MAX) {}
-        self.go_on_with(twin);
+        self.switch_to_twin(twin);
     }
 
     /// Switches to the twin that is shown side by side with this run.
     pub(crate) fn keep_twin(&mut self) {
-        if let Some(twin) = self.racks.take_twin() {
-            self.go_on_with(twin);
+        if let Some(twin) = self.side_by_side.take_twin() {
+            self.switch_to_twin(twin);
         }
     }
 
-    fn go_on_with(&mut self, twin: Twin) {
+    fn switch_to_twin(&mut self, twin: Twin) {
         let mut session = self.session.borrow_mut();
-        let (change, shared, opening) = (twin.change.to_string(), twin.lab.commands().len(), twin.lab.opening());
+        let (change, shared, opening) = (twin.change.to_string(), twin.lab.commands().len(), twin.lab.setup_len());
         let source = Source::Twin { change, shared, opening };
-        let mut player = Player::of(twin.lab);
+        let mut player = Player::from_lab(twin.lab);
         player.playing = session.player.playing;
         session.open(player, source);
         drop(session);
-        self.moved();
+        self.on_seek();
     }
 
     // ---- rendering
@@ -410,12 +414,12 @@ impl RunView {
     }
 
     /// The chain of causes that is numbered on the scene and on the timeline.
-    pub(crate) fn chain(&self) -> &Rc<Vec<Line>> {
+    pub(crate) fn chain(&self) -> &Rc<Vec<ChainLine>> {
         self.overlay.chain.as_ref().unwrap_or(&self.why.lines)
     }
 
     pub(crate) fn stage(&self, ui: &Ui) -> Html {
-        let (view, layout) = &self.in_sight;
+        let (view, layout) = &self.last_visible;
         let for_newcomers = || {
             let session = self.session.borrow();
             if is_waiting(&session.player) {
@@ -456,16 +460,16 @@ impl RunView {
     /// Renders the run as a space-time diagram.
     pub(crate) fn space_time(&self, ui: &Ui) -> Html {
         let at = (self.timeline.track(), self.session.borrow().player.lab.now());
-        self.space_time.view(ui, &self.timeline.axes, at, self.selected.as_ref(), self.scene.layout.fold == Fold::Narrow)
+        self.space_time.view(ui, &self.timeline.axes, at, self.selected.as_ref(), self.scene.layout.mode == LayoutMode::Narrow)
     }
 
     /// Renders the caption below the scene.
     pub(crate) fn caption(&self, ui: &Ui, has_background: bool) -> Html {
         let Narration { headline, because, why, earlier, place, .. } = &self.narration;
-        html! { <Caption {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside()} {place} /> }
+        html! { <CaptionBar {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside()} {place} /> }
     }
 
-    pub(crate) fn dock(&self, ui: &Ui, settings: &Settings, open: &Open) -> Html {
+    pub(crate) fn dock(&self, ui: &Ui, settings: &Settings, open: &OpenPanels) -> Html {
         let unfolded = Unfolded { details: settings.has_details, events: open.shows_events(), timeline: settings.has_timeline };
         self.timeline.view(ui, &self.session.borrow(), &self.overlay.charts, &self.overlay.rhythm, self.chain(), unfolded)
     }

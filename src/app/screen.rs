@@ -1,11 +1,11 @@
 //! The screen's state apart from the panels: the displayed run, the open views, notices and announcements.
 
-use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, Time};
+use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, TimeAct};
 use crate::app::run_view::RunView;
 use crate::app::session::runs::{RunId, Source};
 use crate::app::ui::Ui;
 use crate::app::ui::notice::Notice;
-use crate::app::ui::open::Open;
+use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::Side;
@@ -16,7 +16,7 @@ use yew::AttrValue;
 pub(crate) struct Screen {
     pub(crate) ui: Ui,
     pub(crate) settings: Settings,
-    pub(crate) open: Open,
+    pub(crate) open: OpenPanels,
     pub(crate) notice: Option<Notice>,
     /// The text of the ARIA live region, and the real microseconds since it was set.
     pub(crate) status: (AttrValue, i64),
@@ -29,7 +29,7 @@ pub(crate) struct Screen {
 
 impl Screen {
     /// Announces a text in the ARIA live region.
-    pub(crate) fn say(&mut self, words: impl Into<AttrValue>) {
+    pub(crate) fn announce(&mut self, words: impl Into<AttrValue>) {
         self.status = (words.into(), 0);
     }
 
@@ -51,8 +51,8 @@ impl Screen {
         if page.is_about_an_instant() {
             self.pause_for_panel();
         }
-        self.open.page(page);
-        self.open.show_from_top();
+        self.open.show_page(page);
+        self.open.scroll_to_top();
     }
 
     /// Pauses the run, so that the scene shows the instant that a panel analyzes. A live cluster can't be paused.
@@ -66,34 +66,35 @@ impl Screen {
     /// Resumes playback once the panel that paused it is closed, or the user has applied a command.
     pub(crate) fn resume_after_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
-        let is_open = self.open.page.is_about_an_instant() || self.run.racks.is_open();
+        let is_open = self.open.page.is_about_an_instant() || self.run.side_by_side.is_open();
         player.playing |= self.paused_by_panel.take_if(|commands| !is_open || *commands != player.lab.commands().len()).is_some();
     }
 
     pub(crate) fn select(&mut self, selected: Option<Selected>) {
         if selected.is_some() {
-            self.open.page(RailPage::Selection);
+            self.open.show_page(RailPage::Selection);
         } else if self.open.page == RailPage::Selection {
-            self.open.page(if self.run.racks.is_open() { RailPage::Alternatives } else { RailPage::None });
+            self.open.show_page(if self.run.side_by_side.is_open() { RailPage::Alternatives } else { RailPage::None });
         }
         if self.run.selected != selected {
-            self.open.show_from_top();
+            self.open.scroll_to_top();
         }
         self.run.selected = selected;
-        self.run.racks.ask(Side::A);
+        self.run.side_by_side.select_side(Side::A);
     }
 
     /// Switches the stage to another view.
-    pub(crate) fn go(&mut self, main: MainView) {
+    pub(crate) fn show_view(&mut self, main: MainView) {
         self.open.main = main;
         self.run.inside.open(None);
         if self.open.page == RailPage::Menu {
-            self.open.page(RailPage::None);
+            self.open.show_page(RailPage::None);
         }
         if main == MainView::SpaceTime && self.open.page != RailPage::Question {
             // The diagram is coloured by the selection, so make sure that something is selected.
-            let latest =
-                || space_time::subject(&self.run.session.borrow().player.lab).map(|(partition, at)| Selected::Record(partition, at));
+            let latest = || {
+                space_time::default_subject(&self.run.session.borrow().player.lab).map(|(partition, at)| Selected::Record(partition, at))
+            };
             let has_loss = self.run.scene.view.health.lost_after_ack > 0;
             let told = self.run.narration.subject.clone().filter(|_| !has_loss);
             self.select(self.run.selected.clone().or(told).or_else(latest));
@@ -116,14 +117,14 @@ impl Screen {
     /// Shows the run side by side with a twin that has `change`. `None` closes the comparison.
     pub(crate) fn compare(&mut self, change: Option<Change>) {
         if change.is_some() {
-            if self.run.racks.change().is_none() {
+            if self.run.side_by_side.change().is_none() {
                 let page = if self.open.page == RailPage::Selection { RailPage::None } else { self.open.page };
                 self.compared_from = Some((page, self.run.session.borrow().runs.present()));
             }
-            self.go(MainView::Cluster);
+            self.show_view(MainView::Cluster);
             (self.run.selected, self.notice) = (None, None);
-            self.open.page(RailPage::Alternatives);
-            self.open.show_from_top();
+            self.open.show_page(RailPage::Alternatives);
+            self.open.scroll_to_top();
             // Collapse the rail, because in narrow layouts it would cover the comparison.
             self.open.sheet = Sheet::Peek;
         }
@@ -131,10 +132,10 @@ impl Screen {
     }
 
     /// Resets the screen after the run was replaced.
-    pub(crate) fn begin_again(&mut self) {
+    pub(crate) fn on_run_replaced(&mut self) {
         self.open.main = MainView::Cluster;
         (self.notice, self.paused_by_panel, self.compared_from) = (None, None, None);
-        self.run.begin_again();
+        self.run.on_run_replaced();
     }
 
     /// If the run is finished and has promises, opens its report and seeks to its worst moment.
@@ -144,16 +145,16 @@ impl Screen {
             self.run.session.borrow_mut().player.playing = was_playing;
             return;
         };
-        self.open.page(RailPage::Summary);
+        self.open.show_page(RailPage::Summary);
         if let Some(at) = review.worst().and_then(|verdict| verdict.at()) {
-            self.run.time(Time::At(at));
+            self.run.time(TimeAct::At(at));
         }
     }
 
     /// Starts a new run from a scenario and shows it.
     pub(crate) fn start(&mut self, scenario: &str, source: Source) -> Result<(), ScenarioError> {
         self.run.session.borrow_mut().load(scenario, source)?;
-        self.begin_again();
+        self.on_run_replaced();
         Ok(())
     }
 }

@@ -1,10 +1,10 @@
 //! Plays a figure in the browser, replacing its pre-rendered picture. Animation frames are only requested while the figure is moving and in
 //! view.
 
-use crate::figure::{Input, Place, Surroundings, figure};
-use crate::frames::Frames;
+use crate::figure::{FigureInput, FigurePlacement, PageContext, figure};
+use crate::frames::FrameLoop;
 use js_sys::Array;
-use kafka_playground::question::Words;
+use kafka_playground::question::Wording;
 use kafka_playground::story::{Figure, Playback, Press};
 use kafka_playground::text::Lang;
 use std::rc::Rc;
@@ -20,21 +20,21 @@ use yew::prelude::*;
 #[allow(unreachable_pub)] // called from JavaScript
 pub fn mount(root: Element) -> Result<(), JsError> {
     let data = |name: &str| root.get_attribute(&format!("data-{name}")).unwrap_or_default();
-    let words = Words::parse("", &data("words")).map_err(|error| JsError::new(&error.to_string()))?;
+    let words = Wording::parse("", &data("words")).map_err(|error| JsError::new(&error.to_string()))?;
     let figure = Figure::parse(&data("figure"), &data("scenario"))?;
     let playback = Playback::new(Rc::new(figure), Rc::new(words), Lang::from_tag(&data("lang")))?;
-    let place = data("place").parse().unwrap_or(Place::Chapter);
-    let surroundings = Surroundings { place, title: data("title"), site: data("site"), link_text: data("link-text"), link: data("link") };
+    let place = data("place").parse().unwrap_or(FigurePlacement::Chapter);
+    let surroundings = PageContext { place, title: data("title"), site: data("site"), link_text: data("link-text"), link: data("link") };
     root.set_inner_html("");
     let props = Props { root: root.clone(), start: Rc::new((playback, surroundings)) };
-    yew::Renderer::<Live>::with_root_and_props(root, props).render();
+    yew::Renderer::<LiveFigure>::with_root_and_props(root, props).render();
     Ok(())
 }
 
 #[derive(Properties)]
 struct Props {
     root: Element,
-    start: Rc<(Playback, Surroundings)>,
+    start: Rc<(Playback, PageContext)>,
 }
 
 impl PartialEq for Props {
@@ -44,29 +44,29 @@ impl PartialEq for Props {
 }
 
 enum Message {
-    Input(Input),
+    Input(FigureInput),
     /// An animation frame, with the elapsed wall-clock time in microseconds.
     Frame(i64),
     InView(bool),
 }
 
-struct Live {
+struct LiveFigure {
     playback: Playback,
     /// The URL fragment that opens the run in the lab. It is cached because encoding it is too slow to do on every frame.
     run_link: String,
-    on_input: Callback<Input>,
-    frames: Option<Frames>,
+    on_input: Callback<FigureInput>,
+    frames: Option<FrameLoop>,
     is_in_view: bool,
     /// Whether the figure had focus before this render, which may remove the focused button.
     had_focus: bool,
     _on_intersection: Closure<dyn FnMut(Array)>,
 }
 
-impl Component for Live {
+impl Component for LiveFigure {
     type Message = Message;
     type Properties = Props;
 
-    fn create(context: &Context<Self>) -> Live {
+    fn create(context: &Context<Self>) -> LiveFigure {
         let (playback, surroundings) = &*context.props().start;
         let link = context.link().clone();
         let on_intersection = Closure::new(move |entries: Array| {
@@ -77,12 +77,12 @@ impl Component for Live {
             observer.observe(&context.props().root);
         }
         let mut playback = playback.clone();
-        playback.is_still = prefers_no_motion();
-        Live {
+        playback.reduced_motion = prefers_reduced_motion();
+        LiveFigure {
             run_link: playback.link(&surroundings.title),
             playback,
             on_input: context.link().callback(Message::Input),
-            frames: Frames::new(context.link().callback(Message::Frame)),
+            frames: FrameLoop::new(context.link().callback(Message::Frame)),
             is_in_view: true,
             had_focus: false,
             _on_intersection: on_intersection,
@@ -92,11 +92,11 @@ impl Component for Live {
     fn update(&mut self, context: &Context<Self>, message: Message) -> bool {
         let Props { root, start } = context.props();
         self.had_focus = has_focus(root);
-        let wants_link = matches!(message, Message::Input(Input::NeedLink));
+        let wants_link = matches!(message, Message::Input(FigureInput::NeedLink));
         match message {
-            Message::Input(Input::Press(press)) => {
+            Message::Input(FigureInput::Press(press)) => {
                 if matches!(press, Press::Action(_) | Press::Switch(_)) {
-                    self.playback.is_still = prefers_no_motion();
+                    self.playback.reduced_motion = prefers_reduced_motion();
                 }
                 // The build has tested every control. If the cluster rejects one because they are pressed in another order, the figure
                 // stays unchanged.
@@ -104,7 +104,7 @@ impl Component for Live {
                     web_sys::console::warn_1(&error.to_string().into());
                 }
             }
-            Message::Input(Input::NeedLink) => {}
+            Message::Input(FigureInput::NeedLink) => {}
             Message::Frame(real) => self.playback.frame(real),
             Message::InView(is_in_view) => {
                 self.is_in_view = is_in_view;
@@ -137,11 +137,11 @@ impl Component for Live {
     }
 }
 
-impl Live {
+impl LiveFigure {
     fn schedule(&self) {
         match &self.frames {
             Some(frames) if self.is_in_view && self.playback.needs_frames() => frames.wake(),
-            Some(frames) => frames.rest(),
+            Some(frames) => frames.set_idle(),
             None => {}
         }
     }
@@ -151,7 +151,7 @@ fn has_focus(root: &Element) -> bool {
     root.owner_document().and_then(|document| document.active_element()).is_some_and(|focused| root.contains(Some(&focused)))
 }
 
-fn prefers_no_motion() -> bool {
+fn prefers_reduced_motion() -> bool {
     let media = web_sys::window().and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok()?);
     media.is_some_and(|media| media.matches())
 }

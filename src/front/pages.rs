@@ -1,11 +1,11 @@
 //! Writes the stories as static pages, so that the text and each figure's first picture are readable before the wasm loads, and without
 //! JavaScript.
 
-use crate::figure::{Place, Surroundings, figure, icon, sentences};
-use kafka_playground::story::article::{Article, Block, Chapter, Door, WordedFigure};
+use crate::figure::{FigurePlacement, PageContext, figure, icon, sentences};
+use kafka_playground::story::article::{Article, ArticleBlock, Chapter, LabLink, LocalizedFigure};
 use kafka_playground::story::{Playback, Sentences, transcript};
 use kafka_playground::text::Lang;
-use kafka_playground::text::story::Label;
+use kafka_playground::text::story::StoryLabel;
 use std::fs;
 use std::path::Path;
 use std::rc::Rc;
@@ -16,7 +16,7 @@ const TEMPLATE: &str = include_str!("../../index.html");
 /// The story at the root of the site. Every other story is in a folder with its name.
 const FRONT_PAGE: &str = "kafka";
 /// Folder names that the site uses for other purposes, so stories cannot have them.
-const RESERVED: [&str; 6] = ["en", "ko", "figures", "icons", "questions", "samples"];
+const RESERVED_FOLDERS: [&str; 6] = ["en", "ko", "figures", "icons", "questions", "samples"];
 
 /// Writes the pages of every story folder in `stories` into `site`, which must already contain the compiled wasm.
 ///
@@ -32,11 +32,11 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
         fs::read_dir(stories).map_err(|error| at(stories, error))?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir())
     {
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
-        if RESERVED.contains(&&*name) {
+        if RESERVED_FOLDERS.contains(&&*name) {
             return Err(format!(
                 "{}: found a story called `{name}`, expected another name than `{}`",
                 folder.display(),
-                RESERVED.join("`, `")
+                RESERVED_FOLDERS.join("`, `")
             ));
         }
         let articles = read(&folder)?;
@@ -92,7 +92,7 @@ impl Page<'_> {
         }
     }
 
-    fn label(&self, label: Label) -> &'static str {
+    fn label(&self, label: StoryLabel) -> &'static str {
         label.of(self.article.lang)
     }
 
@@ -117,7 +117,7 @@ impl Page<'_> {
                 <main>
                     <div class="opening">
                         <h1>{ for lines }</h1>
-                        { self.figure(&article.opening, Place::Opening, &article.title)? }
+                        { self.figure(&article.opening, FigurePlacement::Opening, &article.title)? }
                     </div>
                     <div id="story">
                         { self.transcript(&article.opening)? }
@@ -130,16 +130,16 @@ impl Page<'_> {
     }
 
     /// A page with a single figure, for embedding in an iframe on another site.
-    fn embedded(&self, worded: &WordedFigure) -> Result<String, String> {
+    fn embedded(&self, worded: &LocalizedFigure) -> Result<String, String> {
         let has_it = |chapter: &&Chapter| chapter.figures().any(|other| Rc::ptr_eq(&other.figure, &worded.figure));
         let heading = self.article.chapters.iter().find(has_it).map(|chapter| &chapter.heading).filter(|heading| !heading.is_empty());
         let title = heading.unwrap_or(&self.article.title);
         let body = html! {
             <main class="embedded">
                 <h1 class="unseen">{ title }</h1>
-                { self.figure(worded, Place::Frame, title)? }
+                { self.figure(worded, FigurePlacement::Frame, title)? }
                 { self.transcript(worded)? }
-                <label class="embed-code" hidden=true>{ self.label(Label::EmbedCode) }<input readonly=true data-embed-code="" /></label>
+                <label class="embed-code" hidden=true>{ self.label(StoryLabel::EmbedCode) }<input readonly=true data-embed-code="" /></label>
             </main>
         };
         Ok(self.document(title, body))
@@ -178,11 +178,11 @@ impl Page<'_> {
         html! {
             <header class="masthead">
                 <span class="brand">{ Html::from_html_unchecked(LOGO.into()) }<span><b>{ "Kafka" }</b>{ " Playground" }</span></span>
-                <a href={self.lab()}>{ self.label(Label::Lab) }</a>
+                <a href={self.lab()}>{ self.label(StoryLabel::Lab) }</a>
                 for (lang, address) in others {
                     <a href={format!("{}{address}", self.site())} lang={lang.tag()} hreflang={lang.tag()} data-language="">{ lang.pick("English", "한국어") }</a>
                 }
-                <button type="button" class="theme" aria-label={self.label(Label::DarkTheme)} aria-pressed="false" data-theme-switch="">
+                <button type="button" class="theme" aria-label={self.label(StoryLabel::DarkTheme)} aria-pressed="false" data-theme-switch="">
                     <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
                         <circle cx="8" cy="8" r="6.5" /><path d="M8 1.5a6.5 6.5 0 0 1 0 13z" fill="currentColor" />
                     </svg>
@@ -193,11 +193,13 @@ impl Page<'_> {
 
     fn chapter(&self, chapter: &Chapter, number: Option<String>) -> Result<Html, String> {
         let title = if chapter.heading.is_empty() { &self.article.title } else { &chapter.heading };
-        let block = |block: &Block| -> Result<Html, String> {
+        let block = |block: &ArticleBlock| -> Result<Html, String> {
             Ok(match block {
-                Block::Html(text) => Html::from_html_unchecked(text.clone().into()),
-                Block::Figure(worded) => html! { <>{ self.figure(worded, Place::Chapter, title)? }{ self.transcript(worded)? }</> },
-                Block::Doors(doors) => html! { <ul class="doors">{ for doors.iter().map(|door| self.door(door)) }</ul> },
+                ArticleBlock::Html(text) => Html::from_html_unchecked(text.clone().into()),
+                ArticleBlock::Figure(worded) => {
+                    html! { <>{ self.figure(worded, FigurePlacement::Chapter, title)? }{ self.transcript(worded)? }</> }
+                }
+                ArticleBlock::LabLinks(doors) => html! { <ul class="doors">{ for doors.iter().map(|door| self.door(door)) }</ul> },
             })
         };
         let blocks = chapter.blocks.iter().map(block).collect::<Result<Vec<Html>, _>>()?;
@@ -211,7 +213,7 @@ impl Page<'_> {
         })
     }
 
-    fn door(&self, door: &Door) -> Html {
+    fn door(&self, door: &LabLink) -> Html {
         let picture = match door.opens.as_str() {
             "questions" => include_str!("doors/questions.svg"),
             "search" => include_str!("doors/search.svg"),
@@ -222,35 +224,35 @@ impl Page<'_> {
         html! {
             <li class="door">
                 { Html::from_html_unchecked(picture.into()) }
-                <h3><a {href}>{ &door.title }{ icon::ONWARD.html() }</a></h3>
+                <h3><a {href}>{ &door.title }{ icon::ARROW_RIGHT.html() }</a></h3>
                 <p>{ &door.text }</p>
             </li>
         }
     }
 
-    fn start(&self, worded: &WordedFigure) -> Result<Playback, String> {
+    fn start(&self, worded: &LocalizedFigure) -> Result<Playback, String> {
         Playback::new(worded.figure.clone(), worded.words.clone(), self.article.lang).map_err(|error| error.to_string())
     }
 
     /// Renders a figure's initial state, with the data that [`mount`](crate::live) needs to play it.
-    fn figure(&self, worded: &WordedFigure, place: Place, title: &str) -> Result<Html, String> {
+    fn figure(&self, worded: &LocalizedFigure, place: FigurePlacement, title: &str) -> Result<Html, String> {
         let (link_text, link) = match place {
-            Place::Opening => (self.article.onward.as_str(), "#story".to_owned()),
-            Place::Chapter => (self.label(Label::Embed), format!("figures/{}.html", worded.figure.name)),
-            Place::Frame => (self.article.title.as_str(), format!("{}{}#chapter-{}", self.site(), self.home, worded.figure.name)),
+            FigurePlacement::Opening => (self.article.onward.as_str(), "#story".to_owned()),
+            FigurePlacement::Chapter => (self.label(StoryLabel::Embed), format!("figures/{}.html", worded.figure.name)),
+            FigurePlacement::Frame => (self.article.title.as_str(), format!("{}{}#chapter-{}", self.site(), self.home, worded.figure.name)),
         };
-        let surroundings = Surroundings { place, title: title.to_owned(), site: self.site(), link_text: link_text.to_owned(), link };
+        let surroundings = PageContext { place, title: title.to_owned(), site: self.site(), link_text: link_text.to_owned(), link };
         let playback = self.start(worded)?;
         let notice = |state: &'static str, label| {
             html! { <p class="caption" data-notice={state}>{ sentences(&Sentences::split(self.label(label))) }</p> }
         };
         let notices = html! {
             <div class="notices" role="status">
-                { notice("loading", Label::OnItsWay) }
-                { notice("failed", Label::NotLoaded) }
-                { notice("too-old", Label::TooOld) }
-                { notice("stopped", Label::Stopped) }
-                <button type="button" class="control" data-retry="">{ self.label(Label::TryAgain) }</button>
+                { notice("loading", StoryLabel::OnItsWay) }
+                { notice("failed", StoryLabel::NotLoaded) }
+                { notice("too-old", StoryLabel::TooOld) }
+                { notice("stopped", StoryLabel::Stopped) }
+                <button type="button" class="control" data-retry="">{ self.label(StoryLabel::TryAgain) }</button>
             </div>
         };
         Ok(html! {
@@ -265,7 +267,7 @@ impl Page<'_> {
                     data-site={surroundings.site.clone()}
                     data-link-text={surroundings.link_text.clone()}
                     data-link={surroundings.link.clone()}
-                    data-loading={self.label(Label::Loading)}
+                    data-loading={self.label(StoryLabel::Loading)}
                 >
                     { figure(&playback, &surroundings, &playback.link(title), &Callback::noop()) }
                 </div>
@@ -275,13 +277,13 @@ impl Page<'_> {
     }
 
     /// The figure's captions as a list, shown in place of the controls when JavaScript is disabled.
-    fn transcript(&self, worded: &WordedFigure) -> Result<Html, String> {
+    fn transcript(&self, worded: &LocalizedFigure) -> Result<Html, String> {
         let captions = transcript(&self.start(worded)?).map_err(|error| error.to_string())?;
         Ok(html! {
             if !captions.is_empty() {
                 <noscript>
                     <div class="transcript">
-                        <p>{ self.label(Label::Transcript) }</p>
+                        <p>{ self.label(StoryLabel::Transcript) }</p>
                         <ol>{ for captions.iter().map(|caption| html! { <li>{ sentences(caption) }</li> }) }</ol>
                     </div>
                 </noscript>

@@ -2,34 +2,34 @@
 //!
 //! Each line is either a section heading, `First steps | 첫걸음`, or a question in that section, `FOLDER | PICTURE | TITLE | TITLE IN KOREAN`.
 
-use super::{Question, QuestionError, Run, Texts, Thing, lesson};
+use super::{Question, QuestionError, QuestionFiles, QuestionRun, SceneObject, lesson_from_link};
 use crate::lab::Lab;
-use crate::scene::memory::Memory;
+use crate::scene::memory::SceneHistory;
 use crate::scene::read::{ViewOptions, view};
-use crate::scene::view::{BrokerView, ConsumerView, PartitionView, ReplicaView, Role};
+use crate::scene::view::{BrokerView, ConsumerView, DisplayedRole, PartitionView, ReplicaView};
 use crate::text::{Lang, Word};
 use std::fmt;
 
 const FILE: &str = "index.txt";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Section {
+pub struct IndexSection {
     title: [String; 2],
-    pub entries: Vec<Entry>,
+    pub entries: Vec<IndexEntry>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct IndexEntry {
     /// The name of the question's folder.
     pub folder: String,
     /// A thumbnail of the decisive instant: one row per broker (per member, if the question is about a group) and one cell per partition.
-    pub picture: Vec<Vec<Cell>>,
+    pub picture: Vec<Vec<ThumbnailCell>>,
     title: [String; 2],
 }
 
 /// A cell of a question's thumbnail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cell {
+pub enum ThumbnailCell {
     Leader,
     /// A follower in the ISR.
     InSync,
@@ -42,27 +42,27 @@ pub enum Cell {
     Nothing,
 }
 
-const LETTERS: [(char, Cell); 7] = [
-    ('L', Cell::Leader),
-    ('F', Cell::InSync),
-    ('f', Cell::OutOfSync),
-    ('X', Cell::WasLeader),
-    ('x', Cell::WasFollower),
-    ('R', Cell::Read),
-    ('-', Cell::Nothing),
+const LETTERS: [(char, ThumbnailCell); 7] = [
+    ('L', ThumbnailCell::Leader),
+    ('F', ThumbnailCell::InSync),
+    ('f', ThumbnailCell::OutOfSync),
+    ('X', ThumbnailCell::WasLeader),
+    ('x', ThumbnailCell::WasFollower),
+    ('R', ThumbnailCell::Read),
+    ('-', ThumbnailCell::Nothing),
 ];
 
-impl Section {
+impl IndexSection {
     /// Lists the questions of a lesson, each identified by the lesson's link and its number. Thumbnails stay empty, because they would
     /// require running every question.
-    pub fn of_lesson(link: &str) -> Result<Section, QuestionError> {
-        let text = lesson(link).and_then(Result::ok).unwrap_or_default();
-        let entry = |(number, texts): (usize, Texts)| {
+    pub fn of_lesson(link: &str) -> Result<IndexSection, QuestionError> {
+        let text = lesson_from_link(link).and_then(Result::ok).unwrap_or_default();
+        let entry = |(number, texts): (usize, QuestionFiles)| {
             let title = titles(&Question::parse(&texts).map_err(QuestionError::in_lesson)?);
-            Ok(Entry { folder: format!("{link}/{number}"), picture: Vec::new(), title })
+            Ok(IndexEntry { folder: format!("{link}/{number}"), picture: Vec::new(), title })
         };
-        let entries = (1..).zip(Texts::of_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
-        Ok(Section { title: [Lang::En, Lang::Ko].map(|lang| Word::Lesson.of(lang).to_owned()), entries })
+        let entries = (1..).zip(QuestionFiles::of_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
+        Ok(IndexSection { title: [Lang::En, Lang::Ko].map(|lang| Word::Lesson.of(lang).to_owned()), entries })
     }
 
     pub fn title(&self, lang: Lang) -> &str {
@@ -70,10 +70,10 @@ impl Section {
     }
 }
 
-impl Entry {
+impl IndexEntry {
     /// Builds the entry for a question, taking the thumbnail from its run.
-    pub fn new(folder: &str, question: &Question, run: &Run) -> Entry {
-        Entry { folder: folder.to_owned(), picture: picture(&run.lab, run.shows(run.asked_at)), title: titles(question) }
+    pub fn new(folder: &str, question: &Question, run: &QuestionRun) -> IndexEntry {
+        IndexEntry { folder: folder.to_owned(), picture: picture(&run.lab, run.highlight_at(run.asked_at)), title: titles(question) }
     }
 
     pub fn title(&self, lang: Lang) -> &str {
@@ -81,9 +81,9 @@ impl Entry {
     }
 }
 
-impl fmt::Display for Entry {
+impl fmt::Display for IndexEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let letter = |cell: &Cell| LETTERS.iter().find(|(_, known)| known == cell).map_or('-', |(letter, _)| *letter);
+        let letter = |cell: &ThumbnailCell| LETTERS.iter().find(|(_, known)| known == cell).map_or('-', |(letter, _)| *letter);
         let rows: Vec<String> = self.picture.iter().map(|row| row.iter().map(letter).collect()).collect();
         write!(f, "{} | {} | {} | {}", self.folder, rows.join("/"), self.title[0], self.title[1])
     }
@@ -95,17 +95,21 @@ pub fn titles(question: &Question) -> [String; 2] {
 }
 
 /// Parses the index file.
-pub fn parse(text: &str) -> Result<Vec<Section>, QuestionError> {
-    let mut sections: Vec<Section> = Vec::new();
+pub fn parse(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
+    let mut sections: Vec<IndexSection> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         let wrong = |expected: &str| QuestionError { file: FILE, line, why: format!("found `{text}`, expected {expected}") };
         match (&text.split(" | ").collect::<Vec<_>>()[..], sections.last_mut()) {
-            ([en, ko], _) => sections.push(Section { title: [en, ko].map(|title| (*title).to_owned()), entries: Vec::new() }),
+            ([en, ko], _) => sections.push(IndexSection { title: [en, ko].map(|title| (*title).to_owned()), entries: Vec::new() }),
             ([folder, rows, en, ko], Some(section)) => {
                 let cell = |letter: char| LETTERS.iter().find(|(known, _)| *known == letter).map(|(_, cell)| *cell);
-                let picture: Option<Vec<Vec<Cell>>> = rows.split('/').map(|row| row.chars().map(cell).collect()).collect();
+                let picture: Option<Vec<Vec<ThumbnailCell>>> = rows.split('/').map(|row| row.chars().map(cell).collect()).collect();
                 let picture = picture.ok_or_else(|| wrong("a picture of the letters `LFfXxR-`"))?;
-                section.entries.push(Entry { folder: (*folder).to_owned(), picture, title: [en, ko].map(|title| (*title).to_owned()) });
+                section.entries.push(IndexEntry {
+                    folder: (*folder).to_owned(),
+                    picture,
+                    title: [en, ko].map(|title| (*title).to_owned()),
+                });
             }
             _ => return Err(wrong("a section, `TITLE | 제목`, and below it `FOLDER | PICTURE | TITLE | 제목`")),
         }
@@ -115,30 +119,31 @@ pub fn parse(text: &str) -> Result<Vec<Section>, QuestionError> {
 
 /// Draws the thumbnail at the lab's playhead: the members of the highlighted group, or else the replicas of the highlighted partition, or
 /// else all replicas.
-fn picture(lab: &Lab, shown: Option<&Thing>) -> Vec<Vec<Cell>> {
-    let mut memory = Memory::default();
+fn picture(lab: &Lab, shown: Option<&SceneObject>) -> Vec<Vec<ThumbnailCell>> {
+    let mut memory = SceneHistory::default();
     memory.follow(lab.facts());
     let view = view(lab.world(), &memory, &ViewOptions::default());
     let only = match shown {
-        Some(Thing::Partition(only) | Thing::Record(only, _)) => Some(only),
+        Some(SceneObject::Partition(only) | SceneObject::Record(only, _)) => Some(only),
         _ => None,
     };
     let partitions: Vec<&PartitionView> = view.partitions().filter(|p| only.is_none_or(|only| *only == p.partition)).collect();
-    if let Some(group) = view.groups.iter().find(|group| matches!(shown, Some(Thing::Group(name)) if *name == group.name)) {
+    if let Some(group) = view.groups.iter().find(|group| matches!(shown, Some(SceneObject::Group(name)) if *name == group.name)) {
         let reads = |member: &ConsumerView, p: &PartitionView| member.up && member.positions.iter().any(|at| at.partition == p.partition);
-        let cell = |read: bool| if read { Cell::Read } else { Cell::Nothing };
+        let cell = |read: bool| if read { ThumbnailCell::Read } else { ThumbnailCell::Nothing };
         return group.members.iter().map(|member| partitions.iter().map(|p| cell(reads(member, p))).collect()).collect();
     }
-    let row = |broker: &BrokerView| partitions.iter().map(|p| p.log_on(broker.id).map_or(Cell::Nothing, |log| cell(log))).collect();
+    let row =
+        |broker: &BrokerView| partitions.iter().map(|p| p.log_on(broker.id).map_or(ThumbnailCell::Nothing, |log| cell(log))).collect();
     view.brokers.iter().map(row).collect()
 }
 
-fn cell(replica: &ReplicaView) -> Cell {
+fn cell(replica: &ReplicaView) -> ThumbnailCell {
     match replica.role {
-        Role::Leader => Cell::Leader,
-        Role::WasLeader => Cell::WasLeader,
-        Role::WasFollower => Cell::WasFollower,
-        Role::Follower | Role::Unknown if replica.in_isr => Cell::InSync,
-        Role::Follower | Role::Unknown => Cell::OutOfSync,
+        DisplayedRole::Leader => ThumbnailCell::Leader,
+        DisplayedRole::WasLeader => ThumbnailCell::WasLeader,
+        DisplayedRole::WasFollower => ThumbnailCell::WasFollower,
+        DisplayedRole::Follower | DisplayedRole::Unknown if replica.in_isr => ThumbnailCell::InSync,
+        DisplayedRole::Follower | DisplayedRole::Unknown => ThumbnailCell::OutOfSync,
     }
 }

@@ -12,11 +12,11 @@ mod thing;
 mod words;
 
 pub use draft::draft;
-pub use run::{Ending, Run, Variant};
-pub use scenario::Axis;
-pub use texts::{FILES, Texts, is_lesson, lesson, link_of};
-pub use thing::Thing;
-pub use words::Words;
+pub use run::{DeliveryResult, QuestionRun, VariantRun};
+pub use scenario::VariantAxis;
+pub use texts::{FILES, QuestionFiles, is_lesson, lesson_from_link, lesson_link};
+pub use thing::SceneObject;
+pub use words::Wording;
 
 use crate::text::{Arg, Lang, Rich, fill};
 use scenario::Scenario;
@@ -49,16 +49,16 @@ impl QuestionError {
 }
 
 /// The index of the chosen value on each axis; 0 for an axis that the question doesn't have.
-pub type Choice = [usize; 2];
+pub type AxisChoice = [usize; 2];
 
 /// A parsed quiz question: its scenario, its answer options and its wording.
 #[derive(Clone, Debug)]
 pub struct Question {
     scenario: String,
-    axes: Vec<Axis>,
+    axes: Vec<VariantAxis>,
     options: Vec<String>,
     /// The wording in English, Korean or both.
-    words: Vec<(Lang, Words)>,
+    words: Vec<(Lang, Wording)>,
 }
 
 impl Question {
@@ -66,20 +66,20 @@ impl Question {
     ///
     /// # Errors
     /// Fails if the scenario or both language files are missing, if a file is malformed, or if the wording doesn't match the scenario.
-    pub fn parse(Texts([scenario, en, ko]): &Texts) -> Result<Question, QuestionError> {
-        let scenario = scenario.as_deref().ok_or_else(|| scenario::wrong(1, "found no scenario, expected one"))?;
+    pub fn parse(QuestionFiles([scenario, en, ko]): &QuestionFiles) -> Result<Question, QuestionError> {
+        let scenario = scenario.as_deref().ok_or_else(|| scenario::scenario_error(1, "found no scenario, expected one"))?;
         let axes = scenario::axes(scenario)?;
         let mut words = Vec::new();
         for (lang, file, text) in [(Lang::En, FILES[1], en), (Lang::Ko, FILES[2], ko)] {
             if let Some(text) = text {
-                words.push((lang, Words::parse(file, text)?));
+                words.push((lang, Wording::parse(file, text)?));
             }
         }
         if words.is_empty() {
-            return Err(scenario::wrong(1, "found no words, expected `en.txt`, `ko.txt` or both"));
+            return Err(scenario::scenario_error(1, "found no words, expected `en.txt`, `ko.txt` or both"));
         }
         let question = Question { scenario: scenario.to_owned(), axes, options: Vec::new(), words };
-        let own = Scenario::parse(&question.scenario(question.own()))?;
+        let own = Scenario::parse(&question.scenario(question.default_choice()))?;
         for (_, words) in &question.words {
             words.check(&own, question.axes.len())?;
         }
@@ -87,7 +87,7 @@ impl Question {
     }
 
     /// The wording in `lang`, falling back to the only language that the question has.
-    pub fn words(&self, lang: Lang) -> &Words {
+    pub fn words(&self, lang: Lang) -> &Wording {
         let (_, words) = self.words.iter().find(|(of, _)| *of == lang).unwrap_or(&self.words[0]);
         words
     }
@@ -104,24 +104,24 @@ impl Question {
     }
 
     /// The zero, one or two axes that "Try it" varies. The first axis has the most values and is horizontal.
-    pub fn axes(&self) -> &[Axis] {
+    pub fn axes(&self) -> &[VariantAxis] {
         &self.axes
     }
 
     /// The values that the question itself uses, marked with `=` in the scenario.
-    pub fn own(&self) -> Choice {
-        [0, 1].map(|axis| self.axes.get(axis).map_or(0, |axis| axis.own))
+    pub fn default_choice(&self) -> AxisChoice {
+        [0, 1].map(|axis| self.axes.get(axis).map_or(0, |axis| axis.default_index))
     }
 
     /// Every combination of axis values, row by row. Yields a single choice if there are no axes.
-    pub fn choices(&self) -> impl Iterator<Item = Choice> + use<> {
+    pub fn choices(&self) -> impl Iterator<Item = AxisChoice> + use<> {
         let [across, down] = [0, 1].map(|axis| self.axes.get(axis).map_or(1, |axis| axis.values.len()));
         (0..down).flat_map(move |row| (0..across).map(move |column| [column, row]))
     }
 
     /// The scenario text with the chosen values substituted.
-    fn scenario(&self, choice: Choice) -> String {
-        scenario::with(&self.scenario, &self.axes, choice)
+    fn scenario(&self, choice: AxisChoice) -> String {
+        scenario::substitute(&self.scenario, &self.axes, choice)
     }
 }
 

@@ -1,28 +1,28 @@
 //! Runs a question and evaluates it: which option is correct, when that is decided, and what happened to the records.
 
-use super::scenario::{Goal, Mark, Scenario, wrong};
-use super::{Choice, Question, QuestionError, Thing};
+use super::scenario::{Directive, Goal, Scenario, scenario_error};
+use super::{AxisChoice, Question, QuestionError, SceneObject};
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::lab::change::Change;
 use crate::lab::runner::Runner;
 use crate::lab::{Lab, why};
-use crate::scene::summary::Summary;
+use crate::scene::summary::ImpactTracker;
 use crate::sim::{MILLISECOND, Micros};
 use crate::text::{Lang, Word};
 use crate::world::World;
-use crate::world::account::{Client, ClientReport};
+use crate::world::account::{ClientReport, ReportedClient};
 use crate::world::apply::Refusal;
 use crate::world::script::answer_matches;
 use std::fmt::Write;
 
 /// Time allowed for a decision of a leader, controller or coordinator to reach all affected nodes.
-const HEARD: Micros = 10 * MILLISECOND;
+const PROPAGATION_DELAY: Micros = 10 * MILLISECOND;
 /// The step limit for a question's run. Questions are untrusted input and must not block the page for long.
-const STEPS: u64 = 2_000_000;
+const MAX_STEPS: u64 = 2_000_000;
 
 /// A question's run, recorded to its end.
 #[derive(Clone, Debug)]
-pub struct Run {
+pub struct QuestionRun {
     /// The recorded run, with the playhead at the instant of the question. Playing reveals the outcome; a command starts a branch, as
     /// usual.
     pub lab: Lab,
@@ -32,40 +32,40 @@ pub struct Run {
     /// The number of the deciding fact; `None` if the goal already held when the question was asked.
     pub outcome: Option<u64>,
     /// The index of the correct option; `None` for an open question without options.
-    pub right: Option<usize>,
+    pub correct_option: Option<usize>,
     /// For each option, the object to click on the scene; `None` if the option is a button.
-    pub things: Vec<Option<Thing>>,
-    says: Vec<(Micros, String)>,
+    pub click_targets: Vec<Option<SceneObject>>,
+    captions: Vec<(Micros, String)>,
     /// The instants at which the cluster stopped waiting for a node and continued without it.
-    went_on: Vec<Micros>,
-    shows: Vec<(Micros, Thing)>,
+    waits_ended_at: Vec<Micros>,
+    highlights: Vec<(Micros, SceneObject)>,
     /// The change applied to the twin run, which can be shown beside this run after the user has answered.
     pub twin: Option<Change>,
 }
 
-impl Run {
+impl QuestionRun {
     /// The key of the caption shown at `at`, and the last instant at which it is shown. A caption ends when the next one starts, when the
     /// outcome is decided, or when the cluster stops waiting for a node, because that may make the caption false.
-    pub fn says(&self, at: Micros) -> Option<(&str, Micros)> {
-        let (since, key) = self.says.iter().rfind(|(from, _)| *from <= at)?;
-        let ends = self.says.iter().map(|(from, _)| from).chain(&self.went_on).filter(|end| since < *end);
+    pub fn caption_at(&self, at: Micros) -> Option<(&str, Micros)> {
+        let (since, key) = self.captions.iter().rfind(|(from, _)| *from <= at)?;
+        let ends = self.captions.iter().map(|(from, _)| from).chain(&self.waits_ended_at).filter(|end| since < *end);
         let end = ends.fold(self.decided_at, |first, end| first.min(*end));
         (at < end).then_some((key.as_str(), end - 1))
     }
 
     /// The object that is highlighted at `at`.
-    pub fn shows(&self, at: Micros) -> Option<&Thing> {
-        thing_at(&self.shows, at)
+    pub fn highlight_at(&self, at: Micros) -> Option<&SceneObject> {
+        latest_highlight(&self.highlights, at)
     }
 }
 
-fn thing_at(shows: &[(Micros, Thing)], at: Micros) -> Option<&Thing> {
+fn latest_highlight(shows: &[(Micros, SceneObject)], at: Micros) -> Option<&SceneObject> {
     shows.iter().rfind(|(from, _)| *from <= at).map(|(_, thing)| thing)
 }
 
 /// What happened to the records of a run, ordered from best to worst. The worst case is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Ending {
+pub enum DeliveryResult {
     /// All records were acknowledged and are in order.
     Kept,
     /// A record comes before one of the same partition that was sent earlier.
@@ -79,23 +79,23 @@ pub enum Ending {
     LostAfterAck,
 }
 
-impl Ending {
+impl DeliveryResult {
     pub fn text(self, lang: Lang) -> &'static str {
         match self {
-            Ending::Kept => Word::Kept.of(lang),
-            Ending::OrderChanged => Word::OrderChanged.of(lang),
-            Ending::Unanswered => Word::Unanswered.of(lang),
-            Ending::Failed(error) => error,
-            Ending::Gone => Word::Gone.of(lang),
-            Ending::LostAfterAck => Word::LostAfterAck.of(lang),
+            DeliveryResult::Kept => Word::Kept.of(lang),
+            DeliveryResult::OrderChanged => Word::OrderChanged.of(lang),
+            DeliveryResult::Unanswered => Word::Unanswered.of(lang),
+            DeliveryResult::Failed(error) => error,
+            DeliveryResult::Gone => Word::Gone.of(lang),
+            DeliveryResult::LostAfterAck => Word::LostAfterAck.of(lang),
         }
     }
 }
 
 /// The result of one run in the "Try it" grid.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Variant {
-    pub ending: Ending,
+pub struct VariantRun {
+    pub ending: DeliveryResult,
     /// The index of the option that is correct with these values, if any.
     pub option: Option<usize>,
     /// The scenario text that reproduces this run.
@@ -108,14 +108,14 @@ impl Question {
     /// # Errors
     /// Fails if a command fails or has an unexpected answer, if no goal holds, or if an option is neither a key in the wording nor an
     /// object on the scene.
-    pub fn run(&self) -> Result<Run, QuestionError> {
-        let scenario = Scenario::parse(&self.scenario(self.own()))?;
-        let Played { runner, asked, verdict, unmet, says, shows, twin } = play(&scenario, true)?;
+    pub fn run(&self) -> Result<QuestionRun, QuestionError> {
+        let scenario = Scenario::parse(&self.scenario(self.default_choice()))?;
+        let Execution { runner, asked, verdict, unmet, captions: says, highlights: shows, twin } = play(&scenario, true)?;
         if verdict.is_none() && !scenario.options.is_empty() {
-            return Err(wrong(scenario.ask_line, format!("found no goal that holds, expected one. The answers are:{unmet}")));
+            return Err(scenario_error(scenario.ask_line, format!("found no goal that holds, expected one. The answers are:{unmet}")));
         }
         let mut lab = runner.target;
-        let went_on = lab.all_facts().iter().filter(|entry| goes_on(&entry.fact)).map(|entry| entry.at).collect();
+        let went_on = lab.all_facts().iter().filter(|entry| ends_wait(&entry.fact)).map(|entry| entry.at).collect();
         lab.seek_command(asked);
         let asked_at = lab.now();
         let (decided_at, outcome) = match &verdict {
@@ -124,9 +124,9 @@ impl Question {
             // A goal that held all along is decided just before the next command, which may change it.
             Some(Verdict { goal, at, .. }) if goal.holds(lab.world()) => ((at - 1).max(asked_at), None),
             Some(Verdict { goal, at, .. }) => {
-                let since = since(&mut lab, goal, asked_at, *at);
+                let since = first_instant_holding(&mut lab, goal, asked_at, *at);
                 lab.seek(since);
-                ((since + HEARD).min(*at), outcome(&lab, thing_at(&shows, since)))
+                ((since + PROPAGATION_DELAY).min(*at), deciding_fact(&lab, latest_highlight(&shows, since)))
             }
         };
         lab.seek_command(asked);
@@ -135,25 +135,40 @@ impl Question {
                 return Ok(None);
             }
             let expected = "its text in every language, or something on the scene, as `broker-1`";
-            let missing = || wrong(scenario.ask_line, format!("found `{option}`, expected {expected}"));
-            Thing::find(lab.world(), option).map(Some).ok_or_else(missing)
+            let missing = || scenario_error(scenario.ask_line, format!("found `{option}`, expected {expected}"));
+            SceneObject::find(lab.world(), option).map(Some).ok_or_else(missing)
         };
         let things = self.options().iter().map(thing).collect::<Result<_, _>>()?;
         let right = verdict.map(|verdict| verdict.goal.option);
-        Ok(Run { lab, asked_at, decided_at, outcome, right, things, says, went_on, shows, twin })
+        Ok(QuestionRun {
+            lab,
+            asked_at,
+            decided_at,
+            outcome,
+            correct_option: right,
+            click_targets: things,
+            captions: says,
+            waits_ended_at: went_on,
+            highlights: shows,
+            twin,
+        })
     }
 
     /// Runs the scenario with one combination of values from the "Try it" grid.
-    pub fn square(&self, choice: Choice) -> Result<Variant, QuestionError> {
+    pub fn run_variant(&self, choice: AxisChoice) -> Result<VariantRun, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(choice))?;
         let played = play(&scenario, false)?;
         let text = scenario.script.print(&[]).lines().filter(|line| !line.trim().is_empty()).map(|line| format!("{line}\n")).collect();
-        Ok(Variant { ending: ending(&played.runner.target), option: played.verdict.map(|verdict| verdict.goal.option), text })
+        Ok(VariantRun {
+            ending: worst_delivery_result(&played.runner.target),
+            option: played.verdict.map(|verdict| verdict.goal.option),
+            text,
+        })
     }
 }
 
 /// Whether the fact means that the cluster stopped waiting for a node and continued without it.
-fn goes_on(fact: &Fact) -> bool {
+fn ends_wait(fact: &Fact) -> bool {
     match fact {
         Fact::BrokerFenced { .. } | Fact::MemberLeft { .. } => true,
         Fact::LeaderElected { from, to, .. } => from != to && !fact.is_internal(),
@@ -168,72 +183,75 @@ struct Verdict<'a> {
     goal: &'a Goal,
     at: Micros,
     /// The number of commands applied before the goal. Goals with the same number are evaluated together.
-    place: usize,
+    command_count: usize,
 }
 
-struct Played<'a> {
+struct Execution<'a> {
     runner: Runner<Lab>,
     /// The number of commands applied before the `ask` line.
     asked: usize,
     verdict: Option<Verdict<'a>>,
     /// The actual answers of the goals that did not hold, for the error message.
     unmet: String,
-    says: Vec<(Micros, String)>,
-    shows: Vec<(Micros, Thing)>,
+    captions: Vec<(Micros, String)>,
+    highlights: Vec<(Micros, SceneObject)>,
     twin: Option<Change>,
 }
 
-fn play(scenario: &Scenario, check_answers: bool) -> Result<Played<'_>, QuestionError> {
-    let runner = Runner::new(Lab::new(), STEPS);
+fn play(scenario: &Scenario, check_answers: bool) -> Result<Execution<'_>, QuestionError> {
+    let runner = Runner::new(Lab::new(), MAX_STEPS);
     let (says, shows) = Default::default();
-    let mut played = Played { runner, asked: 0, verdict: None, unmet: String::new(), says, shows, twin: None };
+    let mut played = Execution { runner, asked: 0, verdict: None, unmet: String::new(), captions: says, highlights: shows, twin: None };
     let steps = &scenario.script.steps;
-    let mut marks = scenario.marks.iter().peekable();
+    let mut marks = scenario.directives.iter().peekable();
     for (index, step) in steps.iter().enumerate() {
         while let Some((line, mark)) = marks.next_if(|(line, _)| *line < step.line_no) {
             played.mark(*line, mark, scenario)?;
         }
         let next = steps.get(index + 1).map_or(scenario.script.end, |next| next.when);
-        let given = played.runner.give(&step.command).and_then(|()| played.runner.run_until(next));
-        given.map_err(|error| wrong(step.line_no, error.to_string()))?;
+        let given = played.runner.apply(&step.command).and_then(|()| played.runner.run_until(next));
+        given.map_err(|error| scenario_error(step.line_no, error.to_string()))?;
     }
     for (line, mark) in marks {
         played.mark(*line, mark, scenario)?;
     }
     for (step, answer) in steps.iter().zip(&played.runner.answers).filter(|_| check_answers) {
         if let Some(expected) = step.expected.as_ref().filter(|expected| !answer_matches(expected, answer)) {
-            return Err(wrong(step.line_no, format!("found the answer `{}`, expected `{}`", answer.join("\n"), expected.join("\n"))));
+            return Err(scenario_error(
+                step.line_no,
+                format!("found the answer `{}`, expected `{}`", answer.join("\n"), expected.join("\n")),
+            ));
         }
     }
     Ok(played)
 }
 
-impl<'a> Played<'a> {
-    fn mark(&mut self, line: usize, mark: &'a Mark, scenario: &Scenario) -> Result<(), QuestionError> {
+impl<'a> Execution<'a> {
+    fn mark(&mut self, line: usize, mark: &'a Directive, scenario: &Scenario) -> Result<(), QuestionError> {
         let lab = &mut self.runner.target;
         let now = lab.now();
         let place = lab.commands().len();
         // The commands before the first directive are setup.
-        if lab.opening() == 0 {
-            lab.opened(place.min(scenario.script.opening()));
+        if lab.setup_len() == 0 {
+            lab.mark_sequential_setup(place.min(scenario.script.setup_len()));
         }
         match mark {
-            Mark::Say(key) => self.says.push((now, key.clone())),
-            Mark::Show(name) => self.shows.push((now, self.find(line, name)?)),
-            Mark::Twin(change) => {
-                let change = Change::parse(change, lab.commands()).map_err(|error| wrong(line, format!("`{change}`: {error}")))?;
+            Directive::Say(key) => self.captions.push((now, key.clone())),
+            Directive::Show(name) => self.highlights.push((now, self.find(line, name)?)),
+            Directive::Twin(change) => {
+                let change = Change::parse(change, lab.commands()).map_err(|error| scenario_error(line, format!("`{change}`: {error}")))?;
                 self.twin = Some(change);
             }
-            Mark::Ask => self.asked = place,
-            Mark::Goal(goal) => {
-                let answer = goal.answer(lab.world()).map_err(|refusal| wrong(line, refusal.to_string()))?;
+            Directive::Ask => self.asked = place,
+            Directive::Goal(goal) => {
+                let answer = goal.answer(lab.world()).map_err(|refusal| scenario_error(line, refusal.to_string()))?;
                 let holds = answer_matches(&goal.answer, &answer);
                 match &self.verdict {
-                    None if holds => self.verdict = Some(Verdict { goal, at: now, place }),
+                    None if holds => self.verdict = Some(Verdict { goal, at: now, command_count: place }),
                     None => _ = write!(self.unmet, "\nline {line}: {}\n{}", goal.command, answer.join("\n")),
-                    Some(verdict) if holds && verdict.place == place && verdict.goal.option != goal.option => {
+                    Some(verdict) if holds && verdict.command_count == place && verdict.goal.option != goal.option => {
                         let both = [verdict.goal, goal].map(|goal| scenario.options[goal.option].as_str()).join("` and `");
-                        return Err(wrong(line, format!("found that `{both}` both come true, expected one of them")));
+                        return Err(scenario_error(line, format!("found that `{both}` both come true, expected one of them")));
                     }
                     Some(_) => {}
                 }
@@ -242,9 +260,10 @@ impl<'a> Played<'a> {
         Ok(())
     }
 
-    fn find(&self, line: usize, name: &str) -> Result<Thing, QuestionError> {
+    fn find(&self, line: usize, name: &str) -> Result<SceneObject, QuestionError> {
         let expected = "something on the scene, as `broker-1`, `orders-0`, `orders-0@6`, `p1` or a group";
-        Thing::find(self.runner.target.world(), name).ok_or_else(|| wrong(line, format!("found `{name}`, expected {expected}")))
+        SceneObject::find(self.runner.target.world(), name)
+            .ok_or_else(|| scenario_error(line, format!("found `{name}`, expected {expected}")))
     }
 }
 
@@ -262,19 +281,19 @@ impl Goal {
 }
 
 /// The number of the latest fact. If the last step emitted several facts, prefers one about the highlighted partition.
-fn outcome(lab: &Lab, shown: Option<&Thing>) -> Option<u64> {
+fn deciding_fact(lab: &Lab, shown: Option<&SceneObject>) -> Option<u64> {
     let (latest, last) = lab.facts().since(0).next_back()?;
     let mut of_step = lab.facts().since(0).rev().take_while(|(_, entry)| entry.step == last.step);
     let question = match shown {
-        Some(Thing::Partition(partition)) => Some(why::Question::Partition(partition.clone())),
+        Some(SceneObject::Partition(partition)) => Some(why::WhyTarget::Partition(partition.clone())),
         _ => None,
     };
-    let of_it = question.and_then(|question| of_step.find(|(_, entry)| question.may_change_by(entry)));
+    let of_it = question.and_then(|question| of_step.find(|(_, entry)| question.is_affected_by(entry)));
     Some(of_it.map_or(latest, |(number, _)| number))
 }
 
 /// Binary search for the first instant at which `goal` holds. The goal must be false at `before` and true at `after`.
-fn since(lab: &mut Lab, goal: &Goal, mut before: Micros, mut after: Micros) -> Micros {
+fn first_instant_holding(lab: &mut Lab, goal: &Goal, mut before: Micros, mut after: Micros) -> Micros {
     while after - before > 1 {
         let middle = before + (after - before) / 2;
         lab.seek(middle);
@@ -284,20 +303,20 @@ fn since(lab: &mut Lab, goal: &Goal, mut before: Micros, mut after: Micros) -> M
 }
 
 /// The worst delivery result of any producer.
-fn ending(lab: &Lab) -> Ending {
-    let Some(report) = Summary::default().follow(lab, 0) else { return Ending::Kept };
+fn worst_delivery_result(lab: &Lab) -> DeliveryResult {
+    let Some(report) = ImpactTracker::default().follow(lab, 0) else { return DeliveryResult::Kept };
     let of = |client: &ClientReport| {
         let tally = &client.tally;
         match (&client.client, tally.errors.keys().next()) {
-            (Client::Producer(_), _) if tally.lost > 0 => Ending::LostAfterAck,
-            (Client::Producer(_), Some(error)) if tally.given_up > 0 => Ending::Failed(error),
-            (Client::Producer(_), _) if tally.open > 0 => Ending::Unanswered,
-            (Client::Producer(_), _) if tally.out_of_order > 0 => Ending::OrderChanged,
-            _ => Ending::Kept,
+            (ReportedClient::Producer(_), _) if tally.lost > 0 => DeliveryResult::LostAfterAck,
+            (ReportedClient::Producer(_), Some(error)) if tally.given_up > 0 => DeliveryResult::Failed(error),
+            (ReportedClient::Producer(_), _) if tally.unacked > 0 => DeliveryResult::Unanswered,
+            (ReportedClient::Producer(_), _) if tally.out_of_order > 0 => DeliveryResult::OrderChanged,
+            _ => DeliveryResult::Kept,
         }
     };
     let world = lab.world();
     let mut sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
-    let gone = if sends.any(|sent| world.is_gone(sent)) { Ending::Gone } else { Ending::Kept };
-    report.clients.iter().map(of).chain([gone]).max().unwrap_or(Ending::Kept)
+    let gone = if sends.any(|sent| world.is_silently_lost(sent)) { DeliveryResult::Gone } else { DeliveryResult::Kept };
+    report.clients.iter().map(of).chain([gone]).max().unwrap_or(DeliveryResult::Kept)
 }

@@ -1,52 +1,52 @@
 //! Parses a question's scenario: the scenario language, plus four directives (`say`, `show`, `ask`, `goal`) and `{…}` lists of values to
 //! try.
 
-use super::{Choice, QuestionError};
+use super::{AxisChoice, QuestionError};
 use crate::world::command::Command;
 use crate::world::error::ScenarioError;
-use crate::world::script::{ANSWER, Script};
+use crate::world::script::{ANSWER_SEPARATOR, Script};
 use std::cmp::Reverse;
 
 const FILE: &str = "scenario.txt";
 /// The number of buttons that fit below the scene.
-const MOST_OPTIONS: usize = 4;
+const MAX_OPTIONS: usize = 4;
 /// The number of "Try it" cells that fit across the side panel.
-const MOST_VALUES: usize = 12;
+const MAX_AXIS_VALUES: usize = 12;
 
-pub(super) fn wrong(line: usize, why: impl Into<String>) -> QuestionError {
+pub(super) fn scenario_error(line: usize, why: impl Into<String>) -> QuestionError {
     QuestionError { file: FILE, line, why: why.into() }
 }
 
 /// The values that "Try it" substitutes, one at a time, for a `{…}` placeholder in the scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Axis {
+pub struct VariantAxis {
     pub values: Vec<String>,
     /// The index of the value that the question itself uses.
-    pub own: usize,
+    pub default_index: usize,
     /// The text between the braces. Placeholders with the same text share one axis.
     text: String,
 }
 
-impl Axis {
-    fn parse(text: &str) -> Result<Axis, String> {
+impl VariantAxis {
+    fn parse(text: &str) -> Result<VariantAxis, String> {
         let values: Vec<&str> = text.split_whitespace().collect();
         let own = values.iter().position(|value| value.starts_with('='));
-        let Some(own) = own.filter(|_| (2..=MOST_VALUES).contains(&values.len())) else {
+        let Some(own) = own.filter(|_| (2..=MAX_AXIS_VALUES).contains(&values.len())) else {
             return Err(format!(
-                "found `{{{text}}}`, expected 2 to {MOST_VALUES} values and `=` before the question's own, as `{{1ms =2ms}}`"
+                "found `{{{text}}}`, expected 2 to {MAX_AXIS_VALUES} values and `=` before the question's own, as `{{1ms =2ms}}`"
             ));
         };
         let values = values.iter().enumerate().map(|(i, value)| if i == own { &value[1..] } else { value }.to_owned()).collect();
-        Ok(Axis { values, own, text: text.to_owned() })
+        Ok(VariantAxis { values, default_index: own, text: text.to_owned() })
     }
 }
 
 /// The axes of a scenario, the longest first.
-pub(crate) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
-    let mut axes: Vec<Axis> = Vec::new();
+pub(crate) fn axes(text: &str) -> Result<Vec<VariantAxis>, QuestionError> {
+    let mut axes: Vec<VariantAxis> = Vec::new();
     replace(text, |inside| {
         if axes.iter().all(|axis| axis.text != inside) {
-            axes.push(Axis::parse(inside)?);
+            axes.push(VariantAxis::parse(inside)?);
         }
         if axes.len() > 2 { Err("found a third `{…}`, expected at most two that differ".into()) } else { Ok(String::new()) }
     })?;
@@ -55,7 +55,7 @@ pub(crate) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
 }
 
 /// Returns the scenario text with every `{…}` replaced by its chosen value.
-pub(crate) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
+pub(crate) fn substitute(text: &str, axes: &[VariantAxis], choice: AxisChoice) -> String {
     let chosen = |inside: &str| {
         let (axis, index) = axes.iter().zip(choice).find(|(axis, _)| axis.text == inside)?;
         axis.values.get(index).cloned()
@@ -69,9 +69,9 @@ fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) ->
     for (number, line) in (1..).zip(text.split_inclusive('\n')) {
         let mut rest = line;
         while let Some((before, after)) = rest.split_once('{').filter(|_| !line.starts_with('#')) {
-            let (inside, behind) = after.split_once('}').ok_or_else(|| wrong(number, "found `{`, expected `}` behind it"))?;
+            let (inside, behind) = after.split_once('}').ok_or_else(|| scenario_error(number, "found `{`, expected `}` behind it"))?;
             replaced.push_str(before);
-            replaced.push_str(&value(inside).map_err(|why| wrong(number, why))?);
+            replaced.push_str(&value(inside).map_err(|why| scenario_error(number, why))?);
             rest = behind;
         }
         replaced.push_str(rest);
@@ -90,7 +90,7 @@ pub(crate) struct Goal {
 
 /// A scenario line that is not part of the ordinary scenario language.
 #[derive(Clone, Debug)]
-pub(crate) enum Mark {
+pub(crate) enum Directive {
     /// Shows the caption with this key from here on.
     Say(String),
     /// Highlights the object with this name from here on.
@@ -105,7 +105,7 @@ pub(crate) enum Mark {
 pub(crate) struct Scenario {
     pub(crate) script: Script,
     /// The directives with their line numbers, in order.
-    pub(crate) marks: Vec<(usize, Mark)>,
+    pub(crate) directives: Vec<(usize, Directive)>,
     pub(crate) options: Vec<String>,
     /// The line of `ask`.
     pub(crate) ask_line: usize,
@@ -116,7 +116,10 @@ impl Scenario {
     pub(super) fn parse(text: &str) -> Result<Scenario, QuestionError> {
         let scenario = Scenario::parse_part(text)?;
         if scenario.ask_line == 0 || scenario.script.steps.last().is_none_or(|last| last.line_no <= scenario.ask_line) {
-            return Err(wrong(scenario.ask_line.max(1), "found no `ask` with a command below it, expected one, such as `wait 10s`"));
+            return Err(scenario_error(
+                scenario.ask_line.max(1),
+                "found no `ask` with a command below it, expected one, such as `wait 10s`",
+            ));
         }
         Ok(scenario)
     }
@@ -132,39 +135,42 @@ impl Scenario {
             let first = words.next().unwrap_or_default();
             let rest: Vec<String> = words.map(str::to_owned).collect();
             let mark = match (first, &rest[..]) {
-                ("say", [key]) => Mark::Say(key.clone()),
-                ("say", _) => return Err(wrong(number, format!("found `{line}`, expected `say` and one key of the words"))),
-                ("show", [thing]) => Mark::Show(thing.clone()),
-                ("show", [twin, change @ ..]) if twin == "twin" && !change.is_empty() => Mark::Twin(change.join(" ")),
+                ("say", [key]) => Directive::Say(key.clone()),
+                ("say", _) => return Err(scenario_error(number, format!("found `{line}`, expected `say` and one key of the words"))),
+                ("show", [thing]) => Directive::Show(thing.clone()),
+                ("show", [twin, change @ ..]) if twin == "twin" && !change.is_empty() => Directive::Twin(change.join(" ")),
                 ("show", _) => {
                     let expected = "expected `show` and one thing, as `broker-1`, or `show twin` and a change, as `acks=all`";
-                    return Err(wrong(number, format!("found `{line}`, {expected}")));
+                    return Err(scenario_error(number, format!("found `{line}`, {expected}")));
                 }
                 ("ask", _) => {
                     let repeated = rest.iter().enumerate().any(|(i, option)| rest[..i].contains(option));
-                    if ask_line > 0 || repeated || rest.len() == 1 || rest.len() > MOST_OPTIONS {
-                        let expected = format!("expected a single `ask` with 2 to {MOST_OPTIONS} different options, or with none");
-                        return Err(wrong(number, format!("found `{line}`, {expected}")));
+                    if ask_line > 0 || repeated || rest.len() == 1 || rest.len() > MAX_OPTIONS {
+                        let expected = format!("expected a single `ask` with 2 to {MAX_OPTIONS} different options, or with none");
+                        return Err(scenario_error(number, format!("found `{line}`, {expected}")));
                     }
                     (options, ask_line) = (rest, number);
-                    Mark::Ask
+                    Directive::Ask
                 }
                 ("goal", _) => {
-                    let (option, command) = goal(number, line, &options)?;
+                    let (option, command) = parse_goal(number, line, &options)?;
                     commands.push('\n');
-                    if lines.next_if(|(_, line)| line.trim_end() == ANSWER).is_none() {
-                        return Err(wrong(number, format!("found no answer, expected `{ANSWER}` and the answer that decides below")));
+                    if lines.next_if(|(_, line)| line.trim_end() == ANSWER_SEPARATOR).is_none() {
+                        return Err(scenario_error(
+                            number,
+                            format!("found no answer, expected `{ANSWER_SEPARATOR}` and the answer that decides below"),
+                        ));
                     }
                     let answer = std::iter::from_fn(|| lines.next_if(|(_, line)| !line.trim().is_empty()));
                     let answer: Vec<String> = answer.map(|(_, line)| line.trim_end().to_owned()).collect();
                     commands.push_str(&"\n".repeat(answer.len()));
-                    Mark::Goal(Goal { option, command, answer })
+                    Directive::Goal(Goal { option, command, answer })
                 }
                 _ => {
                     commands.push_str(line);
                     commands.push('\n');
                     // Copy an expected answer verbatim: its lines may look like directives.
-                    while line == ANSWER
+                    while line == ANSWER_SEPARATOR
                         && let Some((_, answer)) = lines.next_if(|(_, line)| !line.trim().is_empty())
                     {
                         commands.push_str(answer);
@@ -176,28 +182,31 @@ impl Scenario {
             marks.push((number, mark));
             commands.push('\n');
         }
-        let script = Script::parse(&commands).map_err(|ScenarioError { line, cause: error }| wrong(line, error.to_string()))?;
-        let has_goal = |option: usize| marks.iter().any(|(_, mark)| matches!(mark, Mark::Goal(goal) if goal.option == option));
+        let script = Script::parse(&commands).map_err(|ScenarioError { line, cause: error }| scenario_error(line, error.to_string()))?;
+        let has_goal = |option: usize| marks.iter().any(|(_, mark)| matches!(mark, Directive::Goal(goal) if goal.option == option));
         if let Some(option) = (0..options.len()).find(|option| !has_goal(*option)) {
-            return Err(wrong(ask_line, format!("found no goal for `{0}`, expected `goal {0} …` further down", options[option])));
+            return Err(scenario_error(ask_line, format!("found no goal for `{0}`, expected `goal {0} …` further down", options[option])));
         }
-        Ok(Scenario { script, marks, options, ask_line })
+        Ok(Scenario { script, directives: marks, options, ask_line })
     }
 }
 
 /// Parses a line `goal OPTION COMMAND` into the option's index and the command.
-fn goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command), QuestionError> {
+fn parse_goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command), QuestionError> {
     let (_, rest) = split_word(line);
     let (name, command) = split_word(rest);
     let Some(option) = options.iter().position(|option| option == name) else {
         let expected = if options.is_empty() { "`ask` before any goal".to_owned() } else { format!("one of `{}`", options.join("`, `")) };
-        return Err(wrong(number, format!("found `{name}`, expected {expected}")));
+        return Err(scenario_error(number, format!("found `{name}`, expected {expected}")));
     };
     // Pad the command with spaces, so that errors report the right column.
     let padded = " ".repeat(line.chars().count() - command.chars().count()) + command;
-    match Command::parse_line(&padded).map_err(|error| wrong(number, error.to_string()))? {
+    match Command::parse_line(&padded).map_err(|error| scenario_error(number, error.to_string()))? {
         Some(command @ (Command::Describe(_) | Command::Read { .. })) => Ok((option, command)),
-        _ => Err(wrong(number, format!("found `{}`, expected `describe …` or `read …`, which are answered at once", command.trim()))),
+        _ => Err(scenario_error(
+            number,
+            format!("found `{}`, expected `describe …` or `read …`, which are answered at once", command.trim()),
+        )),
     }
 }
 

@@ -7,26 +7,26 @@ use std::fmt;
 /// The file names of a question's scenario, English wording and Korean wording.
 pub const FILES: [&str; 3] = ["scenario.txt", "en.txt", "ko.txt"];
 /// In a lesson, each file starts with a line that has this prefix followed by the file name.
-const HEAD: &str = "=== ";
+const FILE_HEADER_PREFIX: &str = "=== ";
 /// The prefix of a lesson's link. A run's link has its playhead in place of the `q`.
-const LINK: &str = "1.q.";
+const LESSON_LINK_PREFIX: &str = "1.q.";
 
 /// The contents of one question's files, in the order of [`FILES`]. One language is enough.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Texts(pub [Option<String>; 3]);
+pub struct QuestionFiles(pub [Option<String>; 3]);
 
-impl Texts {
+impl QuestionFiles {
     /// Splits a lesson into its questions. A file name that the current question already has starts the next question.
-    pub fn of_lesson(lesson: &str) -> Result<Vec<Texts>, QuestionError> {
-        let mut all: Vec<Texts> = Vec::new();
+    pub fn of_lesson(lesson: &str) -> Result<Vec<QuestionFiles>, QuestionError> {
+        let mut all: Vec<QuestionFiles> = Vec::new();
         let mut file = None;
         for (number, line) in (1..).zip(lesson.trim_start_matches('\u{feff}').lines()) {
-            let expected = || format!("found `{line}`, expected `{HEAD}` and one of `{}`", FILES.join("`, `"));
+            let expected = || format!("found `{line}`, expected `{FILE_HEADER_PREFIX}` and one of `{}`", FILES.join("`, `"));
             let wrong = || QuestionError { file: "", line: number, why: expected() };
-            if let Some(name) = line.strip_prefix(HEAD) {
+            if let Some(name) = line.strip_prefix(FILE_HEADER_PREFIX) {
                 let index = FILES.iter().position(|file| *file == name.trim()).ok_or_else(wrong)?;
                 if all.last().is_none_or(|last| last.0[index].is_some()) {
-                    all.push(Texts::default());
+                    all.push(QuestionFiles::default());
                 }
                 file = Some(index);
                 // Prepend blank lines, so that errors report line numbers of the whole lesson.
@@ -42,30 +42,30 @@ impl Texts {
     }
 
     /// The question with this 1-based number in the lesson that `link` encodes.
-    pub fn of_link(link: &str, number: usize) -> Option<Texts> {
-        let lesson = Texts::of_lesson(&lesson(link)?.ok()?).ok()?;
+    pub fn of_link(link: &str, number: usize) -> Option<QuestionFiles> {
+        let lesson = QuestionFiles::of_lesson(&lesson_from_link(link)?.ok()?).ok()?;
         lesson.into_iter().nth(number.checked_sub(1)?)
     }
 }
 
-impl fmt::Display for Texts {
+impl fmt::Display for QuestionFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let files = FILES.iter().zip(&self.0).filter_map(|(name, text)| Some((name, text.as_ref()?)));
-        files.into_iter().try_for_each(|(name, text)| writeln!(f, "{HEAD}{name}\n{}\n", text.trim()))
+        files.into_iter().try_for_each(|(name, text)| writeln!(f, "{FILE_HEADER_PREFIX}{name}\n{}\n", text.trim()))
     }
 }
 
 /// Whether a text is a lesson, and not the scenario of a run.
 pub fn is_lesson(text: &str) -> bool {
-    text.lines().any(|line| line.strip_prefix(HEAD).is_some_and(|name| FILES.contains(&name.trim())))
+    text.lines().any(|line| line.strip_prefix(FILE_HEADER_PREFIX).is_some_and(|name| FILES.contains(&name.trim())))
 }
 
 /// The link that opens a lesson.
-pub fn link_of(lesson: &str) -> String {
-    format!("{LINK}{}", link::pack(lesson, 0))
+pub fn lesson_link(lesson: &str) -> String {
+    format!("{LESSON_LINK_PREFIX}{}", link::pack(lesson, 0))
 }
 
 /// Decodes the lesson in a link; `None` if the link is not a lesson's link.
-pub fn lesson(link: &str) -> Option<Result<String, LinkError>> {
-    link.starts_with(LINK).then(|| link::unpack(link, LINK.len()).map(|(lesson, _)| lesson))
+pub fn lesson_from_link(link: &str) -> Option<Result<String, LinkError>> {
+    link.starts_with(LESSON_LINK_PREFIX).then(|| link::unpack(link, LESSON_LINK_PREFIX.len()).map(|(lesson, _)| lesson))
 }

@@ -6,7 +6,7 @@ use crate::world::{ClientNode, World};
 use std::rc::Rc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Thing {
+pub enum SceneObject {
     /// A broker, a controller or a client.
     Node(NodeId),
     Topic(Rc<str>),
@@ -16,25 +16,25 @@ pub enum Thing {
     Group(Rc<str>),
 }
 
-impl Thing {
+impl SceneObject {
     /// Looks up an object by name: `broker-1`, `p1`, `orders`, `orders-0`, `orders-0@6`, or a group's name.
-    pub fn find(world: &World, name: &str) -> Option<Thing> {
+    pub fn find(world: &World, name: &str) -> Option<SceneObject> {
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
         if let Some(node) = world.client(name).or_else(|| servers.into_iter().find(|node| *world.name(*node) == *name)) {
-            return Some(Thing::Node(node));
+            return Some(SceneObject::Node(node));
         }
         if let Some(group) = world.clients.values().filter_map(ClientNode::group).find(|group| ***group == *name) {
-            return Some(Thing::Group(group.clone()));
+            return Some(SceneObject::Group(group.clone()));
         }
         let topics = &world.metadata()?.topics;
         if let Some(topic) = topics.keys().find(|topic| ***topic == *name) {
-            return Some(Thing::Topic(topic.clone()));
+            return Some(SceneObject::Topic(topic.clone()));
         }
         let (partition, offset) = name.split_once('@').map_or((name, None), |(partition, offset)| (partition, Some(offset)));
         let partition = topics.keys().flat_map(|topic| world.partitions(topic)).find(|known| known.to_string() == partition)?;
         match offset {
-            Some(offset) => Some(Thing::Record(partition, offset.parse().ok()?)),
-            None => Some(Thing::Partition(partition)),
+            Some(offset) => Some(SceneObject::Record(partition, offset.parse().ok()?)),
+            None => Some(SceneObject::Partition(partition)),
         }
     }
 }

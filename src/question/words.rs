@@ -1,16 +1,16 @@
 //! The wording of a question in one language, as lines of `key: text`.
 
 use super::QuestionError;
-use super::scenario::{Mark, Scenario};
+use super::scenario::{Directive, Scenario};
 use crate::kafka::config::nearest::nearest;
 use crate::sim::SortedMap;
 use crate::text::{Rich, fill};
 
 /// The number of Latin characters that fit on a line below the scene. A Korean character counts as two.
-const LINE: usize = 60;
+const MAX_LINE_CHARS: usize = 60;
 
 #[derive(Clone, Debug)]
-pub struct Words {
+pub struct Wording {
     file: &'static str,
     /// The line number and text for each key.
     texts: SortedMap<String, (usize, Rich)>,
@@ -18,9 +18,9 @@ pub struct Words {
     end: usize,
 }
 
-impl Words {
+impl Wording {
     /// Parses lines of `key: text`. An error names `file` and the line.
-    pub fn parse(file: &'static str, text: &str) -> Result<Words, QuestionError> {
+    pub fn parse(file: &'static str, text: &str) -> Result<Wording, QuestionError> {
         let mut texts = SortedMap::new();
         for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty() && !text.starts_with('#')) {
             let wrong = |why: String| QuestionError { file, line, why };
@@ -35,7 +35,7 @@ impl Words {
                 return Err(wrong(format!("found `{key}` again, expected each key once")));
             }
         }
-        Ok(Words { file, texts, end: text.trim_end().lines().count() + 1 })
+        Ok(Wording { file, texts, end: text.trim_end().lines().count() + 1 })
     }
 
     pub fn get(&self, key: &str) -> Option<Rich> {
@@ -51,7 +51,8 @@ impl Words {
     pub(super) fn check(&self, scenario: &Scenario, axes: usize) -> Result<(), QuestionError> {
         let needed = [("title", 1), ("core", 2), ("ask", 2), ("why", 2)];
         let trying = [("try", 1), ("across", 1), ("down", 1)].into_iter().take(if axes > 0 { axes + 1 } else { 0 });
-        let says = scenario.marks.iter().filter_map(|(_, mark)| if let Mark::Say(key) = mark { Some((key.as_str(), 2)) } else { None });
+        let says =
+            scenario.directives.iter().filter_map(|(_, mark)| if let Directive::Say(key) = mark { Some((key.as_str(), 2)) } else { None });
         let needed: Vec<(&str, usize)> = needed.into_iter().chain(trying).chain(says).collect();
         if let Some((key, _)) = needed.iter().find(|(key, _)| !self.texts.contains_key(*key)) {
             return Err(QuestionError { file: self.file, line: self.end, why: format!("found no `{key}`, expected a line `{key}: …`") });
@@ -61,10 +62,10 @@ impl Words {
             let wrong = |why: String| QuestionError { file: self.file, line: *line, why };
             let lines = needed.iter().find(|(needed, _)| needed == key).map(|(_, lines)| *lines);
             let room = match lines {
-                Some(lines) => lines * LINE,
-                None if scenario.options.contains(key) => LINE / 2,
-                None if key == "intro" => 3 * LINE,
-                None if wrongs.contains(key) => 2 * LINE,
+                Some(lines) => lines * MAX_LINE_CHARS,
+                None if scenario.options.contains(key) => MAX_LINE_CHARS / 2,
+                None if key == "intro" => 3 * MAX_LINE_CHARS,
+                None if wrongs.contains(key) => 2 * MAX_LINE_CHARS,
                 None => {
                     let known = needed.iter().map(|(key, _)| *key).chain(scenario.options.iter().chain(&wrongs).map(String::as_str));
                     let meant = nearest(key, known.chain(["intro"])).map_or(String::new(), |near| format!("; the nearest is `{near}`"));

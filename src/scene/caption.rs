@@ -1,18 +1,18 @@
 //! The captions that can appear under the scene, and when each one is true. `narrator` chooses among them, and `text` provides the wording.
 
-use super::journey::{self, Journey, Step};
-use super::view::{AckView, BrokerState, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
-use super::waiting::{self, Waiting};
+use super::journey::{self, Journey, JourneyStep};
+use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
+use super::waiting::{self, WaitReason};
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::{Fact, Kind};
-use crate::kafka::fault::Fault;
+use crate::kafka::fact::{Fact, FactKind};
+use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
-use crate::lab::why::Question;
+use crate::lab::why::WhyTarget;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::{Failover, OffsetAndEpoch};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::mem::discriminant;
 use std::rc::Rc;
 
@@ -58,13 +58,13 @@ pub enum Caption {
     /// The replicas in `back` have joined the ISR.
     IsrGrew { partition: TopicPartition, back: Vec<i32>, isr: Vec<i32> },
     /// A command injected a fault into a client's request.
-    Injected { server: Rc<str>, api: Api, client: Rc<str>, fault: Fault },
+    Injected { server: Rc<str>, api: Api, client: Rc<str>, fault: RequestFault },
     /// A leader refused a write. `min` is `min.insync.replicas`.
     Refused { partition: TopicPartition, error: ErrorCode, isr: Vec<i32>, min: i32 },
     /// A step in a record's journey from its producer to its ack.
     Record(Journey),
     /// An external client has not received the acks it is waiting for; `waiting` is the reason.
-    NoAck { node: NodeId, client: Rc<str>, waiting: Waiting },
+    NoAck { node: NodeId, client: Rc<str>, waiting: WaitReason },
     /// A group is rebalancing. `missing` are the members that have not joined yet.
     Rebalancing { group: Rc<str>, missing: Vec<Rc<str>> },
     /// A broker is down, but its session expires only after `left`, so the controller still lists it as the leader of `leads`. `client` is
@@ -83,7 +83,7 @@ pub enum Caption {
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
     /// A consumer can't make progress although all brokers are healthy.
-    Waits { node: NodeId, consumer: Rc<str>, waiting: Waiting },
+    Waits { node: NodeId, consumer: Rc<str>, waiting: WaitReason },
     /// A group has no members and `records` unread records. `busy` is a consumer that will rejoin at its next poll.
     Unread { group: Rc<str>, records: i64, busy: Option<Rc<str>> },
     /// A group's members have a total lag of `records`.
@@ -102,7 +102,7 @@ pub enum Caption {
 
 impl Caption {
     /// The caption's priority. Of several pending captions, the one with the highest priority is shown first.
-    pub(super) fn weight(&self) -> u8 {
+    pub(super) fn priority(&self) -> u8 {
         match self {
             Caption::Lost { .. } => 5,
             Caption::Elected { .. } | Caption::Offline { .. } | Caption::Truncated { .. } => 4,
@@ -117,30 +117,30 @@ impl Caption {
     }
 
     /// Whether `later` is the same statement with updated numbers, so that it needs no reading time of its own.
-    pub(super) fn goes_on_as(&self, later: &Caption) -> bool {
+    pub(super) fn is_continued_by(&self, later: &Caption) -> bool {
         match (self, later) {
             (Caption::Record(journey), Caption::Record(later)) => journey == later,
             (Caption::Elected { failover: None, .. }, Caption::Elected { failover: Some(_), .. }) => false,
-            _ => discriminant(self) == discriminant(later) && self.question() == later.question(),
+            _ => discriminant(self) == discriminant(later) && self.why_target() == later.why_target(),
         }
     }
 
     /// The target of the caption's "Why?" button.
-    pub fn question(&self) -> Option<Question> {
+    pub fn why_target(&self) -> Option<WhyTarget> {
         Some(match self {
             Caption::Elected { partition, .. }
             | Caption::Offline { partition, .. }
             | Caption::Truncated { partition, .. }
             | Caption::IsrShrank { partition, .. }
-            | Caption::IsrGrew { partition, .. } => Question::Partition(partition.clone()),
+            | Caption::IsrGrew { partition, .. } => WhyTarget::Partition(partition.clone()),
             Caption::Lost { partition, position, .. } | Caption::LostBefore { partition, position, .. } => {
-                Question::Record(partition.clone(), *position)
+                WhyTarget::Record(partition.clone(), *position)
             }
-            Caption::Record(Journey { partition, step: Step::Acknowledged { position: Some(position), .. }, .. }) => {
-                Question::Record(partition.clone(), *position)
+            Caption::Record(Journey { partition, step: JourneyStep::Acknowledged { position: Some(position), .. }, .. }) => {
+                WhyTarget::Record(partition.clone(), *position)
             }
-            Caption::Record(Journey { partition, step: Step::Blocked(_), .. }) => Question::Partition(partition.clone()),
-            Caption::Unnoticed { client: Some((node, _)), .. } => Question::Ack(*node),
+            Caption::Record(Journey { partition, step: JourneyStep::Blocked(_), .. }) => WhyTarget::Partition(partition.clone()),
+            Caption::Unnoticed { client: Some((node, _)), .. } => WhyTarget::Ack(*node),
             Caption::Fenced { broker, .. }
             | Caption::SessionEnded { broker, .. }
             | Caption::ControllerElected { broker, .. }
@@ -148,23 +148,23 @@ impl Caption {
             | Caption::Unnoticed { broker, .. }
             | Caption::Paused { broker }
             | Caption::Starting { broker, .. }
-            | Caption::Stopping { broker } => Question::Node(NodeId(*broker)),
-            Caption::Down { brokers, .. } => Question::Node(NodeId(*brokers.first()?)),
-            Caption::Waits { node, waiting: Waiting::Poll { .. } | Waiting::MemberSession { .. }, .. } => Question::Node(*node),
-            Caption::Activated { controller, .. } => Question::Node(NodeId(*controller)),
+            | Caption::Stopping { broker } => WhyTarget::Node(NodeId(*broker)),
+            Caption::Down { brokers, .. } => WhyTarget::Node(NodeId(*brokers.first()?)),
+            Caption::Waits { node, waiting: WaitReason::Poll { .. } | WaitReason::MemberSession { .. }, .. } => WhyTarget::Node(*node),
+            Caption::Activated { controller, .. } => WhyTarget::Node(NodeId(*controller)),
             Caption::Rebalancing { group, .. } | Caption::Unread { group, .. } | Caption::Behind { group, .. } => {
-                Question::Group(group.clone())
+                WhyTarget::Group(group.clone())
             }
-            Caption::Refused { partition, .. } => Question::Refusal(partition.clone()),
-            Caption::NoAck { node, .. } => Question::Ack(*node),
-            Caption::LinkCut { ends, .. } => Question::Link(ends.0, ends.1),
+            Caption::Refused { partition, .. } => WhyTarget::Refusal(partition.clone()),
+            Caption::NoAck { node, .. } => WhyTarget::Ack(*node),
+            Caption::LinkCut { ends, .. } => WhyTarget::Link(ends.0, ends.1),
             _ => return None,
         })
     }
 
     /// Updates the caption to the current state. Returns `None` if it is no longer true; it then disappears at once, even if it was just
     /// shown.
-    pub(super) fn now(&self, world: &World, view: &ClusterView) -> Option<Caption> {
+    pub(super) fn refreshed(&self, world: &World, view: &ClusterView) -> Option<Caption> {
         let is_broker = |id: i32, test: fn(&BrokerView) -> bool| view.broker(id).is_some_and(test);
         let has_isr = |partition, isr: &[i32]| view.partition(partition).is_some_and(|p| sorted(&p.isr) == sorted(isr));
         let holds = match self {
@@ -174,7 +174,7 @@ impl Caption {
                 if column.leader_epoch != *leader_epoch || column.replicas != *replicas || !leads(view, partition, *to) {
                     return None;
                 }
-                let (now, lost) = (world.ledger.failover(partition, *leader_epoch), gone(world, partition));
+                let (now, lost) = (world.ledger.failover(partition, *leader_epoch), count_dropped_records(world, partition));
                 let mut caption = self.clone();
                 if let Caption::Elected { failover, gone, .. } = &mut caption {
                     (*failover, *gone) = (now, lost);
@@ -183,13 +183,13 @@ impl Caption {
             }
             Caption::Offline { partition, .. } => return offline(view, view.partition(partition)?),
             Caption::Unnoticed { broker, .. } => return unnoticed(world, view, view.broker(*broker)?),
-            Caption::Record(shown) => shown.now(world).as_ref() == Some(shown),
+            Caption::Record(shown) => shown.refreshed(world).as_ref() == Some(shown),
             Caption::Lost { partition, leader, failover, .. } => {
                 let is_latest = view.partition(partition).is_some_and(|p| p.leader_epoch == failover.leader_epoch);
                 is_latest && leads(view, partition, *leader) && world.ledger.failover(partition, failover.leader_epoch) == Some(*failover)
             }
             Caption::Fenced { broker, .. } | Caption::SessionEnded { broker, .. } => is_broker(*broker, |b| b.fenced),
-            Caption::Unfenced { broker } => is_broker(*broker, |b| !b.fenced && b.state == BrokerState::Alive),
+            Caption::Unfenced { broker } => is_broker(*broker, |b| !b.fenced && b.state == BrokerStatus::Alive),
             Caption::ControllerElected { broker, .. } => is_broker(*broker, |b| b.controller),
             Caption::Activated { controller, epoch } => {
                 view.controllers.iter().any(|c| c.active && c.up && (c.id, c.epoch) == (*controller, *epoch))
@@ -200,16 +200,16 @@ impl Caption {
             // These are worded in the past tense, so they stay true.
             Caption::Truncated { .. } | Caption::Injected { .. } => true,
             // The caption's counts, or the reason for waiting, may have changed.
-            _ => return of_state(world, view).into_iter().find(|later| self.goes_on_as(later)),
+            _ => return of_state(world, view).into_iter().find(|later| self.is_continued_by(later)),
         };
         holds.then(|| self.clone())
     }
 }
 
 /// Counts the partition's records that were sent with acks=0 and are in no log.
-fn gone(world: &World, partition: &TopicPartition) -> usize {
+fn count_dropped_records(world: &World, partition: &TopicPartition) -> usize {
     let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
-    sends.filter(|sent| sent.partition == *partition && world.is_gone(sent)).count()
+    sends.filter(|sent| sent.partition == *partition && world.is_silently_lost(sent)).count()
 }
 
 fn sorted(ids: &[i32]) -> Vec<i32> {
@@ -219,18 +219,18 @@ fn sorted(ids: &[i32]) -> Vec<i32> {
 }
 
 /// The lag, in records, from which a group counts as behind. A group that keeps up stays below it.
-const BEHIND: i64 = 50;
+const MIN_REPORTED_LAG: i64 = 50;
 
 /// How many consumers are checked for being stuck.
-const CONSUMERS: usize = 20;
+const MAX_CHECKED_CONSUMERS: usize = 20;
 
 /// Whether a fact changes the cluster and may therefore need a caption. Facts about records are covered by `journey` instead.
-pub(super) fn is_news(fact: &Fact) -> bool {
-    !fact.is_internal() && !matches!(fact.kind(), Kind::Records | Kind::Detail)
+pub(super) fn is_cluster_change(fact: &Fact) -> bool {
+    !fact.is_internal() && !matches!(fact.kind(), FactKind::Records | FactKind::Detail)
 }
 
 /// The caption for `entry`, which is one of the recent cluster changes in `news`.
-pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], entry: &Entry) -> Option<Caption> {
+pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>], entry: &TraceEntry) -> Option<Caption> {
     match &entry.fact {
         Fact::Killed | Fact::PowerLost | Fact::DiskLost => unnoticed(world, view, view.broker(entry.node.0)?),
         Fact::BecameLeader { partition, leader_epoch, .. } => {
@@ -247,7 +247,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
             if *from < 0 && *leader_epoch == 0 || from == to {
                 return None;
             }
-            let silent = |news: &Rc<Entry>| match news.fact {
+            let silent = |news: &Rc<TraceEntry>| match news.fact {
                 Fact::BrokerFenced { broker, silent } if broker == *from && news.step == entry.step => silent,
                 _ => None,
             };
@@ -260,7 +260,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
                 unclean: *unclean,
                 silent: news.iter().find_map(silent),
                 failover: world.ledger.failover(partition, *leader_epoch),
-                gone: gone(world, partition),
+                gone: count_dropped_records(world, partition),
             })
         }
         Fact::Truncated { partition, from, to } => {
@@ -270,7 +270,9 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
         Fact::SessionEnded { broker, silent } => Some(Caption::SessionEnded { broker: *broker, silent: *silent }),
         Fact::ControllerElected { broker, epoch } => Some(Caption::ControllerElected { broker: *broker, epoch: *epoch }),
         Fact::ControllerActivated { epoch } => Some(Caption::Activated { controller: entry.node.0, epoch: *epoch }),
-        Fact::BrokerUnfenced { broker } if view.broker(*broker)?.state == BrokerState::Alive => Some(Caption::Unfenced { broker: *broker }),
+        Fact::BrokerUnfenced { broker } if view.broker(*broker)?.state == BrokerStatus::Alive => {
+            Some(Caption::Unfenced { broker: *broker })
+        }
         Fact::IsrChanged { partition, from, to } => {
             let only = |a: &[i32], b: &[i32]| a.iter().filter(|id| !b.contains(id)).copied().collect::<Vec<i32>>();
             let isr = sorted(to);
@@ -295,17 +297,17 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
 
 /// The caption for a broker that is down but whose session has not expired yet.
 fn unnoticed(world: &World, view: &ClusterView, broker: &BrokerView) -> Option<Caption> {
-    if broker.state != BrokerState::Down || broker.fenced {
+    if broker.state != BrokerStatus::Down || broker.fenced {
         return None;
     }
     let left = world.session_ends_at(broker.id).map_or(0, |at| (at - world.now).max(0));
     let waits = |client: &&Rc<OutsideView>| waiting::writes(world, view, client.node).iter().any(|waiting| waiting.is_for(broker.id));
-    let client = without_acks(view).find(waits).map(|client| (client.node, client.name.clone()));
+    let client = clients_without_acks(view).find(waits).map(|client| (client.node, client.name.clone()));
     Some(Caption::Unnoticed { broker: broker.id, left, leads: broker.leads.clone(), client })
 }
 
 /// The external clients that are waiting for overdue acks.
-fn without_acks(view: &ClusterView) -> impl Iterator<Item = &Rc<OutsideView>> {
+fn clients_without_acks(view: &ClusterView) -> impl Iterator<Item = &Rc<OutsideView>> {
     view.outside.iter().filter(|client| client.up && matches!(client.ack, AckView::Missing(_)))
 }
 
@@ -313,7 +315,7 @@ fn without_acks(view: &ClusterView) -> impl Iterator<Item = &Rc<OutsideView>> {
 fn offline(view: &ClusterView, column: &PartitionView) -> Option<Caption> {
     let is_barred = |id: &&i32| {
         let may_lead = [&column.isr, &column.elr, &column.last_known_elr].iter().any(|list| list.contains(id));
-        !may_lead && view.broker(**id).is_some_and(|broker| broker.state == BrokerState::Alive)
+        !may_lead && view.broker(**id).is_some_and(|broker| broker.state == BrokerStatus::Alive)
     };
     let barred = column.replicas.iter().filter(is_barred).copied().collect();
     column.leader.is_none().then(|| Caption::Offline { partition: column.partition.clone(), barred })
@@ -326,13 +328,13 @@ fn leader(view: &ClusterView, partition: &TopicPartition) -> Option<i32> {
 
 /// Whether a broker leads a partition and its process runs.
 fn leads(view: &ClusterView, partition: &TopicPartition, broker: i32) -> bool {
-    leader(view, partition) == Some(broker) && view.broker(broker).is_some_and(|b| b.state != BrokerState::Down)
+    leader(view, partition) == Some(broker) && view.broker(broker).is_some_and(|b| b.state != BrokerStatus::Down)
 }
 
 /// The caption when nothing has just happened: a record in flight, if `is_allowed` accepts that caption, or else the state of the cluster.
-pub fn of_instant(world: &World, view: &ClusterView, is_told: &dyn Fn(&Caption) -> bool) -> Caption {
+pub fn of_instant(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&Caption) -> bool) -> Caption {
     // The reason why an external client gets no acks matters more than an occasional TCP retransmission.
-    let hop = journey::of_any(world).map(Caption::Record).filter(|hop| without_acks(view).next().is_none() && is_told(hop));
+    let hop = journey::of_any(world).map(Caption::Record).filter(|hop| clients_without_acks(view).next().is_none() && is_allowed(hop));
     hop.unwrap_or_else(|| of_state(world, view).swap_remove(0))
 }
 
@@ -347,22 +349,22 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
             false => Caption::NoController { electing: awake * 2 > voters.len() },
         });
     }
-    found.extend(without_acks(view).filter_map(|client| {
+    found.extend(clients_without_acks(view).filter_map(|client| {
         let waiting = waiting::writes(world, view, client.node).into_iter().next()?;
         let dead = view.brokers.iter().filter(|broker| waiting.is_for(broker.id)).find_map(|broker| unnoticed(world, view, broker));
         Some(dead.unwrap_or_else(|| Caption::NoAck { node: client.node, client: client.name.clone(), waiting }))
     }));
     for broker in &view.brokers {
         found.extend(match broker.state {
-            BrokerState::Down => unnoticed(world, view, broker),
-            BrokerState::Starting => {
+            BrokerStatus::Down => unnoticed(world, view, broker),
+            BrokerStatus::Starting => {
                 let registration = world.metadata().and_then(|metadata| metadata.brokers.get(&broker.id));
                 let is_registered = world.brokers.get(&broker.id).is_some_and(|process| process.epoch >= 0);
                 Some(Caption::Starting { broker: broker.id, waits: !is_registered && registration.is_some_and(|of| !of.fenced) })
             }
-            BrokerState::Stopping => Some(Caption::Stopping { broker: broker.id }),
-            BrokerState::Paused => Some(Caption::Paused { broker: broker.id }),
-            BrokerState::Alive | BrokerState::Fenced => None,
+            BrokerStatus::Stopping => Some(Caption::Stopping { broker: broker.id }),
+            BrokerStatus::Paused => Some(Caption::Paused { broker: broker.id }),
+            BrokerStatus::Alive | BrokerStatus::Fenced => None,
         });
     }
     let rebalancing = |group: &Rc<GroupView>| Caption::Rebalancing { group: group.name.clone(), missing: group.missing.clone() };
@@ -376,7 +378,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
         let (from, to) = if link.forward.cut { (link.from, link.to) } else { (link.to, link.from) };
         found.push(Caption::LinkCut { ends: (from, to), from: world.name(from), to: world.name(to), one_way });
     }
-    let brokers: Vec<i32> = view.brokers.iter().filter(|b| b.state == BrokerState::Down && b.fenced).map(|b| b.id).collect();
+    let brokers: Vec<i32> = view.brokers.iter().filter(|b| b.state == BrokerStatus::Down && b.fenced).map(|b| b.id).collect();
     if !brokers.is_empty() {
         found.push(Caption::Down { brokers, under_replicated: view.health.under_replicated });
     }
@@ -392,21 +394,21 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     }
     let waits = |consumer: &ConsumerView| {
         let waiting = waiting::consumer(world, view, consumer.node).into_iter().next()?;
-        use Waiting::{Assignment, GroupType, MemberSession, NewPartitions, Poll, Topic, Transaction};
+        use WaitReason::{Assignment, GroupType, MemberSession, NewPartitions, Poll, Topic, Transaction};
         let is_stuck = matches!(
             waiting,
             Poll { .. } | MemberSession { .. } | GroupType { .. } | Assignment { .. } | NewPartitions { .. } | Topic | Transaction { .. }
         );
         is_stuck.then(|| Caption::Waits { node: consumer.node, consumer: consumer.name.clone(), waiting })
     };
-    found.extend(view.consumers().take(CONSUMERS).filter_map(waits));
+    found.extend(view.consumers().take(MAX_CHECKED_CONSUMERS).filter_map(waits));
     let unread = |group: &Rc<GroupView>| {
         let busy = group.members.iter().find(|member| member.up && !member.paused && !member.is_outside).map(|member| member.name.clone());
         Caption::Unread { group: group.name.clone(), records: group.unread, busy }
     };
     found.extend(view.groups.iter().filter(|group| group.unread > 0).map(unread));
     let lag = |group: &GroupView| group.members.iter().flat_map(|member| &member.positions).map(|position| position.lag).sum::<i64>();
-    let behind = view.groups.iter().map(|group| (group, lag(group))).filter(|(_, lag)| *lag >= BEHIND);
+    let behind = view.groups.iter().map(|group| (group, lag(group))).filter(|(_, lag)| *lag >= MIN_REPORTED_LAG);
     found.extend(behind.map(|(group, records)| Caption::Behind { group: group.name.clone(), records }));
     if found.is_empty() && !view.has_writer() {
         found.push(Caption::NoProducer);

@@ -3,7 +3,7 @@
 use super::view::ClusterView;
 use crate::kafka::config::{Scope, keys};
 use crate::world::command::Command;
-use crate::world::grammar::{COMMANDS, Expected, occurrences};
+use crate::world::grammar::{COMMANDS, Expected, trigger_names};
 
 /// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,9 +19,9 @@ pub fn complete(line: &str, cluster: &ClusterView) -> Completion {
     // A word, a value, or an item of a list.
     let begun = line.rsplit(|c: char| c.is_whitespace() || "=,".contains(c)).next().unwrap_or_default();
     let before = &line[..line.len() - begun.len()];
-    let mut choices = if line.trim().is_empty() { Vec::new() } else { fitting(before, cluster) };
+    let mut choices = if line.trim().is_empty() { Vec::new() } else { candidates(before, cluster) };
     choices.retain(|name| name.starts_with(begun));
-    let common = choices.iter().map(String::as_str).reduce(common).unwrap_or(begun);
+    let common = choices.iter().map(String::as_str).reduce(common_prefix).unwrap_or(begun);
     let mut line = format!("{before}{common}");
     if choices.len() == 1 {
         if !common.ends_with('=') {
@@ -33,15 +33,15 @@ pub fn complete(line: &str, cluster: &ClusterView) -> Completion {
 }
 
 /// The common prefix of two words.
-fn common<'a>(one: &'a str, other: &str) -> &'a str {
+fn common_prefix<'a>(one: &'a str, other: &str) -> &'a str {
     let differs = one.char_indices().zip(other.chars()).find(|((_, a), b)| a != b);
     &one[..differs.map_or(one.len().min(other.len()), |((at, _), _)| at)]
 }
 
 /// The words that may follow `before`.
-fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
+fn candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     if let Some(change) = before.strip_prefix("twin ") {
-        return changing(change, cluster);
+        return twin_candidates(change, cluster);
     }
     let topics = || cluster.topics.iter().map(|topic| topic.name.to_string());
     let brokers = || cluster.brokers.iter().map(|broker| format!("broker-{}", broker.id));
@@ -62,7 +62,7 @@ fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
         Some(Expected::Command) => {
             COMMANDS.iter().map(|(command, _)| (*command).to_owned()).chain(["help", "twin"].map(str::to_owned)).collect()
         }
-        Some(Expected::Occurrence) => occurrences().map(str::to_owned).collect(),
+        Some(Expected::Occurrence) => trigger_names().map(str::to_owned).collect(),
         // Directly after the event's name, a topic or partition may follow.
         Some(Expected::Then(names)) => {
             let is_first = before.split_whitespace().count() == 2;
@@ -89,13 +89,13 @@ fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
 }
 
 /// The candidates after `twin`: a client, topic or cluster setting, or `without` and a command to leave out.
-fn changing(before: &str, cluster: &ClusterView) -> Vec<String> {
+fn twin_candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     const OF_CLUSTER: [&str; 4] = ["profile", "truncate", "elr", "seed"];
     if let Some(command) = before.strip_prefix("without ") {
-        return fitting(command, cluster);
+        return candidates(command, cluster);
     }
     if before.contains('=') {
-        return fitting(&format!("cluster brokers=1 {before}"), cluster);
+        return candidates(&format!("cluster brokers=1 {before}"), cluster);
     }
     let configs = [Scope::Producer, Scope::Consumer, Scope::Topic].into_iter().flat_map(keys).map(|key| key.name);
     let mut names: Vec<String> = OF_CLUSTER.into_iter().chain(configs).map(|name| format!("{name}=")).collect();

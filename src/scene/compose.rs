@@ -3,10 +3,10 @@
 
 mod route;
 
-use self::route::{Route, Way};
+use self::route::{Route, RouteKind};
 use super::flight::{FlightView, Payload, RecordSpan};
-use super::layout::{End, Layout, Rect, Zoom};
-use super::measure::{Face, fitted_partition, width};
+use super::layout::{Endpoint, Layout, Rect, Zoom};
+use super::measure::{FontFace, truncate_partition_name, width};
 use super::path::{Path, Point};
 use super::pulse::Pulse;
 use super::theme::Ink;
@@ -16,15 +16,15 @@ use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
 
 /// Up to this many messages are drawn in full.
-pub const FULL_UP_TO: usize = 300;
+pub const MAX_DETAILED_MESSAGES: usize = 300;
 /// Up to this many messages are drawn as small rectangles; with more, each link becomes a band.
-pub const RECTS_UP_TO: usize = 10_000;
+pub const MAX_RECT_MESSAGES: usize = 10_000;
 /// The maximum number of labels shown at once.
-pub const LABELS: usize = 3;
+pub const MAX_LABELS: usize = 3;
 
 /// The kinds of messages in the legend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum MessageKind {
     Record,
     Ack,
     Fetch,
@@ -34,19 +34,27 @@ pub enum Kind {
     Group,
 }
 
-impl Kind {
+impl MessageKind {
     /// In the order of the legend.
-    pub const ALL: [Kind; 7] = [Kind::Record, Kind::Ack, Kind::Fetch, Kind::FetchResponse, Kind::Metadata, Kind::Heartbeat, Kind::Group];
+    pub const ALL: [MessageKind; 7] = [
+        MessageKind::Record,
+        MessageKind::Ack,
+        MessageKind::Fetch,
+        MessageKind::FetchResponse,
+        MessageKind::Metadata,
+        MessageKind::Heartbeat,
+        MessageKind::Group,
+    ];
 
-    pub fn of(payload: &Payload) -> Kind {
+    pub fn of(payload: &Payload) -> MessageKind {
         match payload {
-            Payload::Produce(_) => Kind::Record,
-            Payload::ProduceResponse { .. } => Kind::Ack,
-            Payload::Fetch { .. } => Kind::Fetch,
-            Payload::FetchResponse(_) => Kind::FetchResponse,
-            Payload::Control { .. } => Kind::Metadata,
-            Payload::Heartbeat => Kind::Heartbeat,
-            Payload::Group { .. } => Kind::Group,
+            Payload::Produce(_) => MessageKind::Record,
+            Payload::ProduceResponse { .. } => MessageKind::Ack,
+            Payload::Fetch { .. } => MessageKind::Fetch,
+            Payload::FetchResponse(_) => MessageKind::FetchResponse,
+            Payload::Control { .. } => MessageKind::Metadata,
+            Payload::Heartbeat => MessageKind::Heartbeat,
+            Payload::Group { .. } => MessageKind::Group,
         }
     }
 }
@@ -86,7 +94,7 @@ pub enum Draw {
 
 /// A label beside a message. The page keeps it in the DOM.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Label {
+pub struct MessageLabel {
     /// The middle of its left edge.
     pub at: Point,
     pub width: f64,
@@ -96,7 +104,7 @@ pub struct Label {
 
 /// The clickable area of a message.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Spot {
+pub struct HitArea {
     /// The message's id.
     pub flight: u64,
     /// The centre of the area.
@@ -111,9 +119,9 @@ pub struct DisplayList {
     pub rects: Vec<(Ink, Vec<[f32; 4]>)>,
     /// From back to front.
     pub draws: Vec<Draw>,
-    pub labels: Vec<Label>,
+    pub labels: Vec<MessageLabel>,
     /// One hit area for each place at which a message is drawn.
-    pub spots: Vec<Spot>,
+    pub hit_areas: Vec<HitArea>,
 }
 
 impl DisplayList {
@@ -121,44 +129,45 @@ impl DisplayList {
         self.draws.push(Draw::Frame { x, y, w, h, radius, fill, edge, line, alpha });
     }
 
-    fn spot(&mut self, flight: u64, at: Point, radius: f64) {
-        self.spots.push(Spot { flight, at, radius });
+    fn add_hit_area(&mut self, flight: u64, at: Point, radius: f64) {
+        self.hit_areas.push(HitArea { flight, at, radius });
     }
 
     /// The topmost message at a point.
     pub fn hit(&self, p: Point) -> Option<u64> {
-        let near = |s: &&Spot| (s.at.x - p.x).hypot(s.at.y - p.y) <= s.radius;
-        self.spots.iter().rev().find(near).map(|s| s.flight)
+        let near = |s: &&HitArea| (s.at.x - p.x).hypot(s.at.y - p.y) <= s.radius;
+        self.hit_areas.iter().rev().find(near).map(|s| s.flight)
     }
 }
 
 /// Looks up the rows, columns and cards of a view by node and partition.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeIndex {
-    ends: SortedMap<NodeId, End>,
+    ends: SortedMap<NodeId, Endpoint>,
     /// The producer cards of external clients. If such a client also consumes, its consumer card is in `ends`.
-    writers: SortedMap<NodeId, End>,
+    writers: SortedMap<NodeId, Endpoint>,
     columns: SortedMap<TopicPartition, usize>,
 }
 
 impl NodeIndex {
     pub fn of(view: &ClusterView) -> NodeIndex {
-        let mut ends = SortedMap::from_iter([(crate::world::ADMIN, End::Admin)]);
+        let mut ends = SortedMap::from_iter([(crate::world::ADMIN, Endpoint::Admin)]);
         for (i, controller) in view.controllers.iter().enumerate() {
-            ends.insert(NodeId(controller.id), End::Controller(i));
+            ends.insert(NodeId(controller.id), Endpoint::Controller(i));
         }
         for (i, broker) in view.brokers.iter().enumerate() {
-            ends.insert(NodeId(broker.id), End::Broker(i));
+            ends.insert(NodeId(broker.id), Endpoint::Broker(i));
         }
         for (i, producer) in view.producers.iter().enumerate() {
-            ends.insert(producer.node, End::Producer(i));
+            ends.insert(producer.node, Endpoint::Producer(i));
         }
-        let writers: SortedMap<NodeId, End> = view.outside.iter().enumerate().map(|(i, outside)| (outside.node, End::Outside(i))).collect();
+        let writers: SortedMap<NodeId, Endpoint> =
+            view.outside.iter().enumerate().map(|(i, outside)| (outside.node, Endpoint::Outside(i))).collect();
         for (node, end) in &writers {
             ends.insert(*node, *end);
         }
         for (i, consumer) in view.consumers().enumerate() {
-            ends.insert(consumer.node, End::Consumer(i));
+            ends.insert(consumer.node, Endpoint::Consumer(i));
         }
         let mut columns = SortedMap::new();
         for (i, column) in view.partitions().enumerate() {
@@ -167,18 +176,18 @@ impl NodeIndex {
         NodeIndex { ends, writers, columns }
     }
 
-    pub fn end(&self, node: NodeId) -> Option<End> {
+    pub fn end(&self, node: NodeId) -> Option<Endpoint> {
         self.ends.get(&node).copied()
     }
 
     /// The card from which a client's produce requests start.
-    pub fn writer(&self, node: NodeId) -> Option<End> {
+    pub fn writer(&self, node: NodeId) -> Option<Endpoint> {
         self.writers.get(&node).copied().or_else(|| self.end(node))
     }
 
     pub fn row(&self, broker: i32) -> Option<usize> {
         match self.end(NodeId(broker)) {
-            Some(End::Broker(row)) => Some(row),
+            Some(Endpoint::Broker(row)) => Some(row),
             _ => None,
         }
     }
@@ -190,21 +199,21 @@ impl NodeIndex {
 
 /// The input for composing one frame.
 #[derive(Clone, Copy)]
-pub struct Picture<'a> {
+pub struct FrameInput<'a> {
     pub view: &'a ClusterView,
     pub layout: &'a Layout,
     pub node_index: &'a NodeIndex,
     pub flights: &'a [FlightView],
     pub pulses: &'a [Pulse],
     /// Arrows that show leadership changes, with their opacity.
-    pub moved: &'a [(Path, f64)],
+    pub leader_arrows: &'a [(Path, f64)],
     pub at: Micros,
     /// The selected message; drawn even if its kind is hidden.
     pub selected: Option<u64>,
     /// Kinds that are switched off in the legend.
-    pub hidden: &'a [Kind],
+    pub hidden: &'a [MessageKind],
     /// Draw messages at the midpoint of their route (reduced motion).
-    pub still: bool,
+    pub reduced_motion: bool,
     /// Whether playback is paused. Messages that are late or will be discarded are then marked.
     pub paused: bool,
 }
@@ -212,7 +221,7 @@ pub struct Picture<'a> {
 /// Composes frames and caches the routes of the current layout.
 #[derive(Debug, Default)]
 pub struct Composer {
-    routes: SortedMap<(End, End, Way, i32), Rc<Route>>,
+    routes: SortedMap<(Endpoint, Endpoint, RouteKind, i32), Rc<Route>>,
 }
 
 impl Composer {
@@ -221,9 +230,9 @@ impl Composer {
         self.routes.clear();
     }
 
-    pub fn compose(&mut self, picture: &Picture) -> DisplayList {
+    pub fn compose(&mut self, picture: &FrameInput) -> DisplayList {
         let mut list = DisplayList::default();
-        for (path, alpha) in picture.moved {
+        for (path, alpha) in picture.leader_arrows {
             let points = (0..=32).map(|i| path.at(f64::from(i) / 32.0)).collect();
             list.draws.push(Draw::Arrow { points, ink: Ink::Control, alpha: *alpha });
         }
@@ -231,29 +240,29 @@ impl Composer {
             let radius = 8.0 + 14.0 * pulse.age;
             list.draws.push(Draw::Pulse { x: pulse.at.x, y: pulse.at.y, radius, ink: pulse.ink, alpha: 0.6 * (1.0 - pulse.age) });
         }
-        let shown = |f: &&FlightView| !picture.hidden.contains(&Kind::of(&f.payload)) || picture.selected == Some(f.id);
+        let shown = |f: &&FlightView| !picture.hidden.contains(&MessageKind::of(&f.payload)) || picture.selected == Some(f.id);
         let count = picture.flights.iter().filter(shown).count();
-        if count <= FULL_UP_TO {
+        if count <= MAX_DETAILED_MESSAGES {
             // Draw notable messages last, so that they are on top.
             for interesting in [false, true] {
                 for flight in picture.flights.iter().filter(shown).filter(|f| f.is_interesting() == interesting) {
-                    self.full(picture, flight, interesting, &mut list);
+                    self.draw_detailed(picture, flight, interesting, &mut list);
                 }
             }
-        } else if count <= RECTS_UP_TO {
-            self.small(picture, &mut list);
+        } else if count <= MAX_RECT_MESSAGES {
+            self.draw_rects(picture, &mut list);
         } else {
-            self.bands(picture, &mut list);
+            self.draw_bands(picture, &mut list);
         }
-        if let (true, Some(id)) = (count > FULL_UP_TO, picture.selected)
+        if let (true, Some(id)) = (count > MAX_DETAILED_MESSAGES, picture.selected)
             && let Some(flight) = picture.flights.iter().find(|f| f.id == id)
         {
-            self.full(picture, flight, true, &mut list);
+            self.draw_detailed(picture, flight, true, &mut list);
         }
         list
     }
 
-    fn full(&mut self, picture: &Picture, flight: &FlightView, interesting: bool, list: &mut DisplayList) {
+    fn draw_detailed(&mut self, picture: &FrameInput, flight: &FlightView, interesting: bool, list: &mut DisplayList) {
         let faint = if interesting { 1.0 } else { 0.8 };
         let loads: &[RecordSpan] = match &flight.payload {
             Payload::Produce(loads) | Payload::FetchResponse(loads) => loads,
@@ -261,35 +270,35 @@ impl Composer {
         };
         let shown: Vec<&RecordSpan> = loads.iter().filter(|l| picture.node_index.column(&l.partition).is_some()).collect();
         if picture.paused {
-            self.fate(picture, flight, shown.first().copied(), list);
+            self.draw_delivery_mark(picture, flight, shown.first().copied(), list);
         }
         if shown.is_empty() {
             let internal = loads.iter().any(|l| is_internal(&l.partition.topic));
             let (at, heading) = self.position(picture, flight, None);
-            sign(flight, picture.node_index, at, heading, if internal { 0.6 } else { faint }, list);
+            draw_symbol(flight, picture.node_index, at, heading, if internal { 0.6 } else { faint }, list);
             return;
         }
-        let from_broker = matches!(picture.node_index.end(flight.from), Some(End::Broker(_)));
-        let to_broker = matches!(picture.node_index.end(flight.to), Some(End::Broker(_)));
+        let from_broker = matches!(picture.node_index.end(flight.from), Some(Endpoint::Broker(_)));
+        let to_broker = matches!(picture.node_index.end(flight.to), Some(Endpoint::Broker(_)));
         let capsule = from_broker && !to_broker;
         // A client's message is drawn once; a follower's fetch response once for each partition, in its lane.
         let drawn = if from_broker && to_broker { shown.len() } else { 1 };
         for load in shown.iter().take(drawn) {
             let (at, _) = self.position(picture, flight, Some(load));
             if from_broker && to_broker {
-                self.lane_capsule(picture, flight, load, at, list);
+                self.draw_lane_capsule(picture, flight, load, at, list);
             } else if capsule {
-                client_capsule(load, at, list);
+                draw_client_capsule(load, at, list);
             } else {
-                self.produce(picture, flight, load, at, loads.iter().map(|l| l.records).sum(), list);
+                self.draw_produce_request(picture, flight, load, at, loads.iter().map(|l| l.records).sum(), list);
             }
-            list.spot(flight.id, at, 16.0);
+            list.add_hit_area(flight.id, at, 16.0);
         }
     }
 
     /// Marks a message with a cross if the receiver will discard it, or with a clock if it is late or held.
-    fn fate(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
-        if flight.unread && !flight.held {
+    fn draw_delivery_mark(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
+        if flight.will_be_discarded && !flight.held {
             let end = self.route(picture, flight, load).path.end();
             list.draws.push(Draw::Verdict { x: end.x, y: end.y, good: false });
         } else if flight.late || flight.held {
@@ -299,12 +308,12 @@ impl Composer {
     }
 
     /// Where a message is, and its direction.
-    fn position(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>) -> (Point, Point) {
+    fn position(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>) -> (Point, Point) {
         let route = self.route(picture, flight, load);
         let length = route.path.length().max(1e-9);
         let share = if flight.held {
             (route.cut_at / length).clamp(0.0, 1.0)
-        } else if picture.still {
+        } else if picture.reduced_motion {
             0.5
         } else {
             flight.progress(picture.at) as f64 / 1e6
@@ -312,32 +321,32 @@ impl Composer {
         (route.path.at(share), route.path.heading(share))
     }
 
-    fn route(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>) -> Rc<Route> {
+    fn route(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>) -> Rc<Route> {
         let is_write = matches!(flight.payload, Payload::Produce(_) | Payload::ProduceResponse { .. });
         let end = |node| if is_write { picture.node_index.writer(node) } else { picture.node_index.end(node) };
         let (from, to) = match (end(flight.from), end(flight.to)) {
             (Some(from), Some(to)) => (from, to),
             // A message to or from a removed client is drawn at the other end.
             (Some(one), None) | (None, Some(one)) => (one, one),
-            (None, None) => (End::Admin, End::Admin),
+            (None, None) => (Endpoint::Admin, Endpoint::Admin),
         };
         let column = load.and_then(|l| Some((picture.node_index.column(&l.partition)?, l)));
         let x = column.map(|(column, load)| {
             let view = picture.view.partition(&load.partition);
             let end = || view.and_then(|v| v.log_on(v.leader?)).map_or(0, |l| l.end_offset);
-            picture.layout.offset_x(column, base(picture, flight, load), load.offset.unwrap_or_else(end))
+            picture.layout.offset_x(column, first_slot_offset(picture, flight, load), load.offset.unwrap_or_else(end))
         });
         let way = match (from, to, x) {
-            (End::Broker(_), End::Broker(_), Some(_)) => Way::Lane,
-            (_, End::Broker(_), Some(_)) => Way::Drop,
-            (End::Broker(_), _, Some(_)) => Way::Rise,
-            _ => Way::Line,
+            (Endpoint::Broker(_), Endpoint::Broker(_), Some(_)) => RouteKind::Lane,
+            (_, Endpoint::Broker(_), Some(_)) => RouteKind::IntoLog,
+            (Endpoint::Broker(_), _, Some(_)) => RouteKind::OutOfLog,
+            _ => RouteKind::Line,
         };
         let key = (from, to, way, x.map_or(0, |x| (x * 2.0) as i32));
         if let Some(route) = self.routes.get(&key) {
             return route.clone();
         }
-        if self.routes.len() > 4 * RECTS_UP_TO {
+        if self.routes.len() > 4 * MAX_RECT_MESSAGES {
             self.routes.clear();
         }
         let route = Rc::new(Route::new(picture.layout, from, to, way, x.unwrap_or_default()));
@@ -345,10 +354,18 @@ impl Composer {
         route
     }
 
-    fn produce(&mut self, picture: &Picture, flight: &FlightView, load: &RecordSpan, at: Point, records: i64, list: &mut DisplayList) {
+    fn draw_produce_request(
+        &mut self,
+        picture: &FrameInput,
+        flight: &FlightView,
+        load: &RecordSpan,
+        at: Point,
+        records: i64,
+        list: &mut DisplayList,
+    ) {
         let route = self.route(picture, flight, Some(load));
         let covered = if flight.held { route.cut_at } else { route.path.length() * flight.progress(picture.at) as f64 / 1e6 };
-        if !picture.still {
+        if !picture.reduced_motion {
             // A trail of eight fading squares.
             let step = (route.path.length() / 8.0 / 8.0).clamp(2.4, 4.6);
             for i in 0..8 {
@@ -371,21 +388,21 @@ impl Composer {
                 1.0,
             );
         }
-        if load.has_yours {
-            yours(Point::new(at.x, at.y - 11.0), list);
+        if load.has_manual_record {
+            draw_manual_dot(Point::new(at.x, at.y - 11.0), list);
         }
     }
 
     /// Draws records in flight from a leader to a follower, each above the slot it will fill.
-    fn lane_capsule(&mut self, picture: &Picture, flight: &FlightView, load: &RecordSpan, at: Point, list: &mut DisplayList) {
+    fn draw_lane_capsule(&mut self, picture: &FrameInput, flight: &FlightView, load: &RecordSpan, at: Point, list: &mut DisplayList) {
         let layout = picture.layout;
         let route = self.route(picture, flight, Some(load));
         let (start, end) = (route.path.at(0.0), route.path.end());
-        let small = layout.slot < 15.0;
+        let small = layout.slot_width < 15.0;
         let (w, h, inner_w, inner_h) = if small { (18.0, 24.0, 10.0, 14.0) } else { (22.0, 30.0, 14.0, 20.0) };
-        let slot = layout.slot;
+        let slot = layout.slot_width;
         let first = load.offset.unwrap_or(0);
-        let base = base(picture, flight, load);
+        let base = first_slot_offset(picture, flight, load);
         // Records that a cut link has held for a long time may be older than every offset that the lane shows.
         let shown = first.max(base).min(first + load.records - 1);
         let room = (base + layout.slots as i64 - shown).clamp(1, layout.slots as i64);
@@ -412,22 +429,22 @@ impl Composer {
             list.frame(Rect { x: x - inner_w / 2.0, y: at.y - inner_h / 2.0, w: inner_w, h: inner_h }, 1.5, fill, edge, 1.2, 1.0);
             list.draws.push(Draw::Digits { x, y: at.y, number: shown + i, ink });
         }
-        if load.has_yours {
-            yours(Point::new(at.x + wide / 2.0, at.y - h / 2.0 - 4.0), list);
+        if load.has_manual_record {
+            draw_manual_dot(Point::new(at.x + wide / 2.0, at.y - h / 2.0 - 4.0), list);
         }
-        if !small && !load.committed && list.labels.len() < LABELS {
+        if !small && !load.committed && list.labels.len() < MAX_LABELS {
             let sides = (at.x - w / 2.0 - 3.0, at.x + wide + w / 2.0 + 3.0);
             let label = label(layout, picture.node_index.column(&load.partition), load, sides, at.y);
             list.labels.extend(label.filter(|label| !list.labels.iter().any(|other| other.text == label.text)));
         }
     }
 
-    fn small(&mut self, picture: &Picture, list: &mut DisplayList) {
+    fn draw_rects(&mut self, picture: &FrameInput, list: &mut DisplayList) {
         let mut rects: SortedMap<Ink, Vec<[f32; 4]>> = SortedMap::new();
         let mut rect =
             |ink: Ink, x: f64, y: f64, w: f64, h: f64| rects.entry(ink).or_default().push([x as f32, y as f32, w as f32, h as f32]);
         for flight in picture.flights {
-            let kind = Kind::of(&flight.payload);
+            let kind = MessageKind::of(&flight.payload);
             if picture.hidden.contains(&kind) {
                 continue;
             }
@@ -450,7 +467,8 @@ impl Composer {
                     }
                 }
                 Payload::FetchResponse(_) => {
-                    let ink = if matches!(picture.node_index.end(flight.to), Some(End::Broker(_))) { Ink::Follower } else { Ink::Consumer };
+                    let ink =
+                        if matches!(picture.node_index.end(flight.to), Some(Endpoint::Broker(_))) { Ink::Follower } else { Ink::Consumer };
                     frame(ink, 8.0, 6.0);
                 }
                 Payload::Control { .. } => {
@@ -460,15 +478,15 @@ impl Composer {
                 Payload::Heartbeat => rect(Ink::Control, x - 1.5, y - 1.5, 3.0, 3.0),
                 Payload::Group { .. } => frame(Ink::Consumer, 7.0, 6.0),
             }
-            list.spot(flight.id, at, 6.0);
+            list.add_hit_area(flight.id, at, 6.0);
         }
         list.rects.extend(rects);
     }
 
-    fn bands(&mut self, picture: &Picture, list: &mut DisplayList) {
-        let mut crowds: SortedMap<(NodeId, NodeId, Kind), (usize, &FlightView)> = SortedMap::new();
+    fn draw_bands(&mut self, picture: &FrameInput, list: &mut DisplayList) {
+        let mut crowds: SortedMap<(NodeId, NodeId, MessageKind), (usize, &FlightView)> = SortedMap::new();
         for flight in picture.flights {
-            let kind = Kind::of(&flight.payload);
+            let kind = MessageKind::of(&flight.payload);
             if !picture.hidden.contains(&kind) {
                 crowds.entry((flight.from, flight.to, kind)).or_insert((0, flight)).0 += 1;
             }
@@ -477,39 +495,39 @@ impl Composer {
             let route = self.route(picture, flight, None);
             let points: Vec<Point> = (0..=16).map(|i| route.path.at(f64::from(i) / 16.0)).collect();
             let ink = match kind {
-                Kind::Record => Ink::RecordEdge,
-                Kind::Ack => Ink::Ink,
-                Kind::Fetch | Kind::FetchResponse => Ink::Follower,
-                Kind::Metadata | Kind::Heartbeat => Ink::Control,
-                Kind::Group => Ink::Consumer,
+                MessageKind::Record => Ink::RecordEdge,
+                MessageKind::Ack => Ink::Ink,
+                MessageKind::Fetch | MessageKind::FetchResponse => Ink::Follower,
+                MessageKind::Metadata | MessageKind::Heartbeat => Ink::Control,
+                MessageKind::Group => Ink::Consumer,
             };
             let width = 2.0 + (count as f64).log2() / 2.0;
-            list.spot(flight.id, route.path.at(0.5), 8.0);
+            list.add_hit_area(flight.id, route.path.at(0.5), 8.0);
             list.draws.push(Draw::Band { points, width, ink, count });
         }
     }
 }
 
 /// The offset in the first slot of the receiving replica, or of the sending replica if the receiver is a client.
-fn base(picture: &Picture, flight: &FlightView, load: &RecordSpan) -> i64 {
+fn first_slot_offset(picture: &FrameInput, flight: &FlightView, load: &RecordSpan) -> i64 {
     let Some(column) = picture.view.partition(&load.partition) else { return 0 };
     column.log_on(flight.to.0).map_or_else(|| column.base_on(flight.from.0), |log| log.base)
 }
 
 /// The label for a record between two broker rows, placed beside its capsule, whose left and right edges are `sides`. `None` over a row,
 /// where the label would hide content.
-fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<Label> {
-    const SIZE: f64 = 11.0;
-    const HALF: f64 = 10.0;
-    if layout.rows.iter().any(|row| y + HALF > row.y && y - HALF < row.bottom()) {
+fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<MessageLabel> {
+    const FONT_SIZE: f64 = 11.0;
+    const HALF_HEIGHT: f64 = 10.0;
+    if layout.rows.iter().any(|row| y + HALF_HEIGHT > row.y && y - HALF_HEIGHT < row.bottom()) {
         return None;
     }
     let offset = format!("@{}", load.offset.unwrap_or(0));
-    let room = layout.columns.get(column?)?.lane.w - width(&offset, Face::Mono, SIZE);
-    let text = fitted_partition(&load.partition, Face::Mono, SIZE, room) + &offset;
-    let width = width(&text, Face::Mono, SIZE) + 8.0;
+    let room = layout.columns.get(column?)?.lane.w - width(&offset, FontFace::Mono, FONT_SIZE);
+    let text = truncate_partition_name(&load.partition, FontFace::Mono, FONT_SIZE, room) + &offset;
+    let width = width(&text, FontFace::Mono, FONT_SIZE) + 8.0;
     let left = if sides.1 + width <= layout.rack.right() { sides.1 } else { sides.0 - width };
-    Some(Label { at: Point::new(left, y), width, text })
+    Some(MessageLabel { at: Point::new(left, y), width, text })
 }
 
 /// The fill, edge and text colours of a record in flight.
@@ -518,14 +536,14 @@ fn colours(load: &RecordSpan) -> (Ink, Ink, Ink) {
 }
 
 /// Draws the dot that marks records sent manually by the user.
-fn yours(at: Point, list: &mut DisplayList) {
+fn draw_manual_dot(at: Point, list: &mut DisplayList) {
     list.frame(Rect { x: at.x - 1.7, y: at.y - 1.7, w: 3.4, h: 3.4 }, 1.7, Ink::Ink, Ink::Ink, 0.0, 1.0);
 }
 
 /// Draws records in flight to a consumer.
-fn client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
-    if load.has_yours {
-        yours(Point::new(at.x, at.y - 14.0), list);
+fn draw_client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
+    if load.has_manual_record {
+        draw_manual_dot(Point::new(at.x, at.y - 14.0), list);
     }
     let shown = load.records.clamp(1, 3);
     let wide = (shown - 1) as f64 * 16.0;
@@ -542,9 +560,10 @@ fn client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
 }
 
 /// Draws the symbol for a message without visible records.
-fn sign(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
+fn draw_symbol(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
     let (x, y) = (at.x, at.y);
-    let between_brokers = matches!((node_index.end(flight.from), node_index.end(flight.to)), (Some(End::Broker(_)), Some(End::Broker(_))));
+    let between_brokers =
+        matches!((node_index.end(flight.from), node_index.end(flight.to)), (Some(Endpoint::Broker(_)), Some(Endpoint::Broker(_))));
     let side = if between_brokers { Ink::Follower } else { Ink::Consumer };
     let mut radius = 10.0;
     match &flight.payload {
@@ -569,5 +588,5 @@ fn sign(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, 
             list.draws.push(Draw::Hexagon { x, y, radius: r, ink: Ink::Consumer, alpha });
         }
     }
-    list.spot(flight.id, at, radius);
+    list.add_hit_area(flight.id, at, radius);
 }

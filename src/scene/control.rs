@@ -1,15 +1,15 @@
 //! The control plane: how far each node has read the metadata log, and how much is left of each broker's session.
 
-use super::view::{BrokerState, BrokerView, ClusterView};
+use super::view::{BrokerStatus, BrokerView, ClusterView};
 use crate::sim::Micros;
 use crate::world::World;
 
 /// A voter or broker that reads the metadata log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReaderView {
+pub struct MetadataReaderView {
     pub id: i32,
     /// `None` for a controller.
-    pub broker: Option<BrokerState>,
+    pub broker: Option<BrokerStatus>,
     pub up: bool,
     /// Whether it leads the quorum.
     pub leads: bool,
@@ -23,11 +23,11 @@ pub struct ReaderView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SessionView {
     pub broker: i32,
-    pub state: BrokerState,
+    pub state: BrokerStatus,
     /// A fenced broker has no session.
     pub fenced: bool,
     /// Time since its last heartbeat.
-    pub passed: Option<Micros>,
+    pub since_heartbeat: Option<Micros>,
 }
 
 /// What the controller panel shows.
@@ -40,15 +40,15 @@ pub struct ControlView {
     pub high_watermark: i64,
     /// Voters that are up, out of how many.
     pub alive: (usize, usize),
-    pub voters: Vec<ReaderView>,
-    pub brokers: Vec<ReaderView>,
+    pub voters: Vec<MetadataReaderView>,
+    pub brokers: Vec<MetadataReaderView>,
     pub sessions: Vec<SessionView>,
     /// `broker.session.timeout.ms`, or its ZooKeeper counterpart.
     pub session_timeout: Micros,
 }
 
 /// Heartbeats are sent every two seconds, so a heartbeat counts as late after this time.
-const LATE: Micros = 2_600_000;
+const LATE_HEARTBEAT_DELAY: Micros = 2_600_000;
 
 pub fn control(world: &World, view: &ClusterView) -> ControlView {
     let active = world.active_controller();
@@ -70,25 +70,32 @@ pub fn control(world: &World, view: &ClusterView) -> ControlView {
         let end = voter.log().end_offset();
         control.alive.0 += usize::from(c.up);
         control.alive.1 += 1;
-        control.voters.push(ReaderView { id: c.id, broker: None, up: c.up, leads: c.active, offset: end, lag: (leader_end - end).max(0) });
+        control.voters.push(MetadataReaderView {
+            id: c.id,
+            broker: None,
+            up: c.up,
+            leads: c.active,
+            offset: end,
+            lag: (leader_end - end).max(0),
+        });
     }
     for b in &view.brokers {
         let Some(broker) = world.brokers.get(&b.id) else { continue };
         let applied = broker.image.end_offset - 1;
-        let up = b.state != BrokerState::Down;
+        let up = b.state != BrokerStatus::Down;
         let lag = (control.high_watermark - 1 - applied).max(0);
         // In ZooKeeper mode brokers don't read a log: the controller sends them the metadata.
         if world.zookeeper.is_none() {
-            control.brokers.push(ReaderView { id: b.id, broker: Some(b.state), up, leads: false, offset: applied, lag });
+            control.brokers.push(MetadataReaderView { id: b.id, broker: Some(b.state), up, leads: false, offset: applied, lag });
         }
-        let passed = silence(world, b.id, b.fenced);
-        control.sessions.push(SessionView { broker: b.id, state: b.state, fenced: b.fenced, passed });
+        let passed = time_since_heartbeat(world, b.id, b.fenced);
+        control.sessions.push(SessionView { broker: b.id, state: b.state, fenced: b.fenced, since_heartbeat: passed });
     }
     control
 }
 
 /// The time since a broker's last heartbeat; `None` if it has no session.
-pub(super) fn silence(world: &World, broker: i32, fenced: bool) -> Option<Micros> {
+pub(super) fn time_since_heartbeat(world: &World, broker: i32, fenced: bool) -> Option<Micros> {
     if let Some(zookeeper) = &world.zookeeper {
         let session = zookeeper.sessions.iter().rev().find(|session| session.client.0 == broker)?;
         return Some(world.now + session.timeout - session.expires_at);
@@ -101,7 +108,9 @@ pub(super) fn silence(world: &World, broker: i32, fenced: bool) -> Option<Micros
 /// ZooKeeper clients ping often enough never to be late.
 pub fn fenced_next(world: &World, view: &ClusterView) -> Option<(i32, Micros, Micros)> {
     let timeout = world.active_controller()?.settings.session_timeout;
-    let late = |b: &BrokerView| silence(world, b.id, b.fenced).filter(|passed| *passed > LATE).map(|passed| (b.id, passed));
+    let late = |b: &BrokerView| {
+        time_since_heartbeat(world, b.id, b.fenced).filter(|passed| *passed > LATE_HEARTBEAT_DELAY).map(|passed| (b.id, passed))
+    };
     let (broker, passed) = view.brokers.iter().filter_map(late).reduce(|first, other| if other.1 > first.1 { other } else { first })?;
     let ends = world.now - passed + timeout;
     Some((broker, ends, ends + timeout / 8))

@@ -1,38 +1,38 @@
 //! A cursor over a run's facts that detects when the run was rewound or replaced.
 
 use crate::lab::facts::Facts;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// The position of a reader in a run's facts.
 #[derive(Clone, Debug, Default)]
-pub struct Cursor {
+pub struct FactCursor {
     /// The number of the first unread fact.
     next: u64,
-    last: Option<Rc<Entry>>,
+    last: Option<Rc<TraceEntry>>,
 }
 
-impl Cursor {
+impl FactCursor {
     /// Whether the run was rewound or replaced, so that reading must start over.
-    pub fn is_lost(&self, facts: Facts) -> bool {
+    pub fn is_stale(&self, facts: Facts) -> bool {
         self.next(facts).is_none()
     }
 
     /// Returns the unread facts with their numbers, and advances the cursor past them.
-    pub fn read<'a>(&mut self, facts: Facts<'a>) -> impl Iterator<Item = (u64, &'a Rc<Entry>)> + use<'a> {
+    pub fn read<'a>(&mut self, facts: Facts<'a>) -> impl Iterator<Item = (u64, &'a Rc<TraceEntry>)> + use<'a> {
         let unread = facts.since(self.next);
-        *self = Cursor::after(facts);
+        *self = FactCursor::after(facts);
         unread
     }
 
     /// The position before the fact with this number.
-    pub fn before(next: u64) -> Cursor {
-        Cursor { next, last: None }
+    pub fn before(next: u64) -> FactCursor {
+        FactCursor { next, last: None }
     }
 
     /// The position after these facts.
-    pub fn after(facts: Facts) -> Cursor {
-        Cursor { next: facts.end(), last: facts.latest().next().cloned() }
+    pub fn after(facts: Facts) -> FactCursor {
+        FactCursor { next: facts.end(), last: facts.newest_first().next().cloned() }
     }
 
     /// The number of the first unread fact. `None` if the run was rewound or replaced, so that reading must start over.

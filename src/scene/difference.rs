@@ -2,7 +2,7 @@
 //! be in flight in the other run, so it isn't compared yet.
 
 use super::read::outcome;
-use super::view::{CellMark, CellView, ClusterView, OutcomeView, PartitionView, ReplicaView, Role};
+use super::view::{CellMark, CellView, ClusterView, DisplayedRole, OutcomeView, PartitionView, ReplicaView};
 use crate::kafka::log::Log;
 use crate::kafka::record::{BatchKind, Record, RecordId, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
@@ -12,13 +12,13 @@ use std::mem::discriminant;
 use std::rc::Rc;
 
 /// Records are compared only once they are this old.
-const MOMENT: Micros = 100 * MILLISECOND;
+const SETTLE_DURATION: Micros = 100 * MILLISECOND;
 /// How many records at the end of a log are searched for a record that has a different offset there.
-const SEARCHED: i64 = 500;
+const MAX_SEARCHED_RECORDS: i64 = 500;
 
 /// How a record differs from the other run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Differs {
+pub enum RecordDifference {
     /// The other run doesn't have it.
     OnlyHere,
     /// The other run has it on other brokers or at another offset.
@@ -33,12 +33,12 @@ pub struct ReplicaDifference {
     /// Whether it is the leader and its high watermark differs.
     pub high_watermark: bool,
     /// The records that differ, by offset.
-    pub records: SortedMap<i64, Differs>,
+    pub records: SortedMap<i64, RecordDifference>,
 }
 
 /// The parts of one run that are missing or different in the other run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Difference {
+pub struct SceneDifference {
     /// Brokers that are in a different state.
     pub brokers: BTreeSet<i32>,
     /// Partitions with a different leader or ISR.
@@ -52,22 +52,22 @@ pub struct Difference {
 
 /// A world together with its view.
 #[derive(Clone, Copy)]
-pub struct Pictured<'a> {
+pub struct WorldWithView<'a> {
     pub world: &'a World,
     pub view: &'a ClusterView,
 }
 
-impl Difference {
+impl SceneDifference {
     /// Finds the parts of `here` that differ from `there`.
-    pub fn new(here: Pictured, there: Pictured) -> Difference {
+    pub fn new(here: WorldWithView, there: WorldWithView) -> SceneDifference {
         let brokers = here.view.brokers.iter().filter(|broker| there.view.broker(broker.id).map(|other| other.state) != Some(broker.state));
-        let mut found = Difference { brokers: brokers.map(|broker| broker.id).collect(), ..Difference::default() };
+        let mut found = SceneDifference { brokers: brokers.map(|broker| broker.id).collect(), ..SceneDifference::default() };
         for partition in here.view.partitions() {
             let (name, other) = (&partition.partition, there.view.partition(&partition.partition));
             if other.is_none_or(|other| (other.leader, &other.isr) != (partition.leader, &partition.isr)) {
                 found.partitions.insert(name.clone());
             }
-            let settled = here.settled(partition).min(other.map_or(i64::MAX, |other| there.settled(other)));
+            let settled = here.first_unsettled_offset(partition).min(other.map_or(i64::MAX, |other| there.first_unsettled_offset(other)));
             for replica in &partition.logs {
                 let differs = there.compare(replica, other, settled);
                 if differs != ReplicaDifference::default() {
@@ -85,67 +85,68 @@ impl Difference {
             }
         }
         let sends = here.view.producers.iter().flat_map(|producer| &producer.outcomes);
-        found.sends = sends.filter(|(record, outcome)| there.says_otherwise(*record, outcome)).map(|(record, _)| *record).collect();
+        found.sends = sends.filter(|(record, outcome)| there.has_different_outcome(*record, outcome)).map(|(record, _)| *record).collect();
         found
     }
 }
 
-impl Pictured<'_> {
+impl WorldWithView<'_> {
     /// The first offset of a partition whose record is too recent to be compared.
-    fn settled(&self, partition: &PartitionView) -> i64 {
-        let since = (self.world.now - MOMENT) / MILLISECOND;
+    fn first_unsettled_offset(&self, partition: &PartitionView) -> i64 {
+        let since = (self.world.now - SETTLE_DURATION) / MILLISECOND;
         let young = partition.logs.iter().filter_map(|replica| {
             let log = self.world.brokers.get(&replica.broker)?.log(&partition.partition)?;
-            log.first_since(replica.base, since).map(|(offset, _)| offset)
+            log.find_by_timestamp(replica.base, since).map(|(offset, _)| offset)
         });
         young.min().unwrap_or(i64::MAX)
     }
 
     /// Compares `replica`, from the other run, with this run's partition `own`.
     fn compare(&self, replica: &ReplicaView, own: Option<&PartitionView>, settled: i64) -> ReplicaDifference {
-        let stands = |replica: &ReplicaView| (replica.role, replica.standing);
+        let stands = |replica: &ReplicaView| (replica.role, replica.listing);
         let role = own.and_then(|own| own.log_on(replica.broker)).is_none_or(|other| stands(other) != stands(replica));
         let high_watermark = |leader: &ReplicaView| leader.high_watermark.min(settled);
         let leader = own.and_then(|own| own.log_on(own.leader?));
         let is_settled = |cell: &&CellView| cell.offset < settled && cell.mark != Some(CellMark::Truncated);
-        let records = replica.cells.iter().filter(is_settled).filter_map(|cell| Some((cell.offset, self.differs(replica, cell)?)));
+        let records = replica.cells.iter().filter(is_settled).filter_map(|cell| Some((cell.offset, self.compare_record(replica, cell)?)));
         ReplicaDifference {
             role,
-            high_watermark: replica.role == Role::Leader && leader.map(|leader| high_watermark(leader)) != Some(high_watermark(replica)),
+            high_watermark: replica.role == DisplayedRole::Leader
+                && leader.map(|leader| high_watermark(leader)) != Some(high_watermark(replica)),
             records: records.collect(),
         }
     }
 
     /// How a record in the other run's replica differs from this run; `None` if the same replica has it here too.
-    fn differs(&self, replica: &ReplicaView, cell: &CellView) -> Option<Differs> {
+    fn compare_record(&self, replica: &ReplicaView, cell: &CellView) -> Option<RecordDifference> {
         let log = |broker: i32| self.world.brokers.get(&broker)?.log(&replica.partition);
-        if log(replica.broker).is_some_and(|log| has(log, cell)) {
+        if log(replica.broker).is_some_and(|log| contains_cell(log, cell)) {
             return None;
         }
         let is_here = self.world.brokers.keys().filter_map(|broker| log(*broker)).any(|log| may_have(log, cell));
-        Some(if is_here { Differs::Elsewhere } else { Differs::OnlyHere })
+        Some(if is_here { RecordDifference::Elsewhere } else { RecordDifference::OnlyHere })
     }
 
     /// Whether a record's outcome in this run differs from `other`.
-    fn says_otherwise(&self, record: RecordId, other: &OutcomeView) -> bool {
+    fn has_different_outcome(&self, record: RecordId, other: &OutcomeView) -> bool {
         let own = self.world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
         own.is_some_and(|sent| discriminant(&outcome(self.world, sent)) != discriminant(other))
     }
 }
 
 /// Whether a log has the same record or marker at the same offset.
-fn has(log: &Log, cell: &CellView) -> bool {
+fn contains_cell(log: &Log, cell: &CellView) -> bool {
     let batch = log.batches(cell.offset, cell.offset + 1).next().filter(|batch| batch.kind == cell.kind);
     let record = batch.and_then(|batch| batch.iter().find(|(offset, _)| *offset == cell.offset));
     record.is_some_and(|(_, record)| match cell.kind {
-        BatchKind::Data | BatchKind::Transactional => says_the_same(record, cell),
+        BatchKind::Data | BatchKind::Transactional => has_same_content(record, cell),
         BatchKind::Commit | BatchKind::Abort => true,
     })
 }
 
 /// Compares records by key, value and producer. Record numbers are not enough: when several commands make a producer send at the same time,
 /// the numbering depends on how fast its acks arrive.
-fn says_the_same(record: &Record, cell: &CellView) -> bool {
+fn has_same_content(record: &Record, cell: &CellView) -> bool {
     let producer = |id: Option<RecordId>| id.map(|id| id.producer);
     (&record.key, &record.value) == (&cell.key, &cell.value) && producer(record.id) == producer(cell.record)
 }
@@ -153,10 +154,10 @@ fn says_the_same(record: &Record, cell: &CellView) -> bool {
 /// Whether a log may contain the record. Only the last `MAX_SEARCHED_RECORDS` records are searched.
 fn may_have(log: &Log, cell: &CellView) -> bool {
     let Some(id) = cell.record else { return true };
-    let from = (log.end_offset() - SEARCHED).max(log.start_offset());
+    let from = (log.end_offset() - MAX_SEARCHED_RECORDS).max(log.start_offset());
     let records = || log.batches(from, log.end_offset()).flat_map(|batch| batch.iter().map(|(_, record)| record));
     // Many records have no value, so their content doesn't identify them.
-    let is_it = |record: &Record| record.id == cell.record || (cell.value.is_some() && says_the_same(record, cell));
+    let is_it = |record: &Record| record.id == cell.record || (cell.value.is_some() && has_same_content(record, cell));
     let is_earlier = |record: &Record| record.id.is_some_and(|other| other.producer == id.producer && other.number < id.number);
     records().any(is_it) || (from > log.start_offset() && !records().any(is_earlier))
 }

@@ -2,10 +2,10 @@
 
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
-use crate::kafka::protocol::zk::{Control, ControlRequest, ZkRequest};
+use crate::kafka::protocol::zk::{ControlRequest, ControlRequestBody, ZkRequest};
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{RecordBatch, TopicPartition, is_internal};
-use crate::sim::network::{Body, Flight};
+use crate::sim::network::{Flight, FlightBody};
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
 
@@ -19,7 +19,7 @@ pub struct RecordSpan {
     /// Whether the sender knows that they are committed.
     pub committed: bool,
     /// Whether the user sent any of the records manually.
-    pub has_yours: bool,
+    pub has_manual_record: bool,
 }
 
 /// What a message carries. Each variant has a shape of its own on the canvas.
@@ -53,7 +53,7 @@ pub struct FlightView {
     /// Whether it is held back because the link is cut or the receiver's machine has no power.
     pub held: bool,
     /// Whether it will be discarded, because the receiver has closed the connection.
-    pub unread: bool,
+    pub will_be_discarded: bool,
     /// Whether it takes longer than its link's latency, because of loss or messages ahead of it.
     pub late: bool,
     pub payload: Payload,
@@ -96,9 +96,9 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
         return None;
     }
     let payload = match &flight.body {
-        Body::Open | Body::Accept | Body::Refuse | Body::Close => return None,
-        Body::Request { request, .. } => asked(world, flight.to, request),
-        Body::Response { request, response, .. } => answered(world, request, response),
+        FlightBody::Open | FlightBody::Accept | FlightBody::Refuse | FlightBody::Close => return None,
+        FlightBody::Request { request, .. } => request_payload(world, flight.to, request),
+        FlightBody::Response { request, response, .. } => response_payload(world, request, response),
     };
     let link = world.network.link(flight.from, flight.to);
     Some(FlightView {
@@ -108,13 +108,13 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
         sent_at: flight.sent_at,
         arrives_at: flight.arrives_at,
         held: flight.held,
-        unread: !world.network.is_awaited(flight),
+        will_be_discarded: !world.network.is_awaited(flight),
         late: flight.arrives_at - flight.sent_at > link.latency + link.jitter,
         payload,
     })
 }
 
-fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
+fn request_payload(world: &World, to: NodeId, request: &Request) -> Payload {
     match request {
         Request::Produce { batches, .. } => Payload::Produce(
             batches
@@ -124,7 +124,7 @@ fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
                     offset: None,
                     records: batch.records.len() as i64,
                     committed: false,
-                    has_yours: has_yours(world, batch, 0),
+                    has_manual_record: contains_manual_record(world, batch, 0),
                 })
                 .collect(),
         ),
@@ -139,8 +139,8 @@ fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
         }
         Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. } => Payload::Fetch { advances: false },
         Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Ping { .. } | ZkRequest::Connect { .. }) => Payload::Heartbeat,
-        Request::Control(request) => Payload::Control { decides: tells_decision(request) },
-        Request::Group(request) => Payload::Group { rebalances: rebalances(request) },
+        Request::Control(request) => Payload::Control { decides: changes_replicas(request) },
+        Request::Group(request) => Payload::Group { rebalances: is_rebalance_request(request) },
         Request::AlterPartition { changes, .. } => Payload::Control { decides: changes.iter().any(|c| !is_internal(&c.partition.topic)) },
         Request::Admin(_) | Request::BrokerRegistration { .. } | Request::Zk(_) | Request::ControlledShutdown { .. } => {
             Payload::Control { decides: true }
@@ -151,11 +151,11 @@ fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
 }
 
 /// Whether a batch has a manually sent record at or after offset `from`.
-fn has_yours(world: &World, batch: &RecordBatch, from: i64) -> bool {
-    batch.iter().any(|(offset, record)| offset >= from && record.id.is_some_and(|id| world.is_by_hand(id)))
+fn contains_manual_record(world: &World, batch: &RecordBatch, from: i64) -> bool {
+    batch.iter().any(|(offset, record)| offset >= from && record.id.is_some_and(|id| world.is_sent_manually(id)))
 }
 
-fn answered(world: &World, request: &Request, response: &Response) -> Payload {
+fn response_payload(world: &World, request: &Request, response: &Response) -> Payload {
     match (request, response) {
         (Request::Produce { .. }, Response::Produce(partitions)) => {
             Payload::ProduceResponse { error: partitions.iter().any(|produced| produced.error != ErrorCode::None) }
@@ -174,19 +174,19 @@ fn answered(world: &World, request: &Request, response: &Response) -> Payload {
                         offset: Some(offset),
                         records: last.last_offset - offset + 1,
                         committed: fetch.replica.is_none() || last.last_offset < p.high_watermark,
-                        has_yours: p.batches.iter().any(|batch| has_yours(world, batch, offset)),
+                        has_manual_record: p.batches.iter().any(|batch| contains_manual_record(world, batch, offset)),
                     })
                 })
                 .collect(),
         ),
         (Request::Fetch(_) | Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. }, _) => Payload::FetchResponse(Vec::new()),
         (Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Connect { .. }), _) => Payload::Heartbeat,
-        (Request::Zk(ZkRequest::Ping { seen, .. }), Response::Zk(answer)) if answer.has_seen(seen) => Payload::Heartbeat,
+        (Request::Zk(ZkRequest::Ping { seen, .. }), Response::Zk(answer)) if answer.is_unchanged_since(seen) => Payload::Heartbeat,
         (Request::Zk(_), _) => Payload::Control { decides: true },
         (Request::Group(request), Response::Group(response)) => {
-            Payload::Group { rebalances: rebalances(request) || tells_of_rebalance(response) }
+            Payload::Group { rebalances: is_rebalance_request(request) || signals_rebalance(response) }
         }
-        (Request::Group(request), _) => Payload::Group { rebalances: rebalances(request) },
+        (Request::Group(request), _) => Payload::Group { rebalances: is_rebalance_request(request) },
         (Request::FetchMetadata(_), Response::FetchMetadata(fetched)) => Payload::Control { decides: !fetched.batches.is_empty() },
         (Request::Vote { .. }, _) => Payload::Control { decides: true },
         (Request::AlterPartition { .. } | Request::Admin(_) | Request::BrokerRegistration { .. }, _) => Payload::Control { decides: true },
@@ -195,15 +195,15 @@ fn answered(world: &World, request: &Request, response: &Response) -> Payload {
 }
 
 /// Only requests that change replicas count; UpdateMetadata goes to every broker after any change.
-fn tells_decision(request: &ControlRequest) -> bool {
+fn changes_replicas(request: &ControlRequest) -> bool {
     match &request.control {
-        Control::LeaderAndIsr(states) => states.iter().any(|s| !is_internal(&s.partition.topic)),
-        Control::StopReplica(_) => true,
-        Control::UpdateMetadata { .. } => false,
+        ControlRequestBody::LeaderAndIsr(states) => states.iter().any(|s| !is_internal(&s.partition.topic)),
+        ControlRequestBody::StopReplica(_) => true,
+        ControlRequestBody::UpdateMetadata { .. } => false,
     }
 }
 
-fn rebalances(request: &GroupRequest) -> bool {
+fn is_rebalance_request(request: &GroupRequest) -> bool {
     match request {
         GroupRequest::JoinGroup(_) | GroupRequest::SyncGroup { .. } | GroupRequest::LeaveGroup { .. } => true,
         // The member joins, leaves, changes its subscription, or reports the partitions it owns.
@@ -212,7 +212,7 @@ fn rebalances(request: &GroupRequest) -> bool {
     }
 }
 
-fn tells_of_rebalance(response: &GroupResponse) -> bool {
+fn signals_rebalance(response: &GroupResponse) -> bool {
     match response {
         GroupResponse::Heartbeat { error } => *error != ErrorCode::None,
         GroupResponse::ConsumerGroupHeartbeat { error, assignment, .. } => *error != ErrorCode::None || assignment.is_some(),

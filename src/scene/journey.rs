@@ -6,20 +6,20 @@ use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{RecordBatch, RecordId, TopicPartition, is_internal};
 use crate::sim::NodeId;
 use crate::world::World;
-use crate::world::fate::{Answer, OffsetAndEpoch, Sent};
+use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
 use std::rc::Rc;
 
 /// A record that was sent by a command, and that the caption follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Followed {
+pub struct FollowedRecord {
     pub id: RecordId,
     pub key: Option<Rc<str>>,
 }
 
 /// How a caption names records.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Records {
-    Followed(Followed),
+pub enum JourneyRecords {
+    Followed(FollowedRecord),
     /// Other records that have no offset yet.
     Count(usize),
     /// Another record, by its offset.
@@ -29,16 +29,16 @@ pub enum Records {
 /// One or more records, and the step of their journey that the scene shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Journey {
-    pub records: Records,
+    pub records: JourneyRecords,
     pub partition: TopicPartition,
     /// The producer, or the consumer in [`JourneyStep::Reading`]. Empty while brokers replicate a record other than the followed one.
     pub client: Rc<str>,
-    pub step: Step,
+    pub step: JourneyStep,
 }
 
 /// How far a record has travelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum JourneyStep {
     /// A produce request is in flight. `leads` is false if the broker is no longer the leader and the producer doesn't know yet.
     Sending {
         to: i32,
@@ -96,25 +96,29 @@ pub enum Obstacle {
     },
 }
 
-impl Step {
+impl JourneyStep {
     pub fn is_in_flight(&self) -> bool {
         matches!(
             self,
-            Step::Sending { .. } | Step::Copying { .. } | Step::Confirming { .. } | Step::Answering { .. } | Step::Reading { .. }
+            JourneyStep::Sending { .. }
+                | JourneyStep::Copying { .. }
+                | JourneyStep::Confirming { .. }
+                | JourneyStep::Answering { .. }
+                | JourneyStep::Reading { .. }
         )
     }
 
     pub fn is_last(&self) -> bool {
-        matches!(self, Step::Acknowledged { .. } | Step::Unasked | Step::Failed(_))
+        matches!(self, JourneyStep::Acknowledged { .. } | JourneyStep::Unasked | JourneyStep::Failed(_))
     }
 
     /// Of several messages in flight, the caption is about the one with the lowest rank.
     fn rank(&self) -> u8 {
         match self {
-            Step::Answering { .. } => 0,
-            Step::Sending { .. } => 1,
-            Step::Copying { .. } => 2,
-            Step::Confirming { .. } => 3,
+            JourneyStep::Answering { .. } => 0,
+            JourneyStep::Sending { .. } => 1,
+            JourneyStep::Copying { .. } => 2,
+            JourneyStep::Confirming { .. } => 3,
             _ => 4,
         }
     }
@@ -122,37 +126,42 @@ impl Step {
 
 impl Journey {
     /// The journey of the same records in a later world.
-    pub fn now(&self, world: &World) -> Option<Journey> {
-        if let Records::Followed(followed) = &self.records { of_followed(world, followed) } else { of_any(world) }
+    pub fn refreshed(&self, world: &World) -> Option<Journey> {
+        if let JourneyRecords::Followed(followed) = &self.records { of_followed(world, followed) } else { of_any(world) }
     }
 }
 
 /// Where the followed record is. `None` if its producer is gone, or if it was lost after its ack.
-pub fn of_followed(world: &World, followed: &Followed) -> Option<Journey> {
+pub fn of_followed(world: &World, followed: &FollowedRecord) -> Option<Journey> {
     let node = NodeId(followed.id.producer);
     let producer = world.producer(node).filter(|producer| world.is_up(node) && producer.client.has_sent(followed.id))?;
     let sent = world.ledger.sends(node).rfind(|sent| sent.record == followed.id)?;
     let (retried, needs_all) = (producer.client.has_retried(followed.id), producer.client.config().acks == -1);
     let flying = in_flight(world, Some(sent)).map(|journey| match journey.step {
-        Step::Sending { to, leads, .. } => Step::Sending { to, leads, retried },
-        Step::Copying { leader, only, .. } => Step::Copying { leader, only, waits: needs_all },
+        JourneyStep::Sending { to, leads, .. } => JourneyStep::Sending { to, leads, retried },
+        JourneyStep::Copying { leader, only, .. } => JourneyStep::Copying { leader, only, waits: needs_all },
         step => step,
     });
-    let step = match sent.answer {
-        Answer::Acknowledged(Some(position)) if world.ledger.fate(&sent.partition, position).lost => return None,
-        Answer::Acknowledged(position) => Step::Acknowledged { position, retried },
-        Answer::Failed { error } => Step::Failed(error),
-        Answer::Unasked => flying.filter(|step| matches!(step, Step::Sending { .. })).unwrap_or(Step::Unasked),
-        Answer::Sent { .. } | Answer::Appended(_) => match (flying, obstacle(world, sent, needs_all)) {
-            (Some(step @ Step::Answering { error: ErrorCode::None, .. }), _) => step,
+    let step = match sent.status {
+        SendStatus::Acknowledged(Some(position)) if world.ledger.fate(&sent.partition, position).lost => return None,
+        SendStatus::Acknowledged(position) => JourneyStep::Acknowledged { position, retried },
+        SendStatus::Failed { error } => JourneyStep::Failed(error),
+        SendStatus::NoAckRequested => flying.filter(|step| matches!(step, JourneyStep::Sending { .. })).unwrap_or(JourneyStep::Unasked),
+        SendStatus::Sent { .. } | SendStatus::Appended(_) => match (flying, obstacle(world, sent, needs_all)) {
+            (Some(step @ JourneyStep::Answering { error: ErrorCode::None, .. }), _) => step,
             // Every retry fails for the same reason, so report the reason instead of each retry.
-            (Some(_), Some(obstacle @ Obstacle::MinIsr { .. })) if retried => Step::Blocked(obstacle),
+            (Some(_), Some(obstacle @ Obstacle::MinIsr { .. })) if retried => JourneyStep::Blocked(obstacle),
             (Some(step), _) => step,
-            (None, Some(obstacle)) => Step::Blocked(obstacle),
-            (None, None) => Step::Pending { retried },
+            (None, Some(obstacle)) => JourneyStep::Blocked(obstacle),
+            (None, None) => JourneyStep::Pending { retried },
         },
     };
-    Some(Journey { records: Records::Followed(followed.clone()), partition: sent.partition.clone(), client: producer.name.clone(), step })
+    Some(Journey {
+        records: JourneyRecords::Followed(followed.clone()),
+        partition: sent.partition.clone(),
+        client: producer.name.clone(),
+        step,
+    })
 }
 
 /// The most notable message in flight that concerns any record.
@@ -160,7 +169,7 @@ pub fn of_any(world: &World) -> Option<Journey> {
     in_flight(world, None)
 }
 
-fn obstacle(world: &World, sent: &Sent, needs_all: bool) -> Option<Obstacle> {
+fn obstacle(world: &World, sent: &LedgerSend, needs_all: bool) -> Option<Obstacle> {
     let registration = world.metadata()?.partition(&sent.partition)?;
     let (leader, isr) = (registration.leader, &registration.isr);
     let is_silent = |broker: i32| !world.is_up(NodeId(broker)) || world.is_paused(NodeId(broker));
@@ -179,17 +188,17 @@ fn obstacle(world: &World, sent: &Sent, needs_all: bool) -> Option<Obstacle> {
         let state = world.brokers.get(&leader)?.replicas.get(&sent.partition)?.leader()?;
         let is_unconfirmed = |id: i32| state.followers.get(&id).is_some_and(|follower| follower.log_end_offset <= position.offset);
         let follower = isr.iter().copied().find(|id| *id != leader && (is_silent(*id) || is_cut(*id)) && is_unconfirmed(*id));
-        follower.filter(|_| has(world, leader, &sent.partition, position.offset)).map(Obstacle::Follower)
+        follower.filter(|_| has_offset(world, leader, &sent.partition, position.offset)).map(Obstacle::Follower)
     }
 }
 
 /// Whether a broker's log reaches beyond an offset.
-fn has(world: &World, broker: i32, partition: &TopicPartition, offset: i64) -> bool {
+fn has_offset(world: &World, broker: i32, partition: &TopicPartition, offset: i64) -> bool {
     world.brokers.get(&broker).and_then(|broker| broker.log(partition)).is_some_and(|log| log.end_offset() > offset)
 }
 
 /// The most notable message in flight that concerns `sent`, or any record if `sent` is `None`.
-fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
+fn in_flight(world: &World, sent: Option<&LedgerSend>) -> Option<Journey> {
     let is_wanted = |partition: &TopicPartition| sent.map_or(!is_internal(&partition.topic), |sent| sent.partition == *partition);
     let carries = |batch: &RecordBatch| sent.is_none_or(|sent| batch.records.simulated().iter().any(|(_, r)| r.id == Some(sent.record)));
     let leads = |broker: NodeId, partition: &TopicPartition| {
@@ -198,21 +207,26 @@ fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
     let mut found: Vec<(Journey, NodeId)> = Vec::new();
     for (flight, request, response) in world.messages().filter(|(flight, ..)| !flight.held && world.network.is_awaited(flight)) {
         let (from, to) = (flight.from, flight.to);
-        let mut add = |partition: &TopicPartition, records: Records, client: Option<NodeId>, step: Step| {
+        let mut add = |partition: &TopicPartition, records: JourneyRecords, client: Option<NodeId>, step: JourneyStep| {
             let client = client.map(|client| world.name(client)).unwrap_or_default();
             found.push((Journey { records, partition: partition.clone(), client, step }, to));
         };
         match (request, response) {
             (Request::Produce { batches, .. }, _) => {
                 for (partition, batch) in batches.iter().filter(|(partition, batch)| is_wanted(partition) && carries(batch)) {
-                    let records = Records::Count(batch.records.len());
+                    let records = JourneyRecords::Count(batch.records.len());
                     match response {
                         None if world.is_up(to) => {
-                            add(partition, records, Some(from), Step::Sending { to: to.0, leads: leads(to, partition), retried: false });
+                            add(
+                                partition,
+                                records,
+                                Some(from),
+                                JourneyStep::Sending { to: to.0, leads: leads(to, partition), retried: false },
+                            );
                         }
                         Some(Response::Produce(answers)) => {
                             if let Some(produced) = answers.iter().find(|produced| produced.partition == *partition) {
-                                add(partition, records, Some(to), Step::Answering { broker: from.0, error: produced.error });
+                                add(partition, records, Some(to), JourneyStep::Answering { broker: from.0, error: produced.error });
                             }
                         }
                         _ => {}
@@ -226,11 +240,11 @@ fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
                     };
                     // A batch may begin before the fetch offset.
                     let asked = fetch.partitions.iter().find(|of| of.partition == *partition).map_or(0, |of| of.fetch_offset);
-                    let records = Records::At(batch.base_offset.max(asked));
+                    let records = JourneyRecords::At(batch.base_offset.max(asked));
                     if fetch.replica.is_some() && leads(from, partition) {
-                        add(partition, records, None, Step::Copying { leader: from.0, only: Some(to.0), waits: false });
+                        add(partition, records, None, JourneyStep::Copying { leader: from.0, only: Some(to.0), waits: false });
                     } else if fetch.replica.is_none() && sent.is_none() {
-                        add(partition, records, Some(to), Step::Reading { broker: from.0 });
+                        add(partition, records, Some(to), JourneyStep::Reading { broker: from.0 });
                     }
                 }
             }
@@ -240,7 +254,7 @@ fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
                     let offset = sent.map_or(Some(asked.fetch_offset - 1), |sent| Some(sent.appended?.offset));
                     let confirmed = replica.high_watermark..asked.fetch_offset.min(replica.log.end_offset());
                     if let Some(offset) = offset.filter(|offset| confirmed.contains(offset)) {
-                        add(&asked.partition, Records::At(offset), None, Step::Confirming { leader: to.0 });
+                        add(&asked.partition, JourneyRecords::At(offset), None, JourneyStep::Confirming { leader: to.0 });
                     }
                 }
             }
@@ -248,10 +262,10 @@ fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
         }
     }
     let (mut journey, to) = found.iter().min_by_key(|(journey, _)| journey.step.rank())?.clone();
-    if let (Step::Copying { leader, only, .. }, Records::At(offset)) = (&mut journey.step, &journey.records) {
+    if let (JourneyStep::Copying { leader, only, .. }, JourneyRecords::At(offset)) = (&mut journey.step, &journey.records) {
         let partition = &journey.partition;
         let is_sent_to = |id: i32| found.iter().any(|(other, to)| to.0 == id && other.partition == *partition && other.step.rank() == 2);
-        let copies = |id: &i32| ![*leader, to.0].contains(id) && (is_sent_to(*id) || has(world, *id, partition, *offset));
+        let copies = |id: &i32| ![*leader, to.0].contains(id) && (is_sent_to(*id) || has_offset(world, *id, partition, *offset));
         if world.brokers.keys().any(copies) {
             *only = None;
         }

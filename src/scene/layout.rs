@@ -9,7 +9,7 @@ mod half;
 mod hints;
 mod lines;
 
-pub use self::anatomy::Anatomy;
+pub use self::anatomy::RowGeometry;
 use self::anatomy::anatomy;
 use self::arrange::LaneShape;
 pub use self::hints::Bubble;
@@ -57,7 +57,7 @@ impl Rect {
 
 /// How the clients are arranged around the rack, which is the block of broker rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fold {
+pub enum LayoutMode {
     /// Producers on the left, consumers on the right.
     #[default]
     Wide,
@@ -71,15 +71,15 @@ pub enum Fold {
     Strip,
 }
 
-impl Fold {
+impl LayoutMode {
     /// The layout mode for a window of this width in CSS pixels.
-    pub fn of_window(width: f64) -> Fold {
+    pub fn of_window(width: f64) -> LayoutMode {
         if width < 560.0 {
-            Fold::Narrow
+            LayoutMode::Narrow
         } else if width < 900.0 {
-            Fold::Middle
+            LayoutMode::Middle
         } else {
-            Fold::Wide
+            LayoutMode::Wide
         }
     }
 }
@@ -99,7 +99,7 @@ pub enum Zoom {
 
 /// The level of detail of a client's card.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Card {
+pub enum CardSize {
     #[default]
     Full,
     /// The name, one control and the last outcome, or a consumer's partitions on one line.
@@ -109,7 +109,7 @@ pub enum Card {
 
 /// The numbers of nodes, partitions and card lines that a layout must fit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct SceneCounts {
     pub brokers: usize,
     /// The partition count of each topic.
     pub partitions: Vec<usize>,
@@ -123,10 +123,10 @@ pub struct Counts {
     pub ungrouped: Vec<usize>,
 }
 
-impl Counts {
-    pub fn of(view: &ClusterView) -> Counts {
+impl SceneCounts {
+    pub fn of(view: &ClusterView) -> SceneCounts {
         let lines = |member: &ConsumerView| member.positions.len().max(1) + usize::from(member.is_outside);
-        Counts {
+        SceneCounts {
             brokers: view.brokers.len(),
             partitions: view.topics.iter().map(|t| t.partitions.len()).collect(),
             controllers: view.controllers.len(),
@@ -176,7 +176,7 @@ pub struct GroupBox {
 
 /// One end of a line between nodes, identified by the node's index in the view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum End {
+pub enum Endpoint {
     Controller(usize),
     Broker(usize),
     Producer(usize),
@@ -190,19 +190,19 @@ pub enum End {
 
 /// Everything a layout depends on.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Plan {
-    pub fold: Fold,
+pub struct LayoutInput {
+    pub mode: LayoutMode,
     /// The stage in CSS pixels. In portrait the height is ignored; it follows from the contents.
     pub size: (f64, f64),
-    pub counts: Counts,
+    pub counts: SceneCounts,
 }
 
 /// The positions and sizes of everything on the scene, in scene units.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
     /// The input from which this layout was computed.
-    pub plan: Plan,
-    pub fold: Fold,
+    pub input: LayoutInput,
+    pub mode: LayoutMode,
     pub zoom: Zoom,
     /// CSS pixels per unit.
     pub scale: f64,
@@ -214,12 +214,12 @@ pub struct Layout {
     pub rack: Rect,
     pub rows: Vec<Rect>,
     /// The positions of the parts within a broker row.
-    pub anatomy: Anatomy,
+    pub anatomy: RowGeometry,
     pub columns: Vec<Column>,
     pub topics: Vec<TopicHead>,
     /// The number of slots per replica: its latest records and the next one to be written.
     pub slots: usize,
-    pub slot: f64,
+    pub slot_width: f64,
     /// The area below the rack that magnifies a part of it; empty unless the zoom level is `Pixels`.
     pub lens: Rect,
     /// The quorum's card.
@@ -228,69 +228,69 @@ pub struct Layout {
     pub controllers: Vec<Rect>,
     pub producers: Vec<Rect>,
     /// How producers are drawn.
-    pub producer_card: Card,
+    pub producer_card: CardSize,
     /// The cards of external clients, above the producers.
     pub outside: Vec<Rect>,
-    pub outside_card: Card,
+    pub outside_card: CardSize,
     /// The groups' boxes, followed by a box for consumers without a group, if there are any.
     pub groups: Vec<GroupBox>,
     /// How consumers are drawn.
-    pub consumer_card: Card,
+    pub consumer_card: CardSize,
     /// The x coordinate of the dotted vertical line for control-plane traffic.
-    pub bus: f64,
+    pub control_rail_x: f64,
     /// The x coordinate of the vertical line for requests between neighbouring brokers. Other broker pairs use a line 8 units to its left.
-    pub mesh: f64,
+    pub broker_rail_x: f64,
 }
 
 impl PartialEq for Layout {
     fn eq(&self, other: &Layout) -> bool {
-        self.plan == other.plan
+        self.input == other.input
     }
 }
 
-const FACE: f64 = 123.5;
-const RAIL: f64 = 26.5;
+const FACE_WIDTH: f64 = 123.5;
+const RAIL_WIDTH: f64 = 26.5;
 const TOPIC_GAP: f64 = 12.0;
 
 impl Layout {
-    pub fn new(plan: Plan) -> Layout {
+    pub fn new(plan: LayoutInput) -> Layout {
         let (width, height) = (plan.size.0.max(240.0), plan.size.1.max(160.0));
-        let mut layout = match plan.fold {
-            Fold::Wide => wide(width, height, &plan.counts),
-            Fold::Middle | Fold::Narrow => portrait(plan.fold, width, &plan.counts),
-            Fold::Half => half::half(width, height, &plan.counts),
-            Fold::Strip => half::strip(width, &plan.counts),
+        let mut layout = match plan.mode {
+            LayoutMode::Wide => wide(width, height, &plan.counts),
+            LayoutMode::Middle | LayoutMode::Narrow => portrait(plan.mode, width, &plan.counts),
+            LayoutMode::Half => half::half(width, height, &plan.counts),
+            LayoutMode::Strip => half::strip(width, &plan.counts),
         };
-        layout.plan = plan;
+        layout.input = plan;
         layout
     }
 
     /// The layout of the magnifying lens: the page of rows and columns that contains the 1-based grid position `at`, at the `Glyphs` level.
     /// Also returns the first row and column of that page. `None` if there is no lens.
-    pub fn through_lens(&self, at: (usize, usize)) -> Option<(Layout, (usize, usize))> {
+    pub fn lens_layout(&self, at: (usize, usize)) -> Option<(Layout, (usize, usize))> {
         const HEAD: f64 = 26.0;
         const ROW: f64 = 18.0;
         const COLUMN: f64 = 12.0;
         if self.lens.h < HEAD + ROW {
             return None;
         }
-        let (face, rail) = if self.fold == Fold::Narrow { (64.0, 20.0) } else { (78.0, 86.0) };
+        let (face, rail) = if self.mode == LayoutMode::Narrow { (64.0, 20.0) } else { (78.0, 86.0) };
         let rows = ((self.lens.h - HEAD) / ROW).floor().max(1.0) as usize;
         let columns = ((self.lens.w - face - rail) / COLUMN).floor().max(1.0) as usize;
         let first = (at.0.saturating_sub(1) / rows * rows, at.1.saturating_sub(1) / columns * columns);
         let count = self.rows.len().saturating_sub(first.0).min(rows);
         let top = self.lens.y + HEAD;
         let mut page = Layout {
-            fold: self.fold,
+            mode: self.mode,
             zoom: Zoom::Glyphs,
             scale: self.scale,
             size: self.size,
             rack: Rect::new(self.lens.x, top, self.lens.w, count as f64 * ROW),
             // The lens uses the row height of a wide window in every layout mode.
-            anatomy: anatomy(Fold::Wide, Zoom::Glyphs, self.lens),
+            anatomy: anatomy(LayoutMode::Wide, Zoom::Glyphs, self.lens),
             topics: self.topics.clone(),
             slots: 7,
-            slot: COLUMN / 7.0,
+            slot_width: COLUMN / 7.0,
             ..Layout::default()
         };
         page.rows = (0..count).map(|i| Rect::new(self.lens.x, top + i as f64 * ROW, self.lens.w, ROW - 2.0)).collect();
@@ -339,7 +339,7 @@ impl Layout {
     pub fn offset_x(&self, column: usize, base: i64, offset: i64) -> f64 {
         let Some(column) = self.columns.get(column) else { return self.rack.middle_x() };
         let slot = (offset - base).clamp(0, self.slots.saturating_sub(1) as i64);
-        rounded(column.cells + slot as f64 * self.slot + (self.slot - 1.0) / 2.0)
+        rounded(column.cells + slot as f64 * self.slot_width + (self.slot_width - 1.0) / 2.0)
     }
 
     /// A consumer's card; members of groups come first.
@@ -348,28 +348,28 @@ impl Layout {
     }
 
     /// Whether a node is on the stage.
-    pub fn has(&self, end: End) -> bool {
+    pub fn has(&self, end: Endpoint) -> bool {
         match end {
-            End::Controller(i) => i < self.controllers.len(),
-            End::Broker(i) => i < self.rows.len(),
-            End::Producer(i) => i < self.producers.len(),
-            End::Outside(i) => i < self.outside.len(),
-            End::Consumer(i) => self.consumer(i).is_some(),
-            End::Admin => true,
+            Endpoint::Controller(i) => i < self.controllers.len(),
+            Endpoint::Broker(i) => i < self.rows.len(),
+            Endpoint::Producer(i) => i < self.producers.len(),
+            Endpoint::Outside(i) => i < self.outside.len(),
+            Endpoint::Consumer(i) => self.consumer(i).is_some(),
+            Endpoint::Admin => true,
         }
     }
 }
 
 /// The minimum and the preferred gap between rows.
-fn row_gap(zoom: Zoom, fold: Fold) -> (f64, f64) {
+fn row_gap(zoom: Zoom, fold: LayoutMode) -> (f64, f64) {
     match (zoom, fold) {
-        (Zoom::Cells, Fold::Wide) => (24.0, 78.0),
-        (Zoom::Cells, Fold::Middle) => (24.0, 44.0),
-        (Zoom::Cells, Fold::Narrow) => (22.0, 22.0),
-        (Zoom::Cells, Fold::Half) => (12.0, 40.0),
-        (Zoom::Cells, Fold::Strip) => (4.0, 4.0),
-        (Zoom::Bars, Fold::Wide) => (8.0, 140.0),
-        (Zoom::Glyphs, Fold::Wide) => (2.0, 24.0),
+        (Zoom::Cells, LayoutMode::Wide) => (24.0, 78.0),
+        (Zoom::Cells, LayoutMode::Middle) => (24.0, 44.0),
+        (Zoom::Cells, LayoutMode::Narrow) => (22.0, 22.0),
+        (Zoom::Cells, LayoutMode::Half) => (12.0, 40.0),
+        (Zoom::Cells, LayoutMode::Strip) => (4.0, 4.0),
+        (Zoom::Bars, LayoutMode::Wide) => (8.0, 140.0),
+        (Zoom::Glyphs, LayoutMode::Wide) => (2.0, 24.0),
         (Zoom::Bars, _) => (8.0, 28.0),
         (Zoom::Glyphs, _) => (2.0, 4.0),
         (Zoom::Pixels, _) => (0.0, 0.0),
@@ -386,11 +386,11 @@ pub fn zoom_of(column_width: f64) -> Zoom {
     }
 }
 
-const LEVELS: [Zoom; 4] = [Zoom::Cells, Zoom::Bars, Zoom::Glyphs, Zoom::Pixels];
+const ZOOM_LEVELS: [Zoom; 4] = [Zoom::Cells, Zoom::Bars, Zoom::Glyphs, Zoom::Pixels];
 
 fn face_width(zoom: Zoom) -> f64 {
     match zoom {
-        Zoom::Cells | Zoom::Bars => FACE,
+        Zoom::Cells | Zoom::Bars => FACE_WIDTH,
         Zoom::Glyphs => 78.0,
         Zoom::Pixels => 44.0,
     }
@@ -399,26 +399,26 @@ fn face_width(zoom: Zoom) -> f64 {
 /// The width to the right of the columns, for the request lines and, at coarse zoom levels, each broker's leader count.
 fn rail_width(zoom: Zoom) -> f64 {
     match zoom {
-        Zoom::Cells | Zoom::Bars => RAIL,
+        Zoom::Cells | Zoom::Bars => RAIL_WIDTH,
         Zoom::Glyphs | Zoom::Pixels => 86.0,
     }
 }
 
 /// The width of a column when all of them share `room`.
-fn column_width(room: f64, counts: &Counts, most: f64) -> f64 {
+fn column_width(room: f64, counts: &SceneCounts, most: f64) -> f64 {
     let columns: usize = counts.partitions.iter().sum();
     let gaps = counts.partitions.len().saturating_sub(1) as f64 * TOPIC_GAP;
     if columns == 0 { most.min(room) } else { ((room - gaps) / columns as f64).min(most).max(0.05) }
 }
 
-fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
+fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     const BOX: (f64, f64) = (1116.0, 556.0);
     const COLUMNS: f64 = 528.0;
     const TOP: f64 = 76.0;
     let n = counts.brokers.max(1) as f64;
     let mut scale = (width / BOX.0).min(height / BOX.1).min(1.5);
-    let row = |level: Zoom| anatomy(Fold::Wide, level, Rect::default()).height;
-    let needed = |level: Zoom| TOP + n * row(level) + (n - 1.0) * row_gap(level, Fold::Wide).0 + 18.0;
+    let row = |level: Zoom| anatomy(LayoutMode::Wide, level, Rect::default()).height;
+    let needed = |level: Zoom| TOP + n * row(level) + (n - 1.0) * row_gap(level, LayoutMode::Wide).0 + 18.0;
     // To fit a few more brokers, shrink the scene a little before switching to a coarser zoom level.
     let finest = zoom_of(column_width(COLUMNS + (width / scale - BOX.0).max(0.0), counts, 132.0));
     let levels = [Zoom::Cells, Zoom::Bars].into_iter().filter(|level| *level >= finest);
@@ -433,19 +433,19 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
     let wanted = (columns as f64 * most + gaps).max(COLUMNS);
     let room = wanted.min(COLUMNS + extra);
     let mut zoom = zoom_of(column_width(room, counts, most));
-    if let Some(level) = LEVELS.into_iter().find(|level| *level >= zoom && (needed(*level) <= h + 0.5 || *level == Zoom::Pixels)) {
+    if let Some(level) = ZOOM_LEVELS.into_iter().find(|level| *level >= zoom && (needed(*level) <= h + 0.5 || *level == Zoom::Pixels)) {
         zoom = level;
     }
     let (face, rail) = (face_width(zoom), rail_width(zoom));
-    let rack_width = FACE + room + RAIL;
+    let rack_width = FACE_WIDTH + room + RAIL_WIDTH;
     let room = rack_width - face - rail;
-    let origin_x = ((w - (BOX.0 + room.max(0.0) + face + rail - FACE - RAIL - COLUMNS)) / 2.0).max(0.0);
-    let mut anatomy = anatomy(Fold::Wide, zoom, Rect::new(218.0, TOP, rack_width, 0.0));
+    let origin_x = ((w - (BOX.0 + room.max(0.0) + face + rail - FACE_WIDTH - RAIL_WIDTH - COLUMNS)) / 2.0).max(0.0);
+    let mut anatomy = anatomy(LayoutMode::Wide, zoom, Rect::new(218.0, TOP, rack_width, 0.0));
     if zoom == Zoom::Pixels {
         // Make the rows as tall as possible while leaving room for the lens.
-        anatomy.flatten(((h - TOP - 220.0) / n).floor().clamp(2.0, 28.0));
+        anatomy.set_pixel_height(((h - TOP - 220.0) / n).floor().clamp(2.0, 28.0));
     }
-    let (least, usual) = row_gap(zoom, Fold::Wide);
+    let (least, usual) = row_gap(zoom, LayoutMode::Wide);
     let gap = if n > 1.0 { ((h - TOP - 18.0 - n * anatomy.height) / (n - 1.0)).min(usual).max(least) } else { usual };
     let rows = rows(218.0, TOP, rack_width, anatomy.height, gap, counts.brokers);
     let rack_bottom = rows.last().map_or(TOP + 102.0, Rect::bottom);
@@ -453,7 +453,7 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
     let origin_y = ((h - content) / 2.0).max(0.0);
     let rack = Rect::new(218.0, TOP, rack_width, rack_bottom - TOP);
     let mut layout = Layout {
-        fold: Fold::Wide,
+        mode: LayoutMode::Wide,
         zoom,
         scale,
         origin: Point::new(rounded(origin_x), rounded(origin_y)),
@@ -461,8 +461,8 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
         rack,
         rows,
         anatomy,
-        bus: 230.0,
-        mesh: rack.right() - 12.0 - (rail - RAIL),
+        control_rail_x: 230.0,
+        broker_rail_x: rack.right() - 12.0 - (rail - RAIL_WIDTH),
         ..Layout::default()
     };
     if zoom == Zoom::Pixels {
@@ -472,7 +472,7 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
         inset: 3.0,
         pad: 7.0,
         tail: 6.0,
-        least_slot: 17.0,
+        min_slot_width: 17.0,
         top: TOP - 34.0,
         bottom: rack_bottom + 8.0,
         bracket: Some(TOP - 48.0),
@@ -486,8 +486,8 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
     layout
 }
 
-fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
-    let narrow = fold == Fold::Narrow;
+fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
+    let narrow = fold == LayoutMode::Narrow;
     let units = if narrow { 360.0 } else { 768.0 };
     let scale = width / units;
     let rack_x = if narrow { 16.0 } else { 30.0 };
@@ -508,7 +508,7 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
         (true, Zoom::Cells) => (0.0, 0.0),
         (true, Zoom::Bars) => (98.0, 0.0),
         (true, _) => (76.0, 20.0),
-        (false, Zoom::Cells | Zoom::Bars) => (115.5, RAIL),
+        (false, Zoom::Cells | Zoom::Bars) => (115.5, RAIL_WIDTH),
         (false, _) => (78.0, 60.0),
     };
     let room = rack_width - face - rail;
@@ -519,21 +519,21 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
         anatomy.face = Rect::new(6.0, 4.0, 90.0, 32.0);
     }
     if zoom == Zoom::Pixels {
-        anatomy.flatten((200.0 / counts.brokers.max(1) as f64).floor().clamp(2.0, 16.0));
+        anatomy.set_pixel_height((200.0 / counts.brokers.max(1) as f64).floor().clamp(2.0, 16.0));
     }
     let gap = row_gap(zoom, fold).1;
     let rows = rows(rack_x, top, rack_width, anatomy.height, gap, counts.brokers);
     let rack_bottom = rows.last().map_or(top + anatomy.height, Rect::bottom);
     let rack = Rect::new(rack_x, top, rack_width, rack_bottom - top);
     let mut layout = Layout {
-        fold,
+        mode: fold,
         zoom,
         scale,
         rack,
         rows,
         anatomy,
-        bus: if narrow { rack_x - 4.5 } else { rack_x + 12.0 },
-        mesh: if narrow { rack.right() + 4.5 } else { rack.right() - 8.0 },
+        control_rail_x: if narrow { rack_x - 4.5 } else { rack_x + 12.0 },
+        broker_rail_x: if narrow { rack.right() + 4.5 } else { rack.right() - 8.0 },
         ..Layout::default()
     };
     let lanes = if narrow {
@@ -541,7 +541,7 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
             inset: -0.8,
             pad: 3.2,
             tail: 3.2,
-            least_slot: 15.0,
+            min_slot_width: 15.0,
             top: top - 30.0,
             bottom: rack_bottom + 8.0,
             bracket: None,
@@ -552,7 +552,7 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
             inset: 2.3,
             pad: 6.3,
             tail: 5.2,
-            least_slot: 17.0,
+            min_slot_width: 17.0,
             top: top - 34.0,
             bottom: rack_bottom + 8.0,
             bracket: None,

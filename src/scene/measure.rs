@@ -4,31 +4,31 @@ use crate::kafka::record::TopicPartition;
 
 /// A font style of the page. The user's fonts are unknown, so the estimates assume wide ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Face {
+pub enum FontFace {
     Sans,
     Strong,
     Mono,
 }
 
 /// The estimated width of a text, in the same unit as the font `size`.
-pub fn width(text: &str, face: Face, size: f64) -> f64 {
+pub fn width(text: &str, face: FontFace, size: f64) -> f64 {
     text.chars().map(|letter| advance(letter, face)).sum::<f64>() * size
 }
 
-fn advance(letter: char, face: Face) -> f64 {
+fn advance(letter: char, face: FontFace) -> f64 {
     match (letter, face) {
         ('가'..='힣' | '一'..='鿿', _) => 0.95,
-        (_, Face::Mono) => 0.602,
+        (_, FontFace::Mono) => 0.602,
         (' ' | '.' | ',' | ':' | ';' | '\'' | '|' | 'i' | 'j' | 'l' | 't' | 'f' | 'r' | 'I' | '(' | ')', _) => 0.36,
         ('m' | 'w' | 'M' | 'W' | '@' | '…' | '→', _) => 0.88,
         ('A'..='Z', _) => 0.68,
-        (_, Face::Strong) => 0.6,
+        (_, FontFace::Strong) => 0.6,
         _ => 0.57,
     }
 }
 
 /// Truncates the text with an ellipsis if it is wider than `room`.
-pub fn fitted(text: &str, face: Face, size: f64, room: f64) -> String {
+pub fn truncate_to_width(text: &str, face: FontFace, size: f64, room: f64) -> String {
     if width(text, face, size) <= room {
         return text.to_owned();
     }
@@ -41,7 +41,7 @@ pub fn fitted(text: &str, face: Face, size: f64, room: f64) -> String {
 }
 
 /// Wraps the text at spaces into lines no wider than `room`. A word that is too wide is not split.
-pub fn lines(text: &str, face: Face, size: f64, room: f64) -> Vec<String> {
+pub fn wrap_to_width(text: &str, face: FontFace, size: f64, room: f64) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
         match lines.last_mut() {
@@ -56,7 +56,7 @@ pub fn lines(text: &str, face: Face, size: f64, room: f64) -> Vec<String> {
 }
 
 /// Truncates a partition's name to `room`. Only the topic is shortened, because the number distinguishes the partition from its neighbours.
-pub fn fitted_partition(partition: &TopicPartition, face: Face, size: f64, room: f64) -> String {
+pub fn truncate_partition_name(partition: &TopicPartition, face: FontFace, size: f64, room: f64) -> String {
     let number = format!("-{}", partition.partition);
-    fitted(&partition.topic, face, size, room - width(&number, face, size)) + &number
+    truncate_to_width(&partition.topic, face, size, room - width(&number, face, size)) + &number
 }

@@ -1,17 +1,17 @@
 //! Metrics under Kafka's JMX names, computed from a run's facts. A gauge's point is its value from then on; a meter's point is a count of
 //! events.
 
-use super::cursor::Cursor;
+use super::cursor::FactCursor;
 use super::view::ClusterView;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::facts::Facts;
 use crate::sim::{Micros, SortedMap};
 use crate::world::FIRST_CONTROLLER;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 
 /// When a meter has more points than this, the older half is dropped.
-const POINTS: usize = 20_000;
+const MAX_METER_POINTS: usize = 20_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
@@ -49,7 +49,7 @@ impl Metric {
         Metric::FailedProduceRequestsPerSec,
         Metric::MessagesInPerSec,
     ];
-    const GAUGES: usize = 5;
+    const GAUGE_COUNT: usize = 5;
 
     /// Its JMX name and the MBean it belongs to.
     pub const fn names(self) -> (&'static str, &'static str) {
@@ -72,32 +72,32 @@ impl Metric {
 
     /// Whether it is a meter, which counts events, and not a gauge.
     pub const fn is_meter(self) -> bool {
-        self as usize >= Metric::GAUGES
+        self as usize >= Metric::GAUGE_COUNT
     }
 
     /// Whether any value but zero is a problem.
-    pub const fn is_trouble(self) -> bool {
+    pub const fn indicates_problem(self) -> bool {
         !matches!(self, Metric::ActiveControllerCount | Metric::IsrExpandsPerSec | Metric::MessagesInPerSec)
     }
 }
 
 /// The state of a partition that the gauges need.
 #[derive(Clone, Debug, Default)]
-struct Part {
+struct GaugedPartition {
     in_sync: usize,
     replicas: usize,
     min: usize,
     leader: i32,
     leader_epoch: i32,
     /// The size of the ISR that its leader has proposed, until the controller answers.
-    asked: Option<usize>,
+    proposed_isr_size: Option<usize>,
 }
 
 /// The metrics of a run. They are updated as the run grows, and reset when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
-    cursor: Cursor,
-    parts: SortedMap<TopicPartition, Part>,
+    cursor: FactCursor,
+    partitions: SortedMap<TopicPartition, GaugedPartition>,
     down: Vec<i32>,
     active: Vec<i32>,
     fenced: Vec<i32>,
@@ -106,7 +106,7 @@ pub struct Metrics {
     points: [Vec<(Micros, i64)>; Metric::ALL.len()],
 }
 
-fn put(list: &mut Vec<i32>, id: i32, is_in: bool) {
+fn set_membership(list: &mut Vec<i32>, id: i32, is_in: bool) {
     list.retain(|other| *other != id);
     if is_in {
         list.push(id);
@@ -128,16 +128,16 @@ impl Metrics {
 
     /// Reads the new facts of a run. The view supplies each partition's replica set and `min.insync.replicas`.
     pub fn follow(&mut self, facts: Facts, view: &ClusterView) {
-        if self.cursor.is_lost(facts) {
+        if self.cursor.is_stale(facts) {
             *self = Metrics::default();
         }
         for (_, entry) in self.cursor.read(facts) {
             if self.changed_at.is_some_and(|at| at != entry.at) {
-                self.measure();
+                self.sample_gauges();
             }
-            self.note(entry, view);
+            self.on_fact(entry, view);
         }
-        self.measure();
+        self.sample_gauges();
     }
 
     fn count(&mut self, metric: Metric, at: Micros, many: i64) {
@@ -146,16 +146,16 @@ impl Metrics {
             Some((_, n)) => *n += many,
             None => points.push((at, many)),
         }
-        if points.len() > POINTS {
-            points.drain(..POINTS / 2);
+        if points.len() > MAX_METER_POINTS {
+            points.drain(..MAX_METER_POINTS / 2);
         }
     }
 
     /// Adds a point to every gauge that has changed.
-    fn measure(&mut self) {
+    fn sample_gauges(&mut self) {
         let Some(at) = self.changed_at.take() else { return };
-        let mut values = [0; Metric::GAUGES];
-        for (_, part) in self.parts.iter() {
+        let mut values = [0; Metric::GAUGE_COUNT];
+        for (_, part) in self.partitions.iter() {
             // A leader that is down reports nothing.
             let is_counted = part.leader >= 0 && !self.down.contains(&part.leader);
             values[0] += i64::from(is_counted && part.in_sync < part.replicas);
@@ -171,16 +171,20 @@ impl Metrics {
         }
     }
 
-    fn part(&mut self, partition: &TopicPartition, in_sync: usize, view: &ClusterView) -> &mut Part {
+    fn partition_mut(&mut self, partition: &TopicPartition, in_sync: usize, view: &ClusterView) -> &mut GaugedPartition {
         let replicas = view.partition(partition).map_or(in_sync, |p| p.replicas.len());
         let min = view.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas.max(1) as usize);
-        let part = self.parts.entry(partition.clone()).or_insert(Part { in_sync: replicas, leader: -1, ..Part::default() });
+        let part = self.partitions.entry(partition.clone()).or_insert(GaugedPartition {
+            in_sync: replicas,
+            leader: -1,
+            ..GaugedPartition::default()
+        });
         part.replicas = replicas.max(part.replicas);
         part.min = min;
         part
     }
 
-    fn note(&mut self, entry: &Entry, view: &ClusterView) {
+    fn on_fact(&mut self, entry: &TraceEntry, view: &ClusterView) {
         let (at, node) = (entry.at, entry.node.0);
         match &entry.fact {
             Fact::Appended { base_offset, last_offset, .. } => {
@@ -202,49 +206,49 @@ impl Metrics {
             fact if fact.is_internal() => return,
             // A new topic's first leaders are part of the assignment, so there is no `LeaderElected` for them.
             Fact::BecameLeader { partition, leader_epoch, .. } => {
-                let part = self.part(partition, 0, view);
+                let part = self.partition_mut(partition, 0, view);
                 if *leader_epoch < part.leader_epoch {
                     return;
                 }
                 (part.leader, part.leader_epoch) = (node, *leader_epoch);
             }
             Fact::LeaderElected { partition, to, leader_epoch, unclean, .. } => {
-                let part = self.part(partition, 0, view);
+                let part = self.partition_mut(partition, 0, view);
                 (part.leader, part.leader_epoch) = (*to, *leader_epoch);
                 if *unclean {
                     self.count(Metric::UncleanLeaderElectionsPerSec, at, 1);
                 }
             }
             Fact::IsrProposed { partition, to, .. } => {
-                self.part(partition, to.len(), view).asked = Some(to.len());
+                self.partition_mut(partition, to.len(), view).proposed_isr_size = Some(to.len());
             }
             Fact::IsrChanged { partition, from, to } => {
-                let part = self.part(partition, from.len().max(to.len()), view);
+                let part = self.partition_mut(partition, from.len().max(to.len()), view);
                 part.in_sync = to.len();
                 // The meters count the leader's own proposals, not changes the controller made by itself.
-                if part.asked.take() == Some(to.len()) {
+                if part.proposed_isr_size.take() == Some(to.len()) {
                     let metric = if to.len() < from.len() { Metric::IsrShrinksPerSec } else { Metric::IsrExpandsPerSec };
                     self.count(metric, at, 1);
                 }
             }
-            Fact::TopicDeleted { topic } => self.parts.retain(|p, _| p.topic != *topic),
-            Fact::BrokerFenced { broker, .. } => put(&mut self.fenced, *broker, true),
-            Fact::BrokerUnfenced { broker } | Fact::BrokerUnregistered { broker } => put(&mut self.fenced, *broker, false),
+            Fact::TopicDeleted { topic } => self.partitions.retain(|p, _| p.topic != *topic),
+            Fact::BrokerFenced { broker, .. } => set_membership(&mut self.fenced, *broker, true),
+            Fact::BrokerUnfenced { broker } | Fact::BrokerUnregistered { broker } => set_membership(&mut self.fenced, *broker, false),
             Fact::Started => {
-                put(&mut self.down, node, false);
+                set_membership(&mut self.down, node, false);
                 // A quorum of one elects itself without a `ControllerActivated`.
                 if node >= FIRST_CONTROLLER && view.controllers.len() == 1 {
-                    put(&mut self.active, node, true);
+                    set_membership(&mut self.active, node, true);
                 }
             }
             Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => {
-                put(&mut self.down, node, true);
-                put(&mut self.active, node, false);
+                set_membership(&mut self.down, node, true);
+                set_membership(&mut self.active, node, false);
             }
-            Fact::ControllerActivated { .. } => put(&mut self.active, node, true),
-            Fact::ControllerRenounced { .. } => put(&mut self.active, node, false),
-            Fact::ControllerElected { broker, .. } => put(&mut self.active, *broker, true),
-            Fact::ControllerResigned { broker, .. } => put(&mut self.active, *broker, false),
+            Fact::ControllerActivated { .. } => set_membership(&mut self.active, node, true),
+            Fact::ControllerRenounced { .. } => set_membership(&mut self.active, node, false),
+            Fact::ControllerElected { broker, .. } => set_membership(&mut self.active, *broker, true),
+            Fact::ControllerResigned { broker, .. } => set_membership(&mut self.active, *broker, false),
             _ => return,
         }
         self.changed_at = Some(at);

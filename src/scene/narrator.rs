@@ -1,19 +1,19 @@
 //! Chooses the caption to show, and holds simulated time until it has been read. The user's own record has priority, then recent changes to
 //! the cluster, then the cluster's state.
 
-use super::caption::{self, Caption, is_news};
-use super::cursor::Cursor;
-use super::director::{Director, Pace, Reason};
-use super::journey::{self, Followed, Journey, Records, Step};
+use super::caption::{self, Caption, is_cluster_change};
+use super::cursor::FactCursor;
+use super::director::{Director, PaceReason, PlaybackPace};
+use super::journey::{self, FollowedRecord, Journey, JourneyRecords, JourneyStep};
 use super::pacer::Pacer;
 use super::view::ClusterView;
 use crate::kafka::fact::Fact;
 use crate::lab::Lab;
 use crate::lab::lookahead::last_instant_before;
-use crate::lab::player::{LONGEST_FRAME, Player, REAL_TIME, Rate};
+use crate::lab::player::{MAX_FRAME_DURATION, PlaybackRate, Player, REAL_TIME};
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
-use crate::world::trace::{Cause, Entry};
+use crate::world::trace::{TraceCause, TraceEntry};
 use std::collections::VecDeque;
 use std::mem::{Discriminant, discriminant};
 use std::rc::Rc;
@@ -23,13 +23,13 @@ const MAX_PAST_CAPTIONS: usize = 8;
 /// How many of the latest facts are read in one call. There are more only at high speeds, or after a seek.
 const MAX_FACTS_READ: u64 = 1_000;
 /// A fact that is still waiting for its caption is dropped after this much simulated time.
-const MAX_NEWS_AGE: Micros = SECOND;
+const MAX_PENDING_FACT_AGE: Micros = SECOND;
 /// Up to this fixed speed, each message is in flight long enough to get its own caption.
-const SLOW_MOTION: Rate = REAL_TIME / 200;
+const MAX_SLOW_MOTION_RATE: PlaybackRate = REAL_TIME / 200;
 
 /// The time needed to read a caption, in real microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Reading {
+pub struct ReadingTime {
     pub headline: Micros,
     /// The time for both the headline and the reason.
     pub whole: Micros,
@@ -39,21 +39,21 @@ pub struct Reading {
 #[derive(Clone, Debug)]
 pub struct PastCaption {
     pub caption: Caption,
-    pub entry: Rc<Entry>,
+    pub entry: Rc<TraceEntry>,
 }
 
 /// The timing of a text that temporarily replaces the caption: a question's text or an earlier caption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Aside {
+pub struct CaptionOverride {
     /// In real microseconds.
     pub reading_time: Micros,
     pub last_true_at: Micros,
 }
 
 /// Captions of one kind differ only in their names and numbers.
-type Kind = (Discriminant<Caption>, Option<Discriminant<Step>>);
+type CaptionKind = (Discriminant<Caption>, Option<Discriminant<JourneyStep>>);
 
-fn kind(caption: &Caption) -> Kind {
+fn kind(caption: &Caption) -> CaptionKind {
     (discriminant(caption), caption.journey().map(|journey| discriminant(&journey.step)))
 }
 
@@ -66,54 +66,54 @@ fn is_unfinished(caption: &Caption) -> bool {
 #[derive(Clone, Debug, Default)]
 pub struct Narrator {
     pacer: Pacer<Caption>,
-    aside: Pacer<Aside>,
+    aside: Pacer<CaptionOverride>,
     /// The fact that the caption explains, if it explains one.
-    explains: Option<Rc<Entry>>,
+    explains: Option<Rc<TraceEntry>>,
     /// Whether playback waits until the caption is read. False for descriptions of the cluster's state.
-    is_awaited: bool,
+    blocks_playback: bool,
     /// The last instant at which the caption is known to hold, and how many commands the run had when that was found.
     last_true: Option<(Micros, usize)>,
     /// Whether the caption is hovered or focused. It then stays for as long as it is true, unless the user issues a command.
     pub is_held: bool,
     /// The fixed speed of the last frame; `None` if the director chose it.
-    fixed: Option<Rate>,
+    fixed: Option<PlaybackRate>,
     /// The latest manually sent record, and the steps of its journey whose captions have been read.
-    followed: Option<(Followed, Vec<Step>)>,
-    news: Vec<Rc<Entry>>,
-    cursor: Cursor,
+    followed: Option<(FollowedRecord, Vec<JourneyStep>)>,
+    pending_facts: Vec<Rc<TraceEntry>>,
+    cursor: FactCursor,
     past: VecDeque<PastCaption>,
     /// Kinds of captions that have been read in full. For these, playback waits only for the headline.
-    known: Vec<Kind>,
+    read_kinds: Vec<CaptionKind>,
 }
 
 impl Narrator {
     /// Plays a frame of `real` microseconds, at the `fixed` speed if given, or else at the director's. Playback waits for captions only
     /// under the director.
-    pub fn play(&mut self, player: &mut Player, director: &mut Director, fixed: Option<Rate>, real: Micros) -> Pace {
+    pub fn play(&mut self, player: &mut Player, director: &mut Director, fixed: Option<PlaybackRate>, real: Micros) -> PlaybackPace {
         self.fixed = fixed;
         let pace = if player.is_live() {
             self.fixed = Some(REAL_TIME);
-            Pace { rate: REAL_TIME, reason: Reason::Live }
+            PlaybackPace { rate: REAL_TIME, reason: PaceReason::Live }
         } else if let Some(rate) = fixed {
             player.frame(real, rate);
-            Pace { rate, reason: Reason::Fixed }
+            PlaybackPace { rate, reason: PaceReason::Fixed }
         } else {
-            (player.limit, director.unread) = self.limit(&player.lab);
+            (player.limit, director.reading_time_left) = self.limit(&player.lab);
             let pace = director.drive(player, real);
             player.limit = None;
             pace
         };
-        self.pacer.elapse(real.min(LONGEST_FRAME));
-        self.aside.elapse(real.min(LONGEST_FRAME));
+        self.pacer.elapse(real.min(MAX_FRAME_DURATION));
+        self.aside.elapse(real.min(MAX_FRAME_DURATION));
         pace
     }
 
     /// The value for [`Player::limit`], and how much reading time is left.
     fn limit(&mut self, lab: &Lab) -> (Option<Micros>, Micros) {
         if let Some(aside) = self.aside.caption() {
-            return (self.aside.limit(aside.last_true_at), self.aside.unread());
+            return (self.aside.limit(aside.last_true_at), self.aside.reading_time_left());
         }
-        let is_awaited = self.is_awaited && !self.pacer.is_read();
+        let is_awaited = self.blocks_playback && !self.pacer.is_read();
         if !is_awaited && self.followed.is_none() {
             return (None, 0);
         }
@@ -121,21 +121,23 @@ impl Narrator {
         let at = known.map_or_else(|| self.find_last_true(lab), |(at, _)| at);
         self.last_true = Some((at, lab.commands().len()));
         // Even after the reading time, end the frame where the record's next step begins, so that no step is skipped.
-        self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.unread()))
+        self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.reading_time_left()))
     }
 
     /// Simulates ahead until a record takes its next step, or until something happens that may make the caption false.
     fn find_last_true(&self, lab: &Lab) -> Micros {
         let before = self.journey(lab.world());
-        let is_told_with_it = |entry: &Entry| {
-            let is_alike = |told: &Rc<Entry>| discriminant(&told.fact) == discriminant(&entry.fact) && told.subject() != entry.subject();
-            entry.cause != Cause::Command && self.explains.as_ref().is_some_and(is_alike)
+        let is_told_with_it = |entry: &TraceEntry| {
+            let is_alike =
+                |told: &Rc<TraceEntry>| discriminant(&told.fact) == discriminant(&entry.fact) && told.subject() != entry.subject();
+            entry.cause != TraceCause::Command && self.explains.as_ref().is_some_and(is_alike)
         };
         // The caption of a message in flight depends on nothing but the journey.
         let is_in_flight = self.pacer.caption().and_then(Caption::journey).is_some_and(|journey| journey.step.is_in_flight());
         last_instant_before(lab, &|world, facts| {
-            let interrupts =
-                |entry: &Entry| followed(world, entry).is_some() || !is_in_flight && is_news(&entry.fact) && !is_told_with_it(entry);
+            let interrupts = |entry: &TraceEntry| {
+                record_to_follow(world, entry).is_some() || !is_in_flight && is_cluster_change(&entry.fact) && !is_told_with_it(entry)
+            };
             facts.iter().any(interrupts) || self.journey(world) != before
         })
     }
@@ -144,7 +146,7 @@ impl Narrator {
     fn journey(&self, world: &World) -> Option<Journey> {
         match &self.followed {
             Some((followed, _)) => journey::of_followed(world, followed),
-            None => self.pacer.caption()?.journey()?.now(world),
+            None => self.pacer.caption()?.journey()?.refreshed(world),
         }
     }
 
@@ -153,75 +155,77 @@ impl Narrator {
         let (world, facts) = (lab.world(), lab.facts());
         let Some(next) = self.cursor.next(facts) else { return true };
         let has_moved_on = match self.pacer.caption() {
-            Some(Caption::Record(shown)) => shown.now(world).as_ref() != Some(shown),
+            Some(Caption::Record(shown)) => shown.refreshed(world).as_ref() != Some(shown),
             Some(Caption::Injected { .. }) => false,
             _ => self.journey(world).is_some_and(|journey| journey.step.is_in_flight()),
         };
         has_moved_on
             || self.aside.is_read() && self.aside.caption().is_some_and(|aside| aside.last_true_at < lab.now())
             || self.last_true.is_some_and(|(at, _)| at < lab.now())
-            || facts.since(next).any(|(_, entry)| is_news(&entry.fact) || followed(world, entry).is_some())
+            || facts.since(next).any(|(_, entry)| is_cluster_change(&entry.fact) || record_to_follow(world, entry).is_some())
     }
 
     /// Chooses the caption for the playhead. `view` must be the view at the playhead.
-    pub fn refresh(&mut self, player: &Player, view: &ClusterView, reading: &dyn Fn(&Caption) -> Reading) -> Caption {
+    pub fn refresh(&mut self, player: &Player, view: &ClusterView, reading: &dyn Fn(&Caption) -> ReadingTime) -> Caption {
         let world = player.lab.world();
         self.last_true.take_if(|(at, _)| *at < world.now);
         self.note_read();
         self.read_facts(player);
-        let present = self.pacer.caption().and_then(|shown| shown.now(world, view));
+        let present = self.pacer.caption().and_then(|shown| shown.refreshed(world, view));
         if let Some((entry, shown)) = self.explains.clone().zip(present.as_ref().filter(|shown| !is_unfinished(shown))) {
-            self.drop_news_of(world, view, &entry, shown);
+            self.drop_covered_facts(world, view, &entry, shown);
         }
         let (caption, explains, is_awaited) = self.choose(player, view, present);
         let is_same_entry = explains.as_ref().map(Rc::as_ptr) == self.explains.as_ref().map(Rc::as_ptr);
-        if is_same_entry && self.pacer.caption().is_some_and(|shown| shown.goes_on_as(&caption)) {
+        if is_same_entry && self.pacer.caption().is_some_and(|shown| shown.is_continued_by(&caption)) {
             self.pacer.update(caption.clone());
             return caption;
         }
-        self.leave();
-        let (time, is_known) = (reading(&caption), self.known.contains(&kind(&caption)));
+        self.dismiss_caption();
+        let (time, is_known) = (reading(&caption), self.read_kinds.contains(&kind(&caption)));
         self.pacer.show(caption.clone(), if is_known { time.headline } else { time.whole });
         // A steady stream of records is refused repeatedly, so don't wait for that caption again.
         let is_passing = is_known && matches!(caption, Caption::Refused { .. }) || is_unfinished(&caption);
-        (self.explains, self.is_awaited) = (explains, is_awaited && !is_passing);
+        (self.explains, self.blocks_playback) = (explains, is_awaited && !is_passing);
         caption
     }
 
     /// Returns the caption to show, the fact that it explains, and whether playback waits for it. `present` is the current caption, if it
     /// still holds.
-    fn choose(&mut self, player: &Player, view: &ClusterView, present: Option<Caption>) -> (Caption, Option<Rc<Entry>>, bool) {
+    fn choose(&mut self, player: &Player, view: &ClusterView, present: Option<Caption>) -> (Caption, Option<Rc<TraceEntry>>, bool) {
         let world = player.lab.world();
         let journey = self.followed.as_ref().and_then(|(followed, _)| journey::of_followed(world, followed));
         let is_read = |journey: &Journey| self.followed.as_ref().is_some_and(|(_, read)| read.contains(&journey.step));
-        let is_unread = journey.as_ref().is_some_and(|journey| !is_read(journey) && journey.step != Step::Pending { retried: false });
+        let is_unread =
+            journey.as_ref().is_some_and(|journey| !is_read(journey) && journey.step != JourneyStep::Pending { retried: false });
         let is_in_flight = journey.as_ref().is_some_and(|journey| journey.step.is_in_flight());
         let journey = journey.filter(|journey| is_unread || !journey.step.is_last());
         if journey.is_none() {
             self.followed = None;
         }
-        let news = self.next_news(world, view, journey.as_ref());
-        let is_act = |entry: &Rc<Entry>| entry.cause == Cause::Command;
-        let stays = self.is_held || !self.pacer.is_read() && (self.explains.is_some() || self.is_awaited);
+        let news = self.next_explanation(world, view, journey.as_ref());
+        let is_act = |entry: &Rc<TraceEntry>| entry.cause == TraceCause::Command;
+        let stays = self.is_held || !self.pacer.is_read() && (self.explains.is_some() || self.blocks_playback);
         let present = present.filter(|_| stays && !news.as_ref().is_some_and(|(entry, _)| is_act(entry)));
         // The record has priority, except over a fault that the user has just injected into a message.
         let is_injected = |caption: &Caption| matches!(caption, Caption::Injected { .. });
         let is_about_message = present.as_ref().is_some_and(is_injected) && !self.pacer.is_read()
             || news.as_ref().is_some_and(|(entry, caption)| is_act(entry) && is_injected(caption));
         // While the record is idle, show changes to the cluster instead: they often explain why the record can continue.
-        let is_idle = journey.as_ref().is_some_and(|journey| matches!(journey.step, Step::Pending { .. }));
+        let is_idle = journey.as_ref().is_some_and(|journey| matches!(journey.step, JourneyStep::Pending { .. }));
         let is_new = self.followed.as_ref().is_some_and(|(_, read)| read.is_empty());
         let is_first = (is_unread && !is_idle || is_in_flight || is_new) && !is_about_message;
         match (journey, present, news) {
             (Some(journey), ..) if is_first => (Caption::Record(journey), None, is_unread),
             (_, Some(present), _) if self.explains.is_some() => (present, self.explains.clone(), true),
-            (None, Some(present), _) => (present, None, self.is_awaited),
+            (None, Some(present), _) => (present, None, self.blocks_playback),
             (.., Some((entry, caption))) => (caption, Some(entry), true),
             (Some(journey), ..) => (Caption::Record(journey), None, is_unread),
             (None, ..) => {
                 // Other records pass too quickly to caption every message, so playback waits for each kind of step only once.
-                let is_slow = !player.playing || self.fixed.is_some_and(|rate| rate <= SLOW_MOTION);
-                let caption = caption::of_instant(world, view, &|hop| is_slow || self.fixed.is_none() && !self.known.contains(&kind(hop)));
+                let is_slow = !player.playing || self.fixed.is_some_and(|rate| rate <= MAX_SLOW_MOTION_RATE);
+                let caption =
+                    caption::of_instant(world, view, &|hop| is_slow || self.fixed.is_none() && !self.read_kinds.contains(&kind(hop)));
                 let is_awaited = caption.journey().is_some();
                 (caption, None, is_awaited)
             }
@@ -229,14 +233,14 @@ impl Narrator {
     }
 
     /// Sets the text that replaces the caption, or restores the caption with `None`. Playback waits for the text as it does for a caption.
-    pub fn set_aside(&mut self, aside: Option<Aside>) {
+    pub fn set_override(&mut self, aside: Option<CaptionOverride>) {
         match aside {
             Some(aside) => self.aside.show(aside, aside.reading_time),
             None => self.aside = Pacer::default(),
         }
     }
 
-    pub fn is_aside_read(&self) -> bool {
+    pub fn is_override_read(&self) -> bool {
         self.aside.is_read()
     }
 
@@ -251,28 +255,28 @@ impl Narrator {
     }
 
     /// Forgets the current caption. Call this after the playhead was moved.
-    pub fn moved(&mut self) {
-        self.leave();
-        let (past, known) = (std::mem::take(&mut self.past), std::mem::take(&mut self.known));
-        *self = Narrator { past, known, fixed: self.fixed, ..Narrator::default() };
+    pub fn on_seek(&mut self) {
+        self.dismiss_caption();
+        let (past, known) = (std::mem::take(&mut self.past), std::mem::take(&mut self.read_kinds));
+        *self = Narrator { past, read_kinds: known, fixed: self.fixed, ..Narrator::default() };
     }
 
     /// Gives each kind of caption its full reading time again. Call this when another run is played.
-    pub fn begin_again(&mut self) {
-        self.known.clear();
+    pub fn reset_read_kinds(&mut self) {
+        self.read_kinds.clear();
     }
 
     /// Remembers the caption once its reading time is over.
     fn note_read(&mut self) {
         let Some(shown) = self.pacer.caption() else { return };
         let is_read = self.pacer.is_read();
-        if is_read && !self.known.contains(&kind(shown)) {
-            self.known.push(kind(shown));
+        if is_read && !self.read_kinds.contains(&kind(shown)) {
+            self.read_kinds.push(kind(shown));
         }
-        if let Some((Journey { records: Records::Followed(told), step, .. }, (followed, read))) =
+        if let Some((Journey { records: JourneyRecords::Followed(told), step, .. }, (followed, read))) =
             shown.journey().zip(self.followed.as_mut())
             && told == followed
-            && (is_read || !self.is_awaited)
+            && (is_read || !self.blocks_playback)
             && !read.contains(step)
         {
             read.push(step.clone());
@@ -280,7 +284,7 @@ impl Narrator {
     }
 
     /// Removes the current caption. If it explains a fact, it is added to the past captions.
-    fn leave(&mut self) {
+    fn dismiss_caption(&mut self) {
         let shown = std::mem::take(&mut self.pacer).caption().cloned();
         self.last_true = None;
         let Some((caption, entry)) = shown.zip(self.explains.take()) else { return };
@@ -297,53 +301,57 @@ impl Narrator {
     fn read_facts(&mut self, player: &Player) {
         let (lab, facts) = (&player.lab, player.lab.facts());
         let next = self.cursor.next(facts).filter(|_| self.pacer.caption().is_some());
-        let is_recent = |entry: &Rc<Entry>| lab.now() - entry.at <= MAX_NEWS_AGE;
-        self.news.retain(|entry| next.is_some() && is_recent(entry));
+        let is_recent = |entry: &Rc<TraceEntry>| lab.now() - entry.at <= MAX_PENDING_FACT_AGE;
+        self.pending_facts.retain(|entry| next.is_some() && is_recent(entry));
         self.followed.take_if(|_| next.is_none());
         // Facts from the scenario's setup get no captions.
-        let opened_at = player.opening().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
+        let opened_at = player.setup_len().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
         let first = next.unwrap_or(0).max(facts.end().saturating_sub(MAX_FACTS_READ));
         for (_, entry) in facts.since(first).filter(|(_, entry)| entry.at >= opened_at) {
             let is_seen = next.is_some() || is_recent(entry);
-            if let Some(followed) = followed(lab.world(), entry) {
+            if let Some(followed) = record_to_follow(lab.world(), entry) {
                 (self.followed, self.last_true) = (Some((followed, Vec::new())), None);
             }
             match &entry.fact {
                 Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if !is_seen => {
                     self.followed.take_if(|(followed, _)| followed.id == *record);
                 }
-                fact if is_seen && (is_news(fact) || matches!(fact, Fact::ProduceRefused { .. })) => self.news.push(entry.clone()),
+                fact if is_seen && (is_cluster_change(fact) || matches!(fact, Fact::ProduceRefused { .. })) => {
+                    self.pending_facts.push(entry.clone())
+                }
                 _ => {}
             }
         }
-        self.cursor = Cursor::after(facts);
+        self.cursor = FactCursor::after(facts);
     }
 
     /// The next pending fact to explain, with its caption: the one with the highest priority, preferring the followed record's partition on
     /// a tie.
-    fn next_news(&self, world: &World, view: &ClusterView, journey: Option<&Journey>) -> Option<(Rc<Entry>, Caption)> {
-        let explained = |entry: &Rc<Entry>| Some((entry.clone(), caption::of_fact(world, view, &self.news, entry)?.now(world, view)?));
-        let concerns = |entry: &Entry| journey.is_some_and(|journey| entry.fact.partition() == Some(&journey.partition));
+    fn next_explanation(&self, world: &World, view: &ClusterView, journey: Option<&Journey>) -> Option<(Rc<TraceEntry>, Caption)> {
+        let explained = |entry: &Rc<TraceEntry>| {
+            Some((entry.clone(), caption::of_fact(world, view, &self.pending_facts, entry)?.refreshed(world, view)?))
+        };
+        let concerns = |entry: &TraceEntry| journey.is_some_and(|journey| entry.fact.partition() == Some(&journey.partition));
         // The record's own caption says that it is refused.
-        let all = self.news.iter().rev().filter(|entry| !(concerns(entry) && matches!(entry.fact, Fact::ProduceRefused { .. })));
-        all.filter_map(explained).max_by_key(|(entry, caption)| (caption.weight(), concerns(entry)))
+        let all = self.pending_facts.iter().rev().filter(|entry| !(concerns(entry) && matches!(entry.fact, Fact::ProduceRefused { .. })));
+        all.filter_map(explained).max_by_key(|(entry, caption)| (caption.priority(), concerns(entry)))
     }
 
     /// Drops the pending facts that `caption` covers: those of the same step, and those with the same kind of caption. Facts caused
     /// directly by another command keep their own caption.
-    fn drop_news_of(&mut self, world: &World, view: &ClusterView, entry: &Rc<Entry>, caption: &Caption) {
-        let all = std::mem::take(&mut self.news);
-        let is_told = |news: &Rc<Entry>| {
+    fn drop_covered_facts(&mut self, world: &World, view: &ClusterView, entry: &Rc<TraceEntry>, caption: &Caption) {
+        let all = std::mem::take(&mut self.pending_facts);
+        let is_told = |news: &Rc<TraceEntry>| {
             let is_same = |other: Caption| kind(&other) == kind(caption);
             let comes_with = || news.step == entry.step || caption::of_fact(world, view, &all, news).is_some_and(is_same);
-            Rc::ptr_eq(news, entry) || news.cause != Cause::Command && comes_with()
+            Rc::ptr_eq(news, entry) || news.cause != TraceCause::Command && comes_with()
         };
-        self.news = all.iter().filter(|news| !is_told(news)).cloned().collect();
+        self.pending_facts = all.iter().filter(|news| !is_told(news)).cloned().collect();
     }
 }
 
 /// The record to follow, if the fact reports a manually sent record.
-fn followed(world: &World, entry: &Entry) -> Option<Followed> {
+fn record_to_follow(world: &World, entry: &TraceEntry) -> Option<FollowedRecord> {
     let Fact::RecordSent { record, key, .. } = &entry.fact else { return None };
-    world.is_by_hand(*record).then(|| Followed { id: *record, key: key.clone() })
+    world.is_sent_manually(*record).then(|| FollowedRecord { id: *record, key: key.clone() })
 }

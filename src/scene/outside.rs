@@ -2,29 +2,29 @@
 //! the responses they got.
 
 use super::read::position;
-use super::share::shared;
-use super::view::{AckView, ConsumerView, NoAnswer, OutcomeView, OutsideView, PositionView, WriteView};
+use super::share::find_share_partition;
+use super::view::{AckView, ConsumerView, OutcomeView, OutsideView, PositionView, RequestFailure, WriteView};
 use crate::kafka::record::TopicPartition;
 use crate::kafka::share::partition::SharePartition;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::{Answered, OutsideNode, Trouble, World};
+use crate::world::{OutsideFailure, OutsideNode, OutsideWriteResult, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The maximum number of producer cards. Further clients are only counted.
-const CARDS: usize = 4;
+const MAX_WRITER_CARDS: usize = 4;
 /// How many exited clients keep their cards, so that the user can see the result of a short-lived program.
-const ENDED: usize = 2;
+const MAX_ENDED_CARDS: usize = 2;
 /// A client that neither writes nor reads gets a card after this time. Most command-line tools exit sooner.
-const SHORT: Micros = SECOND;
+const IDLE_CARD_DELAY: Micros = SECOND;
 /// A client without connections is considered to have exited after this long without a request.
-const SILENT: Micros = 60 * SECOND;
+const INACTIVITY_TIMEOUT: Micros = 60 * SECOND;
 /// The maximum number of partitions listed on a producer card.
-const LISTED: usize = 12;
+const MAX_LISTED_PARTITIONS: usize = 12;
 
 /// The external clients that have cards.
 #[derive(Default)]
-pub(super) struct Outside {
+pub(super) struct OutsideClients {
     pub(super) writers: Vec<Rc<OutsideView>>,
     /// The number of writers that didn't get a card.
     pub(super) others: usize,
@@ -32,28 +32,30 @@ pub(super) struct Outside {
     pub(super) readers: Vec<(Option<Rc<str>>, ConsumerView)>,
 }
 
-pub(super) fn read(world: &World) -> Outside {
+pub(super) fn read(world: &World) -> OutsideClients {
     let connected: BTreeSet<NodeId> = world.connected().collect();
-    let is_there =
-        |(node, client): &(NodeId, &OutsideNode)| connected.contains(node) || world.is_up(*node) && world.now - client.heard_at < SILENT;
-    let has_card = |(_, client): &(NodeId, &OutsideNode)| writes(client) || reads(client) || world.now - client.since >= SHORT;
+    let is_there = |(node, client): &(NodeId, &OutsideNode)| {
+        connected.contains(node) || world.is_up(*node) && world.now - client.last_request_at < INACTIVITY_TIMEOUT
+    };
+    let has_card = |(_, client): &(NodeId, &OutsideNode)| writes(client) || reads(client) || world.now - client.since >= IDLE_CARD_DELAY;
     let all = world.outside().map(|(node, client)| (*node, client)).filter(has_card);
     let (there, mut ended): (Vec<_>, Vec<_>) = all.partition(is_there);
     ended.retain(|(_, client)| writes(client) || reads(client));
-    ended.sort_by_cached_key(|(_, client)| -client.heard_at);
+    ended.sort_by_cached_key(|(_, client)| -client.last_request_at);
     // A group waits for a member until its session ends.
     let is_missed = |client: &OutsideNode| client.members.keys().any(|member| session_ends_at(world, client, member).is_some());
-    let ended = ended.into_iter().enumerate().filter(|(at, (_, client))| *at < ENDED || is_missed(client)).map(|(_, ended)| ended);
+    let ended =
+        ended.into_iter().enumerate().filter(|(at, (_, client))| *at < MAX_ENDED_CARDS || is_missed(client)).map(|(_, ended)| ended);
     let shown: Vec<(NodeId, &OutsideNode, bool)> =
         there.into_iter().map(|(node, client)| (node, client, true)).chain(ended.map(|(node, client)| (node, client, false))).collect();
     let (mut writers, mut readers): (Vec<_>, Vec<_>) =
         (shown.iter().filter(|(_, client, _)| writes(client) || !reads(client)).collect(), shown.iter().filter(|of| reads(of.1)).collect());
-    let others = writers.len().saturating_sub(CARDS);
-    writers.truncate(CARDS);
+    let others = writers.len().saturating_sub(MAX_WRITER_CARDS);
+    writers.truncate(MAX_WRITER_CARDS);
     // Sort by arrival, so that no card moves when another client exits.
     writers.sort_by_cached_key(|(node, ..)| *node);
     readers.sort_by_cached_key(|(node, ..)| *node);
-    Outside {
+    OutsideClients {
         writers: writers.into_iter().map(|(node, client, up)| Rc::new(writer(world, *node, client, *up))).collect(),
         others,
         readers: readers.into_iter().map(|(node, client, up)| (client.group.clone(), reader(world, *node, client, *up))).collect(),
@@ -78,8 +80,8 @@ pub(super) fn session_ends_at(world: &World, client: &OutsideNode, member: &str)
 fn writer(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> OutsideView {
     let mut writes: Vec<WriteView> = client.writes.keys().map(|partition| write(world, node, client, partition)).collect();
     // Problems come first. The sort is stable, so the other partitions keep their order.
-    writes.sort_by_cached_key(|write| !write.is_trouble());
-    writes.truncate(LISTED);
+    writes.sort_by_cached_key(|write| !write.is_problem());
+    writes.truncate(MAX_LISTED_PARTITIONS);
     OutsideView {
         node,
         name: client.name.clone(),
@@ -112,19 +114,21 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
     let Some(write) = client.writes.get(partition) else {
         return WriteView { position: None, outcome: OutcomeView::Sent { partition: of, retried: false } };
     };
-    let acked = if let Some(Answered::Acknowledged(last)) = write.answer { Some(last) } else { None };
-    let (position, outcome) = match (write.answer, stored) {
+    let acked = if let Some(OutsideWriteResult::Acknowledged(last)) = write.last_result { Some(last) } else { None };
+    let (position, outcome) = match (write.last_result, stored) {
         _ if write.acks == 0 => (stored, OutcomeView::Unasked { partition: of, offset, gone: false }),
         // The leader has appended the batch but has not responded yet.
         (_, Some(position)) if write.open > 0 && acked.is_none_or(|last| position.offset > last) => {
             (stored, OutcomeView::Waiting { partition: of, offset: position.offset })
         }
-        (answer, _) if write.open > 0 => (None, OutcomeView::Sent { partition: of, retried: matches!(answer, Some(Answered::Failed(_))) }),
-        (Some(Answered::Failed(trouble)), _) => match failure(client, trouble) {
-            NoAnswer::Error(error) => (None, OutcomeView::Failed { partition: Some(of), error }),
-            NoAnswer::Ended => (None, OutcomeView::Unanswered { partition: of }),
+        (answer, _) if write.open > 0 => {
+            (None, OutcomeView::Sent { partition: of, retried: matches!(answer, Some(OutsideWriteResult::Failed(_))) })
+        }
+        (Some(OutsideWriteResult::Failed(trouble)), _) => match failure(client, trouble) {
+            RequestFailure::Error(error) => (None, OutcomeView::Failed { partition: Some(of), error }),
+            RequestFailure::Ended => (None, OutcomeView::Unanswered { partition: of }),
         },
-        (Some(Answered::Acknowledged(last)), _) => {
+        (Some(OutsideWriteResult::Acknowledged(last)), _) => {
             let position = stored.filter(|position| position.offset == last);
             let fate = position.map(|position| world.ledger.fate(partition, position)).unwrap_or_default();
             let offset = Some(last);
@@ -141,14 +145,14 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
 }
 
 /// The failure under the name that the client's own log uses.
-fn failure(client: &OutsideNode, trouble: Trouble) -> NoAnswer {
+fn failure(client: &OutsideNode, trouble: OutsideFailure) -> RequestFailure {
     match trouble {
-        Trouble::Refused(error) => NoAnswer::Error(error.name().into()),
-        Trouble::Disconnected => {
-            let name = client.library.as_ref().and_then(|library| library.broken_connection());
-            name.map_or(NoAnswer::Ended, |name| NoAnswer::Error(name.into()))
+        OutsideFailure::Refused(error) => RequestFailure::Error(error.name().into()),
+        OutsideFailure::Disconnected => {
+            let name = client.library.as_ref().and_then(|library| library.disconnect_error_name());
+            name.map_or(RequestFailure::Ended, |name| RequestFailure::Error(name.into()))
         }
-        Trouble::GivenUp => NoAnswer::Ended,
+        OutsideFailure::GivenUp => RequestFailure::Ended,
     }
 }
 
@@ -158,10 +162,12 @@ fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Consum
         let read = client.reads.get(partition);
         // A share group tracks the position; its members don't.
         let next = match group {
-            Some(group) => shared(world, group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset),
+            Some(group) => {
+                find_share_partition(world, group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset)
+            }
             None => read.and_then(|read| read.next),
         };
-        let failed = read.and_then(|read| read.trouble).map(|trouble| failure(client, trouble));
+        let failed = read.and_then(|read| read.failure).map(|trouble| failure(client, trouble));
         PositionView { failed, ..position(world, partition, next) }
     };
     // Once the group has removed the member, its partitions belong to other members.

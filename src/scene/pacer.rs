@@ -8,12 +8,12 @@ use crate::sim::Micros;
 pub struct Pacer<C> {
     caption: Option<C>,
     /// In real microseconds.
-    unread: Micros,
+    reading_time_left: Micros,
 }
 
 impl<C> Default for Pacer<C> {
     fn default() -> Self {
-        Pacer { caption: None, unread: 0 }
+        Pacer { caption: None, reading_time_left: 0 }
     }
 }
 
@@ -25,7 +25,7 @@ impl<C: PartialEq> Pacer<C> {
     /// Shows a caption that takes `reading_time` real microseconds to read. Showing the same caption again does not restart that time.
     pub fn show(&mut self, caption: C, reading_time: Micros) {
         if self.caption.as_ref() != Some(&caption) {
-            *self = Pacer { caption: Some(caption), unread: reading_time };
+            *self = Pacer { caption: Some(caption), reading_time_left: reading_time };
         }
     }
 
@@ -35,22 +35,22 @@ impl<C: PartialEq> Pacer<C> {
     }
 
     /// The remaining reading time, in real microseconds.
-    pub fn unread(&self) -> Micros {
-        self.unread
+    pub fn reading_time_left(&self) -> Micros {
+        self.reading_time_left
     }
 
     /// Subtracts `real` microseconds from the remaining reading time.
     pub fn elapse(&mut self, real: Micros) {
-        self.unread = (self.unread - real).max(0);
+        self.reading_time_left = (self.reading_time_left - real).max(0);
     }
 
     /// Marks the caption as read.
     pub fn skip(&mut self) {
-        self.unread = 0;
+        self.reading_time_left = 0;
     }
 
     pub fn is_read(&self) -> bool {
-        self.unread == 0
+        self.reading_time_left == 0
     }
 
     /// The value for [`Player::limit`](crate::lab::player::Player::limit), given the last instant at which the caption describes the picture.

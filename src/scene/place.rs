@@ -66,7 +66,7 @@ impl RailPage {
     }
 
     /// Whether the panel is independent of the displayed run.
-    pub fn is_about_the_page(self) -> bool {
+    pub fn is_run_independent(self) -> bool {
         matches!(self, RailPage::Questions | RailPage::Runs | RailPage::NewCluster | RailPage::Help | RailPage::Menu)
     }
 }
@@ -74,7 +74,7 @@ impl RailPage {
 /// The open view, panel and selection, as saved in browser storage and in links.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Place {
+pub struct ViewState {
     #[serde(skip_serializing_if = "is_default")]
     pub main: MainView,
     pub page: RailPage,
@@ -92,10 +92,10 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-impl Place {
+impl ViewState {
     /// The JSON for a link that shows a run beside its twin with this change.
     pub fn with_twin(change: &Change) -> String {
-        let place = Place { page: RailPage::Alternatives, twin: Some(change.to_string()), ..Place::default() };
+        let place = ViewState { page: RailPage::Alternatives, twin: Some(change.to_string()), ..ViewState::default() };
         serde_json::to_string(&place).unwrap_or_default()
     }
 }

@@ -1,15 +1,15 @@
 //! Fading rings that mark recent facts, and the arrow that shows a leader change.
 
 use super::compose::NodeIndex;
-use super::layout::{End, Layout};
-use super::memory::Moved;
+use super::layout::{Endpoint, Layout};
+use super::memory::LeaderChange;
 use super::path::{Path, Point};
 use super::scaled;
-use super::theme::{Ink, MOVED, PULSE, SCREEN_SECOND};
+use super::theme::{Ink, LEADER_ARROW_DURATION, PULSE_DURATION, SCREEN_SECOND};
 use super::view::ClusterView;
 use crate::kafka::fact::Fact;
 use crate::sim::Micros;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// A fading ring.
@@ -28,7 +28,7 @@ pub fn screen_age(at: Micros, now: Micros, rate: u64) -> i64 {
 
 /// The rings of the latest facts. `facts` come latest first.
 pub fn pulses<'a>(
-    facts: impl Iterator<Item = &'a Rc<Entry>>,
+    facts: impl Iterator<Item = &'a Rc<TraceEntry>>,
     now: Micros,
     rate: u64,
     layout: &Layout,
@@ -38,14 +38,14 @@ pub fn pulses<'a>(
     let mut found = Vec::new();
     for entry in facts.take(200) {
         let age = screen_age(entry.at, now, rate);
-        if age >= PULSE || found.len() >= 12 {
+        if age >= PULSE_DURATION || found.len() >= 12 {
             break;
         }
         if age < 0 {
             continue;
         }
         if let Some((at, ink)) = place(entry, layout, view, node_index) {
-            let pulse = Pulse { at, ink, age: age as f64 / PULSE as f64 };
+            let pulse = Pulse { at, ink, age: age as f64 / PULSE_DURATION as f64 };
             if !found.iter().any(|p: &Pulse| p.at == at) {
                 found.push(pulse);
             }
@@ -54,7 +54,7 @@ pub fn pulses<'a>(
     found
 }
 
-fn place(entry: &Entry, layout: &Layout, view: &ClusterView, node_index: &NodeIndex) -> Option<(Point, Ink)> {
+fn place(entry: &TraceEntry, layout: &Layout, view: &ClusterView, node_index: &NodeIndex) -> Option<(Point, Ink)> {
     let replica = |partition, broker: i32, offset: i64| {
         let column = node_index.column(partition)?;
         let row = node_index.row(broker)?;
@@ -63,14 +63,14 @@ fn place(entry: &Entry, layout: &Layout, view: &ClusterView, node_index: &NodeIn
     };
     match &entry.fact {
         Fact::RecordsRead { partition, .. } if node_index.column(partition).is_some() => match node_index.end(entry.node)? {
-            End::Consumer(index) => {
+            Endpoint::Consumer(index) => {
                 let leader = node_index.row(view.partition(partition)?.leader?)?;
-                Some((layout.client_line(End::Consumer(index), leader).end(), Ink::Consumer))
+                Some((layout.client_line(Endpoint::Consumer(index), leader).end(), Ink::Consumer))
             }
             _ => None,
         },
         Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. } => match node_index.writer(entry.node)? {
-            writer @ (End::Producer(_) | End::Outside(_)) => Some((layout.client_line(writer, 0).at(0.0), Ink::Record)),
+            writer @ (Endpoint::Producer(_) | Endpoint::Outside(_)) => Some((layout.client_line(writer, 0).at(0.0), Ink::Record)),
             _ => None,
         },
         Fact::Truncated { partition, to, .. } | Fact::DataLost { partition, to, .. } => {
@@ -96,9 +96,9 @@ fn role_y(layout: &Layout) -> f64 {
 
 /// The arrow from the old leader's row to the new leader's, and its opacity; `None` if the change is too old or the partition had no leader
 /// before.
-pub fn moved_line(moved: &Moved, now: Micros, rate: u64, layout: &Layout, node_index: &NodeIndex) -> Option<(Path, f64)> {
+pub fn leader_change_arrow(moved: &LeaderChange, now: Micros, rate: u64, layout: &Layout, node_index: &NodeIndex) -> Option<(Path, f64)> {
     let age = screen_age(moved.at, now, rate);
-    if !(0..MOVED).contains(&age) || layout.zoom > super::layout::Zoom::Bars {
+    if !(0..LEADER_ARROW_DURATION).contains(&age) || layout.zoom > super::layout::Zoom::Bars {
         return None;
     }
     let column = layout.columns.get(node_index.column(&moved.partition)?)?;
@@ -112,6 +112,6 @@ pub fn moved_line(moved: &Moved, now: Micros, rate: u64, layout: &Layout, node_i
         .line(far, b - 50.0 * down)
         .curve((far, b - 20.0 * down), (far, b), (x - 1.0, b));
     // It fades in the last quarter of its life.
-    let alpha = ((MOVED - age) as f64 / (MOVED as f64 / 4.0)).min(1.0);
+    let alpha = ((LEADER_ARROW_DURATION - age) as f64 / (LEADER_ARROW_DURATION as f64 / 4.0)).min(1.0);
     Some((path, alpha))
 }

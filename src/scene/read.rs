@@ -1,10 +1,10 @@
 //! Builds the values of [`super::view`] from a world.
 
-use super::control::silence;
-use super::memory::Memory;
+use super::control::time_since_heartbeat;
+use super::memory::SceneHistory;
 use super::view::*;
 use super::{outside, share};
-use crate::kafka::broker::replica::Role as ReplicaRole;
+use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::broker::{Broker, BrokerState as State};
 use crate::kafka::clients::producer::Partitioner;
 use crate::kafka::group::state::GroupState;
@@ -14,22 +14,22 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{BatchKind, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{NodeId, SECOND, SortedMap};
-use crate::world::fate::{Answer, Fate, OffsetAndEpoch, RecordLedger, Sent};
+use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
 use crate::world::{ConsumerNode, World};
 use std::rc::Rc;
 
 /// How long truncated records stay visible, in cluster time.
-const CUT_SHOWN: i64 = SECOND;
+const TRUNCATION_DISPLAY_DURATION: i64 = SECOND;
 /// With more partitions than this, records are too small to see and are left out.
-const CELLS_UP_TO: usize = 24;
+const MAX_PARTITIONS_WITH_CELLS: usize = 24;
 /// If the cluster could need more lines than this, only changed links are drawn.
-const LINES_UP_TO: usize = 200;
+const MAX_LINK_LINES: usize = 200;
 /// How many of its last records a replica shows when it lags behind the whole visible offset range. Otherwise a dead broker's row would
 /// look empty once the other logs have grown, as if its disk had been wiped.
-const LAST_SHOWN: i64 = 3;
-const PORT: u16 = 9092;
+const LAGGING_REPLICA_RECORDS: i64 = 3;
+const DEFAULT_BROKER_PORT: u16 = 9092;
 /// How many records a producer's card lists.
-const OUTCOMES: usize = 3;
+const MAX_LISTED_OUTCOMES: usize = 3;
 
 /// What the view depends on besides the world.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,21 +39,21 @@ pub struct ViewOptions {
     /// The highlighted record.
     pub record: Option<(TopicPartition, OffsetAndEpoch)>,
     /// The log end offsets of a run shown beside this one, so that both runs put the same offsets in the same slots.
-    pub ends: SortedMap<TopicPartition, i64>,
+    pub aligned_end_offsets: SortedMap<TopicPartition, i64>,
     /// If set, only this partition and the brokers that host it are shown.
-    pub only: Option<TopicPartition>,
+    pub only_partition: Option<TopicPartition>,
     /// The port on which external clients reach each broker.
     pub ports: SortedMap<i32, u16>,
 }
 
 impl Default for ViewOptions {
     fn default() -> Self {
-        ViewOptions { slots: 7, record: None, ends: SortedMap::new(), only: None, ports: SortedMap::new() }
+        ViewOptions { slots: 7, record: None, aligned_end_offsets: SortedMap::new(), only_partition: None, ports: SortedMap::new() }
     }
 }
 
 /// The highest log end offset of each partition in the two worlds.
-pub fn ends(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
+pub fn max_end_offsets(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
     let mut ends = SortedMap::new();
     for world in worlds {
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
@@ -68,20 +68,21 @@ pub fn ends(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
 }
 
 /// Builds the view of the cluster that the page draws.
-pub fn view(world: &World, memory: &Memory, options: &ViewOptions) -> ClusterView {
+pub fn view(world: &World, memory: &SceneHistory, options: &ViewOptions) -> ClusterView {
     let image = world.metadata();
-    let mut topics: Vec<TopicView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
-    if let Some(only) = &options.only {
+    let mut topics: Vec<TopicColumnsView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
+    if let Some(only) = &options.only_partition {
         topics.iter_mut().for_each(|topic| topic.partitions.retain(|partition| partition.partition == *only));
         topics.retain(|topic| !topic.partitions.is_empty());
     }
-    let is_shown = |broker: &&Broker| options.only.is_none() || topics.iter().any(|topic| topic.partitions[0].log_on(broker.id).is_some());
-    let outside::Outside { writers, others, readers } = outside::read(world);
+    let is_shown =
+        |broker: &&Broker| options.only_partition.is_none() || topics.iter().any(|topic| topic.partitions[0].log_on(broker.id).is_some());
+    let outside::OutsideClients { writers, others, readers } = outside::read(world);
     let (members, free): (Vec<_>, Vec<_>) = readers.into_iter().partition(|(group, _)| group.is_some());
     let members = members.into_iter().filter_map(|(group, member)| Some((group?, member))).collect();
     let groups = groups(world, members);
-    let alone = world.consumers().filter(|(node, c)| c.group.is_none() || world.is_refused(**node));
-    let refused = world.share_consumers().filter(|(node, _)| world.is_refused(**node));
+    let alone = world.consumers().filter(|(node, c)| c.group.is_none() || world.has_group_type_conflict(**node));
+    let refused = world.share_consumers().filter(|(node, _)| world.has_group_type_conflict(**node));
     let ungrouped = alone.map(|(node, c)| consumer(world, *node, c, &[])).chain(refused.map(|(node, c)| share::member(world, *node, c)));
     let mut view = ClusterView {
         controllers: controllers(world),
@@ -132,30 +133,31 @@ fn controllers(world: &World) -> Vec<ControllerView> {
     world.controllers.values().map(of).collect()
 }
 
-fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOptions) -> BrokerView {
+fn broker(world: &World, broker: &Broker, topics: &[TopicColumnsView], options: &ViewOptions) -> BrokerView {
     let node = NodeId(broker.id);
     let registration = world.metadata().and_then(|m| m.brokers.get(&broker.id));
     // A broker without a znode under `/brokers/ids` is treated as fenced.
     let fenced = registration.map_or(broker.zk.is_some(), |r| r.fenced);
     let state = if !world.is_up(node) {
-        BrokerState::Down
+        BrokerStatus::Down
     } else if world.is_paused(node) {
-        BrokerState::Paused
+        BrokerStatus::Paused
     } else {
         match broker.state {
-            State::NotRunning => BrokerState::Down,
-            State::ControlledShutdown => BrokerState::Stopping,
-            State::Starting => BrokerState::Starting,
-            State::Running if fenced => BrokerState::Fenced,
-            State::Running => BrokerState::Alive,
+            State::NotRunning => BrokerStatus::Down,
+            State::ControlledShutdown => BrokerStatus::Stopping,
+            State::Starting => BrokerStatus::Starting,
+            State::Running if fenced => BrokerStatus::Fenced,
+            State::Running => BrokerStatus::Alive,
         }
     };
     let leads = topics.iter().flat_map(|t| &t.partitions).filter(|p| p.leader == Some(broker.id)).map(|p| p.partition.clone()).collect();
-    let session = silence(world, broker.id, fenced).map(|passed| (passed.max(0) * 40 / world.session_timeout().max(1)).min(40) as u8);
+    let session =
+        time_since_heartbeat(world, broker.id, fenced).map(|passed| (passed.max(0) * 40 / world.session_timeout().max(1)).min(40) as u8);
     let is_simulated = world.created.as_ref().is_none_or(|cluster| cluster.start_ms.is_none());
     BrokerView {
         id: broker.id,
-        port: options.ports.get(&broker.id).copied().or(is_simulated.then_some(PORT)),
+        port: options.ports.get(&broker.id).copied().or(is_simulated.then_some(DEFAULT_BROKER_PORT)),
         state,
         fenced,
         controller: broker.is_zk_controller(),
@@ -166,11 +168,11 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOp
     }
 }
 
-fn topics(world: &World, image: &MetadataImage, memory: &Memory, options: &ViewOptions) -> Vec<TopicView> {
+fn topics(world: &World, image: &MetadataImage, memory: &SceneHistory, options: &ViewOptions) -> Vec<TopicColumnsView> {
     let mut shown: Vec<_> = image.topics.iter().filter(|(name, _)| !is_internal(name)).collect();
     // Sort by creation order, so that adding a topic doesn't move the others.
     shown.sort_by_cached_key(|(_, topic)| topic.id);
-    let with_cells = shown.iter().map(|(_, t)| t.partitions.len()).sum::<usize>() <= CELLS_UP_TO;
+    let with_cells = shown.iter().map(|(_, t)| t.partitions.len()).sum::<usize>() <= MAX_PARTITIONS_WITH_CELLS;
     shown
         .into_iter()
         .map(|(name, topic)| {
@@ -178,7 +180,7 @@ fn topics(world: &World, image: &MetadataImage, memory: &Memory, options: &ViewO
             let partition = |(i, r): (usize, &Rc<PartitionRegistration>)| {
                 partition(world, &TopicPartition::new(name, i as i32), r, min_insync_replicas, memory, options, with_cells)
             };
-            TopicView {
+            TopicColumnsView {
                 name: name.clone(),
                 replication_factor: topic.partitions.first().map_or(0, |r| r.replicas.len() as i32),
                 min_insync_replicas,
@@ -193,7 +195,7 @@ fn partition(
     partition: &TopicPartition,
     registration: &PartitionRegistration,
     min_insync_replicas: i32,
-    memory: &Memory,
+    memory: &SceneHistory,
     options: &ViewOptions,
     with_cells: bool,
 ) -> PartitionView {
@@ -203,7 +205,7 @@ fn partition(
     let brokers: Vec<&Broker> =
         world.brokers.values().filter(|b| registration.replicas.contains(&b.id) || b.replicas.contains_key(partition)).collect();
     let end = brokers.iter().filter_map(|b| b.log(partition)).map(Log::end_offset).max().unwrap_or(0);
-    let end = end.max(options.ends.get(partition).copied().unwrap_or(0));
+    let end = end.max(options.aligned_end_offsets.get(partition).copied().unwrap_or(0));
     let base = (end - (options.slots as i64 - 1)).max(0);
     let leader_end = brokers.iter().find(|b| b.id == registration.leader).and_then(|b| b.log(partition)).map_or(0, Log::end_offset);
     let window = (base, leader_end);
@@ -231,7 +233,7 @@ fn replica(
     partition: &TopicPartition,
     registration: &PartitionRegistration,
     (common_base, leader_end): (i64, i64),
-    memory: &Memory,
+    memory: &SceneHistory,
     options: &ViewOptions,
     with_cells: bool,
 ) -> ReplicaView {
@@ -239,15 +241,15 @@ fn replica(
     let empty = Log::default();
     let log = broker.log(partition).unwrap_or(&empty);
     let is_far_behind = log.end_offset() <= common_base && common_base > 0;
-    let base = if is_far_behind { (log.end_offset() - LAST_SHOWN).max(0) } else { common_base };
+    let base = if is_far_behind { (log.end_offset() - LAGGING_REPLICA_RECORDS).max(0) } else { common_base };
     let up = world.is_up(NodeId(broker.id));
     let role = match live.map(|r| (&r.role, r.partition_epoch)) {
-        Some((_, -1)) => Role::Unknown,
-        Some((ReplicaRole::Leader(_), _)) => Role::Leader,
-        Some((ReplicaRole::Follower { .. }, _)) => Role::Follower,
-        None if up => Role::Unknown,
-        None if memory.led(broker.id, partition) == Some(true) => Role::WasLeader,
-        None => Role::WasFollower,
+        Some((_, -1)) => DisplayedRole::Unknown,
+        Some((ReplicaRole::Leader(_), _)) => DisplayedRole::Leader,
+        Some((ReplicaRole::Follower { .. }, _)) => DisplayedRole::Follower,
+        None if up => DisplayedRole::Unknown,
+        None if memory.was_leader(broker.id, partition) == Some(true) => DisplayedRole::WasLeader,
+        None => DisplayedRole::WasFollower,
     };
     // A stopped broker has only its checkpointed high watermark, which is too stale to mark records as pending.
     let high_watermark = live.map_or_else(|| broker.disk.high_watermarks.get(partition).copied().unwrap_or(0), |r| r.high_watermark);
@@ -266,12 +268,12 @@ fn replica(
                     kind: batch.kind,
                     // A follower learns the high watermark only with its next fetch, after the record is already committed.
                     pending: live.is_some() && offset >= high_watermark && !world.ledger.is_committed(partition, position),
-                    is_yours: record.id.is_some_and(|id| world.is_by_hand(id)),
+                    is_manual: record.id.is_some_and(|id| world.is_sent_manually(id)),
                     mark: options.record.as_ref().is_some_and(|(p, at)| p == partition && *at == position).then_some(CellMark::Safe),
                 });
             }
         }
-        if let Some(cut) = memory.cut(broker.id, partition).filter(|cut| world.now - cut.at <= CUT_SHOWN) {
+        if let Some(cut) = memory.last_truncation(broker.id, partition).filter(|cut| world.now - cut.at <= TRUNCATION_DISPLAY_DURATION) {
             let gone = cut.to.max(log.end_offset()).max(base)..cut.from.min(base + options.slots as i64);
             let lost = |offset| world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
             cells.extend(gone.map(|offset| CellView {
@@ -282,7 +284,7 @@ fn replica(
                 value: None,
                 kind: BatchKind::Data,
                 pending: false,
-                is_yours: false,
+                is_manual: false,
                 mark: Some(CellMark::Truncated),
             }));
         }
@@ -293,45 +295,45 @@ fn replica(
         role,
         leader_epoch: live.map_or(log.latest_epoch(), |r| r.leader_epoch),
         in_isr: registration.isr.contains(&broker.id),
-        standing: standing(registration, broker.id),
+        listing: replica_listing(registration, broker.id),
         start_offset: log.start_offset(),
         end_offset: log.end_offset(),
         high_watermark,
         epochs: log.epochs.entries().iter().map(|e| (e.epoch, e.start_offset)).collect(),
         base,
         behind: if is_far_behind { (leader_end - log.end_offset()).max(0) } else { 0 },
-        older: log.start_offset() < base && log.end_offset() > log.start_offset(),
+        has_older_records: log.start_offset() < base && log.end_offset() > log.start_offset(),
         cells,
     }
 }
 
-fn standing(registration: &PartitionRegistration, broker: i32) -> ReplicaHealth {
+fn replica_listing(registration: &PartitionRegistration, broker: i32) -> ReplicaListing {
     let held = |list: &[i32]| list.contains(&broker);
     if held(&registration.isr) {
-        ReplicaHealth::InIsr
+        ReplicaListing::InIsr
     } else if held(&registration.elr) {
-        ReplicaHealth::InElr
+        ReplicaListing::InElr
     } else if held(&registration.last_known_elr) {
-        ReplicaHealth::LastKnown
+        ReplicaListing::LastKnown
     } else if held(&registration.adding_replicas) {
-        ReplicaHealth::Adding
+        ReplicaListing::Adding
     } else {
-        ReplicaHealth::Out
+        ReplicaListing::Out
     }
 }
 
 /// What the producer card shows for a record.
-pub(super) fn outcome(world: &World, sent: &Sent) -> OutcomeView {
+pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
     let ledger = &world.ledger;
     let partition = sent.partition.clone();
-    match &sent.answer {
-        Answer::Sent { retried } => OutcomeView::Sent { partition, retried: *retried },
-        Answer::Appended(position) => OutcomeView::Waiting { partition, offset: position.offset },
-        Answer::Unasked => {
+    match &sent.status {
+        SendStatus::Sent { retried } => OutcomeView::Sent { partition, retried: *retried },
+        SendStatus::Appended(position) => OutcomeView::Waiting { partition, offset: position.offset },
+        SendStatus::NoAckRequested => {
             let offset = sent.appended.map(|position| position.offset);
-            OutcomeView::Unasked { partition, offset, gone: world.is_gone(sent) }
+            OutcomeView::Unasked { partition, offset, gone: world.is_silently_lost(sent) }
         }
-        Answer::Acknowledged(position) => {
+        SendStatus::Acknowledged(position) => {
             let fate = position.map(|position| ledger.fate(&partition, position)).unwrap_or_default();
             let offset = position.map(|position| position.offset);
             match fate {
@@ -340,13 +342,14 @@ pub(super) fn outcome(world: &World, sent: &Sent) -> OutcomeView {
                 _ => OutcomeView::Acknowledged { partition, offset },
             }
         }
-        Answer::Failed { error, .. } => OutcomeView::Failed { partition: Some(partition), error: error.name().into() },
+        SendStatus::Failed { error, .. } => OutcomeView::Failed { partition: Some(partition), error: error.name().into() },
     }
 }
 
 fn producers(world: &World) -> Vec<Rc<ProducerView>> {
     let of = |(node, p): (&NodeId, &crate::world::ProducerNode)| {
-        let sends = world.ledger.sends(*node).rev().filter(|sent| sent.is_answered() || p.client.has_sent(sent.record)).take(OUTCOMES);
+        let sends =
+            world.ledger.sends(*node).rev().filter(|sent| sent.is_complete() || p.client.has_sent(sent.record)).take(MAX_LISTED_OUTCOMES);
         let mut outcomes: Vec<_> = sends.map(|sent| (sent.record, outcome(world, sent))).collect();
         outcomes.reverse();
         let acks = match p.client.config().acks {
@@ -376,7 +379,7 @@ type Members<'a> = Vec<(NodeId, &'a ConsumerNode)>;
 fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupView>> {
     let (sharing, outside): (Vec<_>, Vec<_>) = outside.into_iter().partition(|(name, _)| world.share_group(name).is_some());
     let mut groups: SortedMap<Rc<str>, (Members, Vec<ConsumerView>)> = SortedMap::new();
-    for (node, consumer) in world.consumers().filter(|(node, _)| !world.is_refused(**node)) {
+    for (node, consumer) in world.consumers().filter(|(node, _)| !world.has_group_type_conflict(**node)) {
         if let Some(name) = &consumer.group {
             groups.entry(name.clone()).or_default().0.push((*node, consumer));
         }
@@ -392,7 +395,11 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
 }
 
 /// The state of a group that its coordinator doesn't know: `Dead` if the coordinator is up and no member is, otherwise `None`.
-pub(super) fn state_of_unknown(world: &World, coordinator: Option<i32>, mut members: impl Iterator<Item = NodeId>) -> Option<GroupState> {
+pub(super) fn unknown_group_state(
+    world: &World,
+    coordinator: Option<i32>,
+    mut members: impl Iterator<Item = NodeId>,
+) -> Option<GroupState> {
     let is_over = coordinator.is_some_and(|id| world.is_up(NodeId(id))) && !members.any(|member| world.is_up(member));
     is_over.then_some(GroupState::Dead)
 }
@@ -401,7 +408,7 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     let coordinator = world.coordinator(name);
     let known = coordinator.and_then(|id| world.brokers.get(&id)).and_then(|b| b.groups.group(name));
     let nodes = members.iter().map(|(node, _)| *node).chain(outside.iter().map(|member| member.node));
-    let state = known.map(|g| g.state()).or_else(|| state_of_unknown(world, coordinator, nodes));
+    let state = known.map(|g| g.state()).or_else(|| unknown_group_state(world, coordinator, nodes));
     let waits_for: Vec<Rc<str>> = known.and_then(|g| g.rebalance()).map(|r| r.missing).unwrap_or_default();
     let client_of = |member: &Rc<str>| match world.outside().find(|(_, client)| client.members.contains_key(member)) {
         Some((_, client)) => Some(client.name.clone()),
@@ -415,7 +422,7 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
         let is_gone = known.is_some_and(|group| group.session_ends_at(&c.name).is_none());
         if is_gone { ConsumerView { positions: Vec::new(), ..view } } else { view }
     };
-    let unread = if state == Some(GroupState::Empty) { unread(world, coordinator, name, members, &outside) } else { 0 };
+    let unread = if state == Some(GroupState::Empty) { count_unread(world, coordinator, name, members, &outside) } else { 0 };
     let outside = outside.into_iter().map(|member| ConsumerView { missing: missing.contains(&member.name), ..member });
     let mut members: Vec<ConsumerView> = members.iter().map(member).chain(outside).collect();
     members.sort_by_cached_key(|member| member.node);
@@ -423,11 +430,11 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
 }
 
 /// Counts the records beyond the highest offset that the group has read or committed, over all partitions.
-fn unread(world: &World, coordinator: Option<i32>, group: &str, members: &Members, outside: &[ConsumerView]) -> i64 {
+fn count_unread(world: &World, coordinator: Option<i32>, group: &str, members: &Members, outside: &[ConsumerView]) -> i64 {
     let known = coordinator.and_then(|id| world.brokers.get(&id)?.groups.describe(group));
     let committed = known.into_iter().flat_map(|group| group.committed).map(|(partition, committed)| (partition, committed.offset));
     let positions = members.iter().flat_map(|(_, member)| member.client.positions());
-    let read = positions.filter_map(|(partition, position)| Some((partition.clone(), position.known()?)));
+    let read = positions.filter_map(|(partition, position)| Some((partition.clone(), position.valid_offset()?)));
     let outside = outside.iter().flat_map(|member| &member.positions).filter_map(|read| Some((read.partition.clone(), read.next?)));
     let mut next: SortedMap<TopicPartition, i64> = SortedMap::new();
     for (partition, offset) in committed.chain(read).chain(outside) {
@@ -438,7 +445,7 @@ fn unread(world: &World, coordinator: Option<i32>, group: &str, members: &Member
 }
 
 fn consumer(world: &World, node: NodeId, consumer: &ConsumerNode, missing: &[Rc<str>]) -> ConsumerView {
-    let positions = consumer.client.positions().map(|(partition, at)| position(world, partition, at.known())).collect();
+    let positions = consumer.client.positions().map(|(partition, at)| position(world, partition, at.valid_offset())).collect();
     ConsumerView {
         node,
         name: consumer.name.clone(),
@@ -467,7 +474,7 @@ fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
     world.brokers.get(&leader)?.replicas.get(partition).map(|r| r.high_watermark)
 }
 
-fn health(topics: &[TopicView], ledger: &RecordLedger) -> Health {
+fn health(topics: &[TopicColumnsView], ledger: &RecordLedger) -> Health {
     let count = |counter: Counter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.counts(p)).count();
     Health {
         under_replicated: count(Counter::UnderReplicated),
@@ -484,7 +491,7 @@ fn links(world: &World, view: &ClusterView) -> Vec<LinkView> {
     let mut pairs: SortedMap<(NodeId, NodeId), bool> = SortedMap::new();
     // The limit depends only on node counts, so that a leader change doesn't make all lines appear or disappear.
     let (brokers, clients) = (view.brokers.len(), view.producers.len() + view.outside.len() + view.consumers().count());
-    if brokers * (clients + brokers / 2) <= LINES_UP_TO {
+    if brokers * (clients + brokers / 2) <= MAX_LINK_LINES {
         for (i, broker) in view.brokers.iter().enumerate() {
             let node = NodeId(broker.id);
             let outside = view.outside.iter().filter(|outside| outside.up).map(|outside| outside.node);

@@ -1,6 +1,6 @@
 //! Builds the views of share groups: each member with its partitions, the group's start offset in them, and its unacknowledged records.
 
-use super::read::{self, state_of_unknown};
+use super::read::{self, unknown_group_state};
 use super::view::{ConsumerView, GroupView};
 use crate::kafka::group::state::GroupState;
 use crate::kafka::record::TopicPartition;
@@ -12,7 +12,7 @@ use std::rc::Rc;
 /// Builds the share group views. `outside` has the external members, each with its group's name.
 pub(super) fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupView>> {
     let mut groups: SortedMap<Rc<str>, Vec<ConsumerView>> = SortedMap::new();
-    for (node, share) in world.share_consumers().filter(|(node, _)| !world.is_refused(**node)) {
+    for (node, share) in world.share_consumers().filter(|(node, _)| !world.has_group_type_conflict(**node)) {
         groups.entry(share.group.clone()).or_default().push(member(world, *node, share));
     }
     for (name, reader) in outside {
@@ -26,7 +26,7 @@ fn group(world: &World, name: Rc<str>, mut members: Vec<ConsumerView>) -> GroupV
     let coordinator = world.coordinator(&name);
     members.sort_by_cached_key(|member| member.node);
     let state = match known.map(|group| group.members().is_empty()) {
-        None => state_of_unknown(world, coordinator, members.iter().map(|member| member.node)),
+        None => unknown_group_state(world, coordinator, members.iter().map(|member| member.node)),
         Some(true) => Some(GroupState::Empty),
         Some(false) => Some(GroupState::Stable),
     };
@@ -35,7 +35,7 @@ fn group(world: &World, name: Rc<str>, mut members: Vec<ConsumerView>) -> GroupV
 
 pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> ConsumerView {
     let position = |partition: &TopicPartition| {
-        let next = shared(world, &share.group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset);
+        let next = find_share_partition(world, &share.group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset);
         read::position(world, partition, next)
     };
     ConsumerView {
@@ -50,12 +50,12 @@ pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> Consumer
         polling: share.client.is_polling(),
         positions: share.client.assignment().iter().map(position).collect(),
         received: share.client.received().total(),
-        unanswered: share.client.unanswered(),
+        unanswered: share.client.unacknowledged(),
     }
 }
 
 /// The state that the partition's leader keeps for a share group.
-pub(super) fn shared<'a>(world: &'a World, group: &str, partition: &TopicPartition) -> Option<&'a SharePartition> {
+pub(super) fn find_share_partition<'a>(world: &'a World, group: &str, partition: &TopicPartition) -> Option<&'a SharePartition> {
     let leader = world.metadata()?.partition(partition)?.leader;
     let partitions = &world.brokers.get(&leader)?.share.partitions;
     partitions.iter().find(|(key, _)| *key.group == *group && key.partition == *partition).map(|(_, shared)| shared)

@@ -1,35 +1,35 @@
 //! A run as a space-time diagram: each node is a lane, time runs along the lanes, and messages are lines from lane to lane.
 
 use super::caption::Caption;
-use super::compose::Kind;
+use super::compose::MessageKind;
 use super::flight::{self, Payload, RecordSpan};
-use super::journey::{Journey, Records};
+use super::journey::{Journey, JourneyRecords};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
-use crate::lab::messages::{Message, Messages, Way};
-use crate::lab::why::{CauseStep, Question, What};
+use crate::lab::messages::{DeliveryStatus, MessageTracker, TrackedMessage};
+use crate::lab::why::{CauseKind, CauseStep, WhyTarget};
 use crate::sim::network::Flight;
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::{Cause, Entry};
+use crate::world::trace::{TraceCause, TraceEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// Idle periods at least this long between the steps of a causal chain are collapsed.
-const SILENCE: Micros = 25 * MILLISECOND;
+const MIN_COLLAPSED_DURATION: Micros = 25 * MILLISECOND;
 /// The time shown before and after each step. Most messages arrive within it.
-const AROUND: Micros = 2 * MILLISECOND;
+const MARGIN_DURATION: Micros = 2 * MILLISECOND;
 /// The maximum number of lanes, unless the causal chain needs more.
-const MOST_LANES: usize = 8;
+const MAX_LANES: usize = 8;
 /// The maximum number of messages, not counting those of the causal chain.
-const MOST_LINES: usize = 400;
+const MAX_MESSAGE_LINES: usize = 400;
 
 /// The lane of one node.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Lane {
+pub struct NodeLane {
     pub node: NodeId,
     pub name: Rc<str>,
     /// The periods in which the node led the partition.
@@ -46,7 +46,7 @@ pub struct Leadership {
 
 /// A message, drawn as a line between two lanes.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Line {
+pub struct MessageLine {
     pub id: u64,
     /// The lanes where it begins and ends.
     pub lanes: (usize, usize),
@@ -55,37 +55,37 @@ pub struct Line {
     pub arrives_at: Micros,
     /// When it was last seen in flight, or when it arrived or was lost.
     pub seen_at: Micros,
-    pub way: Way,
-    pub kind: Kind,
+    pub way: DeliveryStatus,
+    pub kind: MessageKind,
     /// The name of its request.
     pub api: &'static str,
     pub is_response: bool,
-    pub loads: Vec<RecordSpan>,
+    pub records: Vec<RecordSpan>,
     /// Why the receiver ignored the message's records, if it did.
-    pub ignored: Option<Ignored>,
+    pub ignored: Option<IgnoreReason>,
     /// Whether it belongs to the causal chain.
     pub is_cause: bool,
 }
 
 /// Why a follower ignores fetched records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ignored {
+pub enum IgnoreReason {
     /// It has become the partition's leader in the meantime.
     Leads,
     /// The fetch is stale: the follower now has another leader or another fetch offset.
     Outdated,
 }
 
-impl Line {
+impl MessageLine {
     /// The message's position at `at`, as a fractional lane index between the sender's lane and the receiver's.
-    pub fn place(&self, at: Micros) -> f64 {
+    pub fn lane_position(&self, at: Micros) -> f64 {
         let (from, to) = (self.lanes.0 as f64, self.lanes.1 as f64);
         let share = (at - self.sent_at) as f64 / (self.arrives_at - self.sent_at).max(1) as f64;
         from + (to - from) * share.clamp(0.0, 1.0)
     }
 
     /// When the message leaves or reaches `lane`; `None` if the lane is neither of its ends.
-    fn on(&self, lane: usize) -> Option<Micros> {
+    fn time_on_lane(&self, lane: usize) -> Option<Micros> {
         match self.lanes {
             (from, _) if from == lane => Some(self.sent_at),
             (_, to) if to == lane => Some(self.arrives_at),
@@ -96,7 +96,7 @@ impl Line {
 
 /// The position of a step of the causal chain in the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct StepPosition {
     pub lane: usize,
     pub at: Micros,
     /// The index of the message that caused the step, unless an earlier step already refers to that message.
@@ -105,14 +105,14 @@ pub struct Place {
 
 /// A record that was ignored because it reached a replica after that replica had become the leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TooLate {
+pub struct LateRecord {
     pub partition: TopicPartition,
     pub offset: i64,
     /// When the record arrived.
     pub at: Micros,
     pub leader: NodeId,
     /// How long the replica had already been the leader.
-    pub by: Micros,
+    pub late_by: Micros,
     /// The client that got an ack for the record.
     pub acknowledged: Option<NodeId>,
 }
@@ -134,17 +134,17 @@ pub struct DiagramInput<'a> {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SpaceTime {
-    pub lanes: Vec<Lane>,
+    pub lanes: Vec<NodeLane>,
     /// In the order in which they were sent.
-    pub lines: Vec<Line>,
+    pub lines: Vec<MessageLine>,
     /// The position of each step of the causal chain; `None` for a step without a node.
-    pub moments: Vec<Option<Place>>,
-    pub too_late: Option<TooLate>,
+    pub moments: Vec<Option<StepPosition>>,
+    pub too_late: Option<LateRecord>,
 }
 
 /// A direction for navigating the diagram with the arrow keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum NavigationDirection {
     Earlier,
     Later,
     /// To the previous lane.
@@ -158,34 +158,34 @@ pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
     let mut stretches: Vec<(Micros, Micros)> = Vec::new();
     for at in instants {
         match stretches.last_mut() {
-            Some((_, to)) if at - *to < SILENCE => *to = at + AROUND,
-            _ => stretches.push(((at - AROUND).max(EPOCH), at + AROUND)),
+            Some((_, to)) if at - *to < MIN_COLLAPSED_DURATION => *to = at + MARGIN_DURATION,
+            _ => stretches.push(((at - MARGIN_DURATION).max(EPOCH), at + MARGIN_DURATION)),
         }
     }
     stretches
 }
 
 /// The record to show when nothing is selected: the last one lost, or else the last one appended.
-pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
+pub fn default_subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
     let lost = lab.world().ledger.lost().last().map(|(partition, position)| (partition.clone(), position));
-    let stored = |entry: &Rc<Entry>| match &entry.fact {
+    let stored = |entry: &Rc<TraceEntry>| match &entry.fact {
         Fact::Appended { partition, last_offset, leader_epoch, .. } => {
             Some((partition.clone(), OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }))
         }
         _ => None,
     };
-    lost.or_else(|| lab.facts().latest().find_map(stored))
+    lost.or_else(|| lab.facts().newest_first().find_map(stored))
 }
 
 /// The subject that the diagram switches to when this caption appears: the user's record once it is appended, or a failure and its
 /// election.
-pub fn subject_of(world: &World, caption: &Caption) -> Option<Question> {
+pub fn subject_for_caption(world: &World, caption: &Caption) -> Option<WhyTarget> {
     match caption {
-        Caption::Record(Journey { records: Records::Followed(followed), partition, .. }) => {
+        Caption::Record(Journey { records: JourneyRecords::Followed(followed), partition, .. }) => {
             let sent = world.ledger.sends(NodeId(followed.id.producer)).rfind(|sent| sent.record == followed.id)?;
-            sent.appended.map(|position| Question::Record(partition.clone(), position)).or_else(|| caption.question())
+            sent.appended.map(|position| WhyTarget::Record(partition.clone(), position)).or_else(|| caption.why_target())
         }
-        Caption::Unnoticed { .. } | Caption::Elected { .. } | Caption::Offline { .. } | Caption::Lost { .. } => caption.question(),
+        Caption::Unnoticed { .. } | Caption::Elected { .. } | Caption::Offline { .. } | Caption::Lost { .. } => caption.why_target(),
         _ => None,
     }
 }
@@ -196,7 +196,7 @@ pub fn partition<'a>(chain: &[&'a CauseStep]) -> Option<&'a TopicPartition> {
 }
 
 /// Whether a fact can change who is shown as the leader.
-pub fn may_move_leader(entry: &Entry, of: &TopicPartition) -> bool {
+pub fn may_move_leader(entry: &TraceEntry, of: &TopicPartition) -> bool {
     match &entry.fact {
         Fact::BecameLeader { partition, .. } | Fact::BecameFollower { partition, .. } => partition == of,
         Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => true,
@@ -204,12 +204,12 @@ pub fn may_move_leader(entry: &Entry, of: &TopicPartition) -> bool {
     }
 }
 
-fn fact(moment: &CauseStep) -> Option<&Rc<Entry>> {
-    if let What::Fact(entry) = &moment.what { Some(entry) } else { None }
+fn fact(moment: &CauseStep) -> Option<&Rc<TraceEntry>> {
+    if let CauseKind::Fact(entry) = &moment.what { Some(entry) } else { None }
 }
 
 /// The details of a message, captured when it is sent.
-struct Sent {
+struct MessageDetails {
     api: &'static str,
     is_response: bool,
     payload: Payload,
@@ -217,43 +217,43 @@ struct Sent {
 
 /// The messages, facts and leaders collected while the time ranges are replayed.
 #[derive(Default)]
-struct Seen {
-    messages: Vec<Message<Sent>>,
+struct ReplayObserver {
+    messages: Vec<TrackedMessage<MessageDetails>>,
     /// The `BecameLeader` and `FetchIgnored` facts.
-    facts: Vec<Entry>,
+    facts: Vec<TraceEntry>,
     leaders: BTreeMap<NodeId, Vec<Leadership>>,
     /// The nodes that were leaders at the last observation.
     leading: BTreeSet<NodeId>,
 }
 
-impl Seen {
+impl ReplayObserver {
     fn watch(&mut self, asked: &DiagramInput, (from, to): (Micros, Micros)) {
-        let mut messages = Messages::default();
+        let mut messages = MessageTracker::default();
         // The leaders during the preceding collapsed period were not observed.
         self.leading.clear();
         asked.lab.watch(from, to.min(asked.end_at), |world, facts| {
             let read = |flight: &Flight<Request, Response>, request: &Request, response: Option<&Response>| {
                 let payload = flight::read(world, flight)?.payload;
-                Some(Sent { api: request.api().name(), is_response: response.is_some(), payload })
+                Some(MessageDetails { api: request.api().name(), is_response: response.is_some(), payload })
             };
-            self.messages.extend(messages.look(world, read));
-            let is_noted = |entry: &&Entry| matches!(entry.fact, Fact::BecameLeader { .. } | Fact::FetchIgnored { .. });
+            self.messages.extend(messages.observe(world, read));
+            let is_noted = |entry: &&TraceEntry| matches!(entry.fact, Fact::BecameLeader { .. } | Fact::FetchIgnored { .. });
             self.facts.extend(facts.iter().filter(is_noted).cloned());
             if let Some(partition) = asked.partition {
-                self.look_who_leads(world, partition, world.now.max(from));
+                self.observe_leaders(world, partition, world.now.max(from));
             }
         });
         // Follow the messages still in flight at the end of the range until they arrive, and ignore new ones.
-        let last = messages.flying().map(|message| message.arrives_at).max().unwrap_or(to).min(asked.end_at);
+        let last = messages.in_flight().map(|message| message.arrives_at).max().unwrap_or(to).min(asked.end_at);
         if last > to {
-            asked.lab.watch(to + 1, last, |world, _| self.messages.extend(messages.look(world, |_, _, _| None)));
+            asked.lab.watch(to + 1, last, |world, _| self.messages.extend(messages.observe(world, |_, _, _| None)));
         }
-        self.messages.extend(messages.into_flying());
-        self.still_lead(to.min(asked.end_at));
+        self.messages.extend(messages.into_in_flight());
+        self.extend_leaderships(to.min(asked.end_at));
     }
 
-    fn look_who_leads(&mut self, world: &World, partition: &TopicPartition, now: Micros) {
-        self.still_lead(now);
+    fn observe_leaders(&mut self, world: &World, partition: &TopicPartition, now: Micros) {
+        self.extend_leaderships(now);
         self.leading.clear();
         for (id, broker) in &world.brokers {
             let node = NodeId(*id);
@@ -268,11 +268,11 @@ impl Seen {
         }
     }
 
-    fn hear_who_leads(&mut self, entry: &Entry, partition: &TopicPartition) {
+    fn on_leadership_fact(&mut self, entry: &TraceEntry, partition: &TopicPartition) {
         if !may_move_leader(entry, partition) {
             return;
         }
-        self.still_lead(entry.at);
+        self.extend_leaderships(entry.at);
         self.leading.remove(&entry.node);
         if let Fact::BecameLeader { leader_epoch, .. } = entry.fact {
             self.leading.insert(entry.node);
@@ -281,7 +281,7 @@ impl Seen {
     }
 
     /// Extends the leaderships of the last observation until `now`.
-    fn still_lead(&mut self, now: Micros) {
+    fn extend_leaderships(&mut self, now: Micros) {
         for node in &self.leading {
             if let Some(last) = self.leaders.get_mut(node).and_then(|terms| terms.last_mut()) {
                 last.to = last.to.max(now);
@@ -290,11 +290,12 @@ impl Seen {
     }
 
     /// The index of the message that caused a fact, matched by their common origin.
-    fn brought(&self, entry: &Entry) -> Option<usize> {
-        let is_it = |message: &Message<Sent>| {
-            (message.to, message.origin, message.way) == (entry.node, entry.origin, Way::Arrived) && message.seen_at <= entry.at
+    fn causing_message(&self, entry: &TraceEntry) -> Option<usize> {
+        let is_it = |message: &TrackedMessage<MessageDetails>| {
+            (message.to, message.origin, message.status) == (entry.node, entry.origin, DeliveryStatus::Arrived)
+                && message.seen_at <= entry.at
         };
-        let found = self.messages.iter().enumerate().filter(|(_, message)| entry.cause == Cause::Message && is_it(message));
+        let found = self.messages.iter().enumerate().filter(|(_, message)| entry.cause == TraceCause::Message && is_it(message));
         found.max_by_key(|(_, message)| message.seen_at).map(|(at, _)| at)
     }
 }
@@ -302,7 +303,7 @@ impl Seen {
 impl SpaceTime {
     pub fn read(asked: &DiagramInput) -> SpaceTime {
         let (lab, chain) = (asked.lab, asked.chain);
-        let mut seen = Seen::default();
+        let mut seen = ReplayObserver::default();
         // After a command in the past, later ranges lie beyond the end of the run.
         let begun = || asked.stretches.iter().filter(|(from, _)| *from <= asked.end_at);
         for stretch in begun() {
@@ -310,28 +311,30 @@ impl SpaceTime {
         }
         if let (Some(partition), Some((_, last))) = (asked.partition, begun().next_back()) {
             // The last collapsed period is not replayed, so take its leaders from the facts.
-            let later: Vec<_> = lab.first_facts(usize::MAX).latest().take_while(|entry| entry.at > *last).collect();
-            later.into_iter().rev().filter(|entry| entry.at <= asked.end_at).for_each(|entry| seen.hear_who_leads(entry, partition));
-            seen.still_lead(Micros::MAX);
+            let later: Vec<_> = lab.first_facts(usize::MAX).newest_first().take_while(|entry| entry.at > *last).collect();
+            later.into_iter().rev().filter(|entry| entry.at <= asked.end_at).for_each(|entry| seen.on_leadership_fact(entry, partition));
+            seen.extend_leaderships(Micros::MAX);
         }
         // A slow message may be seen in two ranges. Keep the later observation, which is more complete.
         seen.messages.reverse();
         seen.messages.sort_by_cached_key(|message| (message.sent_at, message.id));
         seen.messages.dedup_by_key(|message| message.id);
 
-        let brought: Vec<Option<usize>> = chain.iter().map(|moment| seen.brought(fact(moment)?)).collect();
-        let elected = |entry: &&Entry| {
+        let brought: Vec<Option<usize>> = chain.iter().map(|moment| seen.causing_message(fact(moment)?)).collect();
+        let elected = |entry: &&TraceEntry| {
             let Fact::BecameLeader { partition: of, leader_epoch: epoch, .. } = &entry.fact else { return false };
             let is_it = |fact: &Fact| matches!(fact, Fact::LeaderElected { partition, leader_epoch, .. } if (partition, leader_epoch) == (of, epoch));
             chain.iter().filter_map(|moment| fact(moment)).any(|entry| is_it(&entry.fact))
         };
-        let told = seen.facts.iter().filter(elected).filter_map(|entry| seen.brought(entry));
+        let told = seen.facts.iter().filter(elected).filter_map(|entry| seen.causing_message(entry));
         let causes: BTreeSet<usize> = brought.iter().flatten().copied().chain(told).collect();
         let ignored = seen.facts.iter().filter_map(|entry| match entry.fact {
-            Fact::FetchIgnored { leads, .. } => Some((seen.brought(entry)?, if leads { Ignored::Leads } else { Ignored::Outdated })),
+            Fact::FetchIgnored { leads, .. } => {
+                Some((seen.causing_message(entry)?, if leads { IgnoreReason::Leads } else { IgnoreReason::Outdated }))
+            }
             _ => None,
         });
-        let ignored: BTreeMap<usize, Ignored> = ignored.collect();
+        let ignored: BTreeMap<usize, IgnoreReason> = ignored.collect();
 
         let ends = causes.iter().flat_map(|at| [seen.messages[*at].from, seen.messages[*at].to]);
         let needed = chain.iter().filter_map(|moment| moment.node(lab.world())).chain(ends).chain(asked.nodes.iter().copied()).collect();
@@ -343,7 +346,7 @@ impl SpaceTime {
             let Some(lanes) = lane(message.from).zip(lane(message.to)) else { continue };
             let is_cause = causes.contains(&at);
             others += usize::from(!is_cause);
-            if is_cause || others <= MOST_LINES {
+            if is_cause || others <= MAX_MESSAGE_LINES {
                 index.insert(at, lines.len());
                 lines.push(line(message, lanes, ignored.get(&at).copied(), is_cause));
             }
@@ -351,45 +354,45 @@ impl SpaceTime {
         let mut numbered = BTreeSet::new();
         let place = |(moment, brought): (&&CauseStep, &Option<usize>)| {
             let line = brought.and_then(|at| index.get(&at).copied()).filter(|line| numbered.insert(*line));
-            Some(Place { lane: lane(moment.node(lab.world())?)?, at: moment.at, line })
+            Some(StepPosition { lane: lane(moment.node(lab.world())?)?, at: moment.at, line })
         };
         let moments = chain.iter().zip(&brought).map(place).collect();
         let mut leaders = seen.leaders;
-        let lane = |node: &NodeId| Lane { node: *node, name: lab.world().name(*node), leads: leaders.remove(node).unwrap_or_default() };
-        SpaceTime { lanes: nodes.iter().map(lane).collect(), lines, moments, too_late: too_late(chain, &seen.facts) }
+        let lane = |node: &NodeId| NodeLane { node: *node, name: lab.world().name(*node), leads: leaders.remove(node).unwrap_or_default() };
+        SpaceTime { lanes: nodes.iter().map(lane).collect(), lines, moments, too_late: find_late_record(chain, &seen.facts) }
     }
 
     /// Moves a selection `(lane, line)` to the adjacent message on the same lane, or to the nearest message on another lane.
-    pub fn step(&self, (lane, line): (usize, usize), to: Step) -> Option<(usize, usize)> {
-        let now = (self.lines.get(line)?.on(lane)?, line);
-        let on = |lane: usize| self.lines.iter().enumerate().filter_map(move |(at, line)| Some((line.on(lane)?, at)));
+    pub fn navigate(&self, (lane, line): (usize, usize), to: NavigationDirection) -> Option<(usize, usize)> {
+        let now = (self.lines.get(line)?.time_on_lane(lane)?, line);
+        let on = |lane: usize| self.lines.iter().enumerate().filter_map(move |(at, line)| Some((line.time_on_lane(lane)?, at)));
         let nearest = |lane: usize| on(lane).min_by_key(|(at, line)| ((at - now.0).abs(), *line != now.1)).map(|(_, line)| (lane, line));
         match to {
-            Step::Earlier => on(lane).filter(|next| *next < now).max().map(|(_, line)| (lane, line)),
-            Step::Later => on(lane).filter(|next| *next > now).min().map(|(_, line)| (lane, line)),
-            Step::Up => (0..lane).rev().find_map(nearest),
-            Step::Down => (lane + 1..self.lanes.len()).find_map(nearest),
+            NavigationDirection::Earlier => on(lane).filter(|next| *next < now).max().map(|(_, line)| (lane, line)),
+            NavigationDirection::Later => on(lane).filter(|next| *next > now).min().map(|(_, line)| (lane, line)),
+            NavigationDirection::Up => (0..lane).rev().find_map(nearest),
+            NavigationDirection::Down => (lane + 1..self.lanes.len()).find_map(nearest),
         }
     }
 }
 
-fn line(message: &Message<Sent>, lanes: (usize, usize), ignored: Option<Ignored>, is_cause: bool) -> Line {
-    let Message { id, sent_at, arrives_at, seen_at, way, what, .. } = message;
+fn line(message: &TrackedMessage<MessageDetails>, lanes: (usize, usize), ignored: Option<IgnoreReason>, is_cause: bool) -> MessageLine {
+    let TrackedMessage { id, sent_at, arrives_at, seen_at, status: way, data: what, .. } = message;
     let loads = match &what.payload {
         Payload::Produce(loads) | Payload::FetchResponse(loads) => loads.clone(),
         _ => Vec::new(),
     };
-    Line {
+    MessageLine {
         id: *id,
         lanes,
         sent_at: *sent_at,
         arrives_at: *arrives_at,
         seen_at: *seen_at,
         way: *way,
-        kind: Kind::of(&what.payload),
+        kind: MessageKind::of(&what.payload),
         api: what.api,
         is_response: what.is_response,
-        loads,
+        records: loads,
         ignored,
         is_cause,
     }
@@ -407,7 +410,7 @@ fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartit
         others.extend(world.brokers.keys().map(|id| NodeId(*id)).chain(controller).chain(world.producers().map(|(node, _)| *node)));
     }
     others.retain(|node| !nodes.contains(node));
-    others.truncate(MOST_LANES.saturating_sub(nodes.len()));
+    others.truncate(MAX_LANES.saturating_sub(nodes.len()));
     nodes.extend(others);
     let is_server = |node: &NodeId| world.client(&world.name(*node)).is_none();
     let mut nodes: Vec<NodeId> = nodes.into_iter().collect();
@@ -416,27 +419,27 @@ fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartit
 }
 
 /// Finds a record in the causal chain that was ignored because its receiver had already become the leader.
-fn too_late(chain: &[&CauseStep], facts: &[Entry]) -> Option<TooLate> {
+fn find_late_record(chain: &[&CauseStep], facts: &[TraceEntry]) -> Option<LateRecord> {
     let told = || chain.iter().filter_map(|moment| fact(moment));
     told().find_map(|ignored| {
         let Fact::FetchIgnored { partition, base_offset, leads: true, .. } = &ignored.fact else { return None };
-        let is_start = |entry: &&Entry| {
+        let is_start = |entry: &&TraceEntry| {
             entry.node == ignored.node
                 && entry.at <= ignored.at
                 && matches!(&entry.fact, Fact::BecameLeader { partition: of, .. } if of == partition)
         };
         let began = facts.iter().rfind(is_start)?;
-        let is_ack = |entry: &&Rc<Entry>| {
+        let is_ack = |entry: &&Rc<TraceEntry>| {
             matches!(entry.fact, Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. })
                 && entry.fact.is_about_record(partition, *base_offset)
         };
         let acknowledged = told().find(is_ack).map(|entry| entry.node);
-        Some(TooLate {
+        Some(LateRecord {
             partition: partition.clone(),
             offset: *base_offset,
             at: ignored.at,
             leader: ignored.node,
-            by: ignored.at - began.at,
+            late_by: ignored.at - began.at,
             acknowledged,
         })
     })

@@ -1,26 +1,26 @@
 //! Summarizes a run's impact on its clients from a given command up to the playhead.
 
-use super::cursor::Cursor;
+use super::cursor::FactCursor;
 use crate::lab::Lab;
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{Account, Report};
+use crate::world::account::{Account, AccountReport};
 use crate::world::command::Command;
 use std::rc::Rc;
 
 /// Faults that are at most this far apart belong to the same outage.
-const PAUSE: Micros = 120 * SECOND;
+const MAX_FAULT_INTERVAL: Micros = 120 * SECOND;
 
 /// Incrementally tracks the impact on clients since a command.
 #[derive(Clone, Debug, Default)]
-pub struct Summary {
+pub struct ImpactTracker {
     since: Option<Rc<Command>>,
     account: Account,
-    cursor: Cursor,
+    cursor: FactCursor,
 }
 
-impl Summary {
+impl ImpactTracker {
     /// Reports the impact on clients from just before the command with this index until the playhead.
-    pub fn follow(&mut self, lab: &Lab, command: usize) -> Option<Report> {
+    pub fn follow(&mut self, lab: &Lab, command: usize) -> Option<AccountReport> {
         self.account(lab, command).map(|account| account.report(lab.world()))
     }
 
@@ -29,24 +29,24 @@ impl Summary {
         let since = &lab.commands().get(command).filter(|_| command < lab.applied())?.command;
         let facts = lab.facts();
         let is_same = self.since.as_ref().is_some_and(|known| Rc::ptr_eq(known, since));
-        if !is_same || self.cursor.is_lost(facts) {
-            let before = lab.before(command)?;
-            let (account, cursor) = (Account::begin(&before), Cursor::before(before.fact_count));
-            *self = Summary { since: Some(since.clone()), account, cursor };
+        if !is_same || self.cursor.is_stale(facts) {
+            let before = lab.world_before(command)?;
+            let (account, cursor) = (Account::begin(&before), FactCursor::before(before.fact_count));
+            *self = ImpactTracker { since: Some(since.clone()), account, cursor };
         }
         for (number, entry) in self.cursor.read(facts) {
-            self.account.hear(number, entry);
+            self.account.on_fact(number, entry);
         }
         Some(&self.account)
     }
 }
 
 /// The index of the command that started the latest outage before the playhead.
-pub fn outage(lab: &Lab) -> Option<usize> {
-    let faults = lab.acts(lab.opening()).rev().skip_while(|(index, _)| *index >= lab.applied());
+pub fn latest_outage_start(lab: &Lab) -> Option<usize> {
+    let faults = lab.user_actions(lab.setup_len()).rev().skip_while(|(index, _)| *index >= lab.applied());
     let mut began: Option<(usize, Micros)> = None;
     for (index, recorded) in faults.filter(|(_, recorded)| is_fault(&recorded.command)) {
-        if began.is_some_and(|(_, at)| at - recorded.when.at > PAUSE) {
+        if began.is_some_and(|(_, at)| at - recorded.when.at > MAX_FAULT_INTERVAL) {
             break;
         }
         began = Some((index, recorded.when.at));

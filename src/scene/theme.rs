@@ -58,8 +58,8 @@ impl Ink {
 /// A second on screen, in microseconds.
 pub const SCREEN_SECOND: i64 = 1_000_000;
 /// How long a message takes on screen at the director's speed, in real microseconds.
-pub const HOP: i64 = 520_000;
+pub const HOP_DURATION: i64 = 520_000;
 /// How long a fact's ring is visible, in real microseconds.
-pub const PULSE: i64 = 640_000;
+pub const PULSE_DURATION: i64 = 640_000;
 /// How long the arrow of a leader change is visible, in real microseconds.
-pub const MOVED: i64 = 4 * SCREEN_SECOND;
+pub const LEADER_ARROW_DURATION: i64 = 4 * SCREEN_SECOND;

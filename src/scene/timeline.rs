@@ -1,6 +1,6 @@
 //! The timeline: a run's notable moments on a non-linear axis that spreads them out and collapses the idle periods between them.
 
-use super::cursor::Cursor;
+use super::cursor::FactCursor;
 use super::scaled;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::Api;
@@ -9,7 +9,7 @@ use crate::lab::Lab;
 use crate::lab::facts::Facts;
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
 use crate::world::fate::{OffsetAndEpoch, RecordLedger};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -18,34 +18,34 @@ pub const WIDTH: u32 = 10_000;
 /// The width that the run may fill; the rest represents the future.
 const RUN_WIDTH: u32 = 9_000;
 /// Idle periods at least this long are collapsed.
-const FOLD_FROM: Micros = 1_500 * MILLISECOND;
+const MIN_COLLAPSED_DURATION: Micros = 1_500 * MILLISECOND;
 /// The width of a collapsed idle period.
-const FOLDED: u32 = 620;
+const COLLAPSED_WIDTH: u32 = 620;
 /// Events older than this are not chosen as the start of a replay.
-const RECENT: Micros = 30_000 * MILLISECOND;
+const MAX_REPLAY_AGE: Micros = 30_000 * MILLISECOND;
 /// The typical time for a record to reach its leader, its followers and its consumers.
-const TRIP: Micros = 100 * MILLISECOND;
+const RECORD_TRIP_DURATION: Micros = 100 * MILLISECOND;
 /// With more marks than this, marks that are too close are merged.
-const MARKS: usize = 400;
+const MAX_UNMERGED_MARKS: usize = 400;
 /// Batches that external clients send within this time share a mark. The window grows to a thousandth of the run, because some clients send
 /// hundreds of batches per second for hours.
-const TOGETHER: Micros = 100 * MILLISECOND;
-const SHARE: Micros = 1_000;
+const BATCH_MERGE_INTERVAL: Micros = 100 * MILLISECOND;
+const BATCH_MERGE_RUN_DIVISOR: Micros = 1_000;
 /// How many marks are kept; beyond that the oldest is dropped.
-const NOTABLE: usize = 20_000;
+const MAX_STORED_MARKS: usize = 20_000;
 
 /// The event that a timeline mark represents. `Command` is a command from the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Mark {
+pub enum TimelineMark {
     Command {
         line: Rc<str>,
     },
     Election,
     Fence,
     /// An ISR shrank, or a log was truncated.
-    Less,
+    Degraded,
     /// A broker was unfenced, or a replica rejoined the ISR.
-    Back,
+    Recovered,
     Record {
         /// `None` for the batches of an external client.
         record: Option<RecordId>,
@@ -60,12 +60,12 @@ pub enum Mark {
 pub struct PlacedMark {
     pub at: Micros,
     pub x: u32,
-    pub mark: Mark,
+    pub mark: TimelineMark,
 }
 
 /// A span of time on the axis: a rebalance, a broker's downtime or a collapsed idle period.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Interval {
+pub struct TimelineSpan {
     /// The start and end on the axis.
     pub x: (u32, u32),
     /// The start and end in time. A span that is still open ends where the run does.
@@ -74,30 +74,31 @@ pub struct Interval {
 
 /// What the timeline panel draws.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Timeline {
-    pub axis: Axis,
+pub struct TimelineLayout {
+    pub axis: TimeAxis,
     /// The labels of the ruler.
     pub ticks: Vec<(u32, Micros)>,
     /// The collapsed idle periods.
-    pub gaps: Vec<Interval>,
+    pub gaps: Vec<TimelineSpan>,
     /// Oldest first.
     pub marks: Vec<PlacedMark>,
     /// Rebalances, with the names of their groups.
-    pub rebalances: Vec<(Rc<str>, Interval)>,
+    pub rebalances: Vec<(Rc<str>, TimelineSpan)>,
     /// Brokers by id, with their downtimes.
-    pub brokers: Vec<(i32, Vec<Interval>)>,
+    pub brokers: Vec<(i32, Vec<TimelineSpan>)>,
     /// Where the run ends.
     pub end: u32,
 }
 
-impl Timeline {
+impl TimelineLayout {
     /// The instant before `now` from which to replay: the latest recent command or cluster event, or else the latest record that has had
     /// time to complete its trip.
-    pub fn last_moment(&self, now: Micros) -> Micros {
+    pub fn replay_start(&self, now: Micros) -> Micros {
         let last = |is_it: &dyn Fn(&PlacedMark) -> bool| self.marks.iter().rfind(|mark| is_it(mark)).map(|mark| mark.at);
-        let event = last(&|placed| placed.at < now && placed.at > now - RECENT && !matches!(placed.mark, Mark::Record { .. }));
-        let record = || last(&|placed| placed.at < now - TRIP);
-        event.or_else(record).unwrap_or(now - TRIP).max(EPOCH)
+        let event =
+            last(&|placed| placed.at < now && placed.at > now - MAX_REPLAY_AGE && !matches!(placed.mark, TimelineMark::Record { .. }));
+        let record = || last(&|placed| placed.at < now - RECORD_TRIP_DURATION);
+        event.or_else(record).unwrap_or(now - RECORD_TRIP_DURATION).max(EPOCH)
     }
 
     /// The nearest mark after an instant, or before it.
@@ -109,14 +110,14 @@ impl Timeline {
 
 /// Maps time to x by linear interpolation between knots, which ascend in both time and x.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Axis {
+pub struct TimeAxis {
     knots: Vec<(Micros, u32)>,
 }
 
-impl Axis {
+impl TimeAxis {
     /// Creates an axis from `(instant, x)` pairs that ascend in both.
-    pub fn new(knots: Vec<(Micros, u32)>) -> Axis {
-        Axis { knots }
+    pub fn new(knots: Vec<(Micros, u32)>) -> TimeAxis {
+        TimeAxis { knots }
     }
 
     pub fn x(&self, at: Micros) -> u32 {
@@ -150,10 +151,10 @@ pub struct CloseUp {
 impl CloseUp {
     /// Builds an axis with the same scale for all ranges, so that a steeper line means a faster message. The last collapsed period ends
     /// where the run does.
-    fn axis(&self, end_at: Micros) -> (Axis, Vec<Interval>) {
+    fn axis(&self, end_at: Micros) -> (TimeAxis, Vec<TimelineSpan>) {
         let after = self.stretches.last().map(|(_, to)| (*to, end_at)).filter(|(to, end_at)| to < end_at);
         let folds: Vec<_> = self.stretches.windows(2).map(|pair| (pair[0].1, pair[1].0)).chain(after).collect();
-        let folded = FOLDED.min(self.width / 2 / folds.len().max(1) as u32);
+        let folded = COLLAPSED_WIDTH.min(self.width / 2 / folds.len().max(1) as u32);
         let room = i64::from(self.width - folded * folds.len() as u32);
         let whole: Micros = self.stretches.iter().map(|(from, to)| to - from).sum();
         let (mut knots, mut before) = (Vec::new(), 0);
@@ -163,8 +164,8 @@ impl CloseUp {
             before += to - from;
         }
         knots.extend(after.map(|(_, end_at)| (end_at, self.width)));
-        let axis = Axis { knots };
-        let gaps = folds.into_iter().map(|(from, to)| Interval { x: (axis.x(from), axis.x(to)), at: (from, to) }).collect();
+        let axis = TimeAxis { knots };
+        let gaps = folds.into_iter().map(|(from, to)| TimelineSpan { x: (axis.x(from), axis.x(to)), at: (from, to) }).collect();
         (axis, gaps)
     }
 
@@ -190,19 +191,19 @@ pub struct TimelineInput<'a> {
 }
 
 #[derive(Clone, Debug)]
-struct Noted {
+struct StoredMark {
     at: Micros,
-    mark: Mark,
+    mark: TimelineMark,
     /// Where a leader appended the record.
     position: Option<(TopicPartition, OffsetAndEpoch)>,
     /// For an external client's mark, the number of batches without an ack.
-    open: usize,
+    unacked_batches: usize,
 }
 
-impl Noted {
-    fn judged(&self, ledger: &RecordLedger) -> (Micros, Mark) {
+impl StoredMark {
+    fn with_loss_status(&self, ledger: &RecordLedger) -> (Micros, TimelineMark) {
         let mut mark = self.mark.clone();
-        if let (Mark::Record { lost, .. }, Some((partition, position))) = (&mut mark, &self.position) {
+        if let (TimelineMark::Record { lost, .. }, Some((partition, position))) = (&mut mark, &self.position) {
             *lost = ledger.fate(partition, *position).lost;
         }
         (self.at, mark)
@@ -211,35 +212,35 @@ impl Noted {
 
 /// Collects the notable moments of a run as it grows, and resets when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
-pub struct Chronicle {
-    cursor: Cursor,
-    marks: VecDeque<Noted>,
+pub struct TimelineBuilder {
+    cursor: FactCursor,
+    marks: VecDeque<StoredMark>,
     records: SortedMap<RecordId, usize>,
     /// For each external client and partition, the mark indices of the batches that have no response yet.
     batches: SortedMap<(NodeId, TopicPartition), VecDeque<usize>>,
     dropped: usize,
     rebalances: Vec<(Rc<str>, Micros, Option<Micros>)>,
-    downs: SortedMap<i32, Vec<(Micros, Option<Micros>)>>,
+    downtimes: SortedMap<i32, Vec<(Micros, Option<Micros>)>>,
 }
 
-impl Chronicle {
+impl TimelineBuilder {
     /// Reads the facts that are new since the last call.
     pub fn follow(&mut self, facts: Facts) {
-        if self.cursor.is_lost(facts) {
-            *self = Chronicle::default();
+        if self.cursor.is_stale(facts) {
+            *self = TimelineBuilder::default();
         }
         for (_, entry) in self.cursor.read(facts) {
-            self.note(entry);
+            self.on_fact(entry);
         }
     }
 
-    fn mark(&mut self, at: Micros, mark: Mark) {
-        if let Mark::Record { record: Some(record), .. } = mark {
+    fn mark(&mut self, at: Micros, mark: TimelineMark) {
+        if let TimelineMark::Record { record: Some(record), .. } = mark {
             self.records.insert(record, self.dropped + self.marks.len());
         }
-        self.marks.push_back(Noted { at, mark, position: None, open: 0 });
-        if self.marks.len() > NOTABLE {
-            if let Some(Noted { mark: Mark::Record { record: Some(record), .. }, .. }) = self.marks.pop_front() {
+        self.marks.push_back(StoredMark { at, mark, position: None, unacked_batches: 0 });
+        if self.marks.len() > MAX_STORED_MARKS {
+            if let Some(StoredMark { mark: TimelineMark::Record { record: Some(record), .. }, .. }) = self.marks.pop_front() {
                 self.records.remove(&record);
             }
             self.dropped += 1;
@@ -248,12 +249,14 @@ impl Chronicle {
 
     fn batch_sent(&mut self, at: Micros, of: (NodeId, TopicPartition)) {
         let known = self.marks.front().map_or(0, |first| at - first.at);
-        let is_close =
-            |noted: &Noted| at - noted.at < TOGETHER.max(known / SHARE) && matches!(noted.mark, Mark::Record { record: None, .. });
+        let is_close = |noted: &StoredMark| {
+            at - noted.at < BATCH_MERGE_INTERVAL.max(known / BATCH_MERGE_RUN_DIVISOR)
+                && matches!(noted.mark, TimelineMark::Record { record: None, .. })
+        };
         if !self.marks.back().is_some_and(is_close) {
-            self.mark(at, Mark::Record { record: None, acknowledged: false, failed: false, lost: false });
+            self.mark(at, TimelineMark::Record { record: None, acknowledged: false, failed: false, lost: false });
         }
-        if let Some(Noted { mark: Mark::Record { acknowledged, .. }, open, .. }) = self.marks.back_mut() {
+        if let Some(StoredMark { mark: TimelineMark::Record { acknowledged, .. }, unacked_batches: open, .. }) = self.marks.back_mut() {
             (*acknowledged, *open) = (false, *open + 1);
         }
         self.batches.entry(of).or_default().push_back(self.dropped + self.marks.len() - 1);
@@ -263,23 +266,25 @@ impl Chronicle {
     fn batch_answered(&mut self, node: NodeId, partition: &TopicPartition, acked: Option<OffsetAndEpoch>) {
         let index = self.batches.get_mut(&(node, partition.clone())).and_then(VecDeque::pop_front);
         let noted = index.and_then(|index| self.marks.get_mut(index.checked_sub(self.dropped)?));
-        if let (Some(Noted { mark: Mark::Record { acknowledged, .. }, open, position, .. }), Some(at)) = (noted, acked) {
+        if let (Some(StoredMark { mark: TimelineMark::Record { acknowledged, .. }, unacked_batches: open, position, .. }), Some(at)) =
+            (noted, acked)
+        {
             *open = open.saturating_sub(1);
             *acknowledged = *open == 0;
             *position = Some((partition.clone(), at));
         }
     }
 
-    fn record_mut(&mut self, id: RecordId) -> Option<&mut Noted> {
+    fn record_mut(&mut self, id: RecordId) -> Option<&mut StoredMark> {
         let index = self.records.get(&id)?.checked_sub(self.dropped)?;
         self.marks.get_mut(index)
     }
 
-    fn note(&mut self, entry: &Entry) {
+    fn on_fact(&mut self, entry: &TraceEntry) {
         let at = entry.at;
         match &entry.fact {
             Fact::RecordSent { record, .. } => {
-                self.mark(at, Mark::Record { record: Some(*record), acknowledged: false, failed: false, lost: false });
+                self.mark(at, TimelineMark::Record { record: Some(*record), acknowledged: false, failed: false, lost: false });
             }
             Fact::BatchSent { partition, .. } => self.batch_sent(at, (entry.node, partition.clone())),
             Fact::BatchAcknowledged { partition, last_offset, leader_epoch, .. } => {
@@ -296,17 +301,19 @@ impl Chronicle {
                 }
             }
             Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } => {
-                if let Some(Noted { mark: Mark::Record { acknowledged, failed, .. }, .. }) = self.record_mut(*record) {
+                if let Some(StoredMark { mark: TimelineMark::Record { acknowledged, failed, .. }, .. }) = self.record_mut(*record) {
                     *acknowledged = matches!(entry.fact, Fact::RecordAcknowledged { .. });
                     *failed = !*acknowledged;
                 }
             }
             fact if fact.is_internal() => {}
-            Fact::LeaderElected { .. } => self.mark(at, Mark::Election),
-            Fact::BrokerFenced { .. } => self.mark(at, Mark::Fence),
-            Fact::IsrChanged { from, to, .. } => self.mark(at, if to.len() < from.len() { Mark::Less } else { Mark::Back }),
-            Fact::Truncated { .. } | Fact::DataLost { .. } => self.mark(at, Mark::Less),
-            Fact::BrokerUnfenced { .. } => self.mark(at, Mark::Back),
+            Fact::LeaderElected { .. } => self.mark(at, TimelineMark::Election),
+            Fact::BrokerFenced { .. } => self.mark(at, TimelineMark::Fence),
+            Fact::IsrChanged { from, to, .. } => {
+                self.mark(at, if to.len() < from.len() { TimelineMark::Degraded } else { TimelineMark::Recovered })
+            }
+            Fact::Truncated { .. } | Fact::DataLost { .. } => self.mark(at, TimelineMark::Degraded),
+            Fact::BrokerUnfenced { .. } => self.mark(at, TimelineMark::Recovered),
             Fact::RebalanceStarted { group, .. } => {
                 let is_open = self.rebalances.iter().rev().any(|(g, _, end)| g == group && end.is_none());
                 if !is_open {
@@ -319,13 +326,13 @@ impl Chronicle {
                 }
             }
             Fact::Started => {
-                let open = self.downs.get_mut(&entry.node.0).and_then(|d| d.last_mut()).filter(|d| d.1.is_none());
+                let open = self.downtimes.get_mut(&entry.node.0).and_then(|d| d.last_mut()).filter(|d| d.1.is_none());
                 if let Some(open) = open {
                     open.1 = Some(at);
                 }
             }
             Fact::Killed | Fact::PowerLost | Fact::DiskLost | Fact::Stopped => {
-                let downs = self.downs.entry(entry.node.0).or_default();
+                let downs = self.downtimes.entry(entry.node.0).or_default();
                 if downs.last().is_none_or(|d| d.1.is_some()) {
                     downs.push((at, None));
                 }
@@ -352,14 +359,14 @@ impl Chronicle {
         merged
     }
 
-    pub fn timeline(&self, run: &TimelineInput) -> Timeline {
+    pub fn timeline(&self, run: &TimelineInput) -> TimelineLayout {
         let TimelineInput { lab, commands, brokers, end_at, close_up } = *run;
         let ledger = &lab.world().ledger;
-        let given = lab.acts(lab.opening()).take_while(|(index, _)| *index < commands).map(|(_, act)| {
+        let given = lab.user_actions(lab.setup_len()).take_while(|(index, _)| *index < commands).map(|(_, act)| {
             let line: Rc<str> = act.command.to_string().into();
-            (act.when.at, Mark::Command { line })
+            (act.when.at, TimelineMark::Command { line })
         });
-        let mut marks: Vec<(Micros, Mark)> = self.marks.iter().map(|noted| noted.judged(ledger)).chain(given).collect();
+        let mut marks: Vec<(Micros, TimelineMark)> = self.marks.iter().map(|noted| noted.with_loss_status(ledger)).chain(given).collect();
         marks.sort_by_cached_key(|(at, _)| *at);
         let mut instants = Vec::new();
         let mut add = |at: Micros| {
@@ -371,7 +378,7 @@ impl Chronicle {
             add(*at);
         }
         let spans = self.rebalances.iter().map(|(_, from, to)| (from, to));
-        for (from, to) in spans.chain(self.downs.values().flatten().map(|(from, to)| (from, to))) {
+        for (from, to) in spans.chain(self.downtimes.values().flatten().map(|(from, to)| (from, to))) {
             add(*from);
             add(to.unwrap_or(end_at));
         }
@@ -389,13 +396,13 @@ impl Chronicle {
         let begins_at = axis.knots.first().map_or(EPOCH, |(at, _)| *at);
         let interval = |from: Micros, to: Option<Micros>| {
             let to = to.unwrap_or(end_at);
-            Interval { x: (axis.x(from), axis.x(to)), at: (from, to) }
+            TimelineSpan { x: (axis.x(from), axis.x(to)), at: (from, to) }
         };
         let shown = marks.into_iter().filter(|(at, _)| *at >= begins_at);
         let placed = shown.map(|(at, mark)| PlacedMark { at, x: axis.x(at), mark }).collect();
-        Timeline {
+        TimelineLayout {
             ticks: ticks(&axis, &instants),
-            marks: thinned(placed),
+            marks: merge_close_marks(placed),
             rebalances: self
                 .merged_rebalances(end_at)
                 .into_iter()
@@ -404,7 +411,7 @@ impl Chronicle {
                 .collect(),
             brokers: brokers
                 .iter()
-                .map(|b| (*b, self.downs.get(b).into_iter().flatten().map(|(from, to)| interval(*from, *to)).collect()))
+                .map(|b| (*b, self.downtimes.get(b).into_iter().flatten().map(|(from, to)| interval(*from, *to)).collect()))
                 .collect(),
             end: axis.x(end_at),
             gaps,
@@ -414,15 +421,15 @@ impl Chronicle {
 }
 
 /// The width between neighbouring moments. It grows with the logarithm, so that a hop of 2 ms and a wait of 200 ms are both visible.
-fn room(span: Micros) -> u32 {
-    if span >= FOLD_FROM {
-        return FOLDED;
+fn gap_width(span: Micros) -> u32 {
+    if span >= MIN_COLLAPSED_DURATION {
+        return COLLAPSED_WIDTH;
     }
     let milliseconds = (span / MILLISECOND) as u32 + 1;
     60 + 26 * milliseconds.ilog2()
 }
 
-fn folded_axis(instants: &[Micros]) -> (Axis, Vec<Interval>) {
+fn folded_axis(instants: &[Micros]) -> (TimeAxis, Vec<TimelineSpan>) {
     let mut knots = Vec::with_capacity(instants.len());
     let mut folds = Vec::new();
     let mut x: u64 = 0;
@@ -430,10 +437,10 @@ fn folded_axis(instants: &[Micros]) -> (Axis, Vec<Interval>) {
     for at in instants {
         if let Some(before) = before {
             let span = at - before;
-            if span >= FOLD_FROM {
+            if span >= MIN_COLLAPSED_DURATION {
                 folds.push((knots.len() - 1, before, *at));
             }
-            x += u64::from(room(span));
+            x += u64::from(gap_width(span));
         }
         knots.push((*at, x));
         before = Some(*at);
@@ -444,19 +451,19 @@ fn folded_axis(instants: &[Micros]) -> (Axis, Vec<Interval>) {
     let knots: Vec<(Micros, u32)> = knots.into_iter().map(|(at, x)| (at, scale(x))).collect();
     let gaps = folds
         .into_iter()
-        .filter_map(|(i, from, to)| Some(Interval { x: (knots.get(i)?.1, knots.get(i + 1)?.1), at: (from, to) }))
+        .filter_map(|(i, from, to)| Some(TimelineSpan { x: (knots.get(i)?.1, knots.get(i + 1)?.1), at: (from, to) }))
         .collect();
-    (Axis { knots }, gaps)
+    (TimeAxis { knots }, gaps)
 }
 
 /// Labels every moment that has room for one.
-fn ticks(axis: &Axis, instants: &[Micros]) -> Vec<(u32, Micros)> {
-    const ROOM: u32 = 1_150;
+fn ticks(axis: &TimeAxis, instants: &[Micros]) -> Vec<(u32, Micros)> {
+    const LABEL_WIDTH: u32 = 1_150;
     let mut ticks: Vec<(u32, Micros)> = Vec::new();
     let last = instants.last().map_or(0, |at| axis.x(*at));
     for at in instants {
         let x = axis.x(*at);
-        if ticks.last().is_none_or(|(before, _)| x >= before + ROOM) && (x + ROOM / 2 <= last || ticks.is_empty()) {
+        if ticks.last().is_none_or(|(before, _)| x >= before + LABEL_WIDTH) && (x + LABEL_WIDTH / 2 <= last || ticks.is_empty()) {
             ticks.push((x, *at));
         }
     }
@@ -464,24 +471,24 @@ fn ticks(axis: &Axis, instants: &[Micros]) -> Vec<(u32, Micros)> {
 }
 
 /// Merges marks that are too close, keeping the most important. The user's own commands always stay.
-fn thinned(marks: Vec<PlacedMark>) -> Vec<PlacedMark> {
-    if marks.len() <= MARKS {
+fn merge_close_marks(marks: Vec<PlacedMark>) -> Vec<PlacedMark> {
+    if marks.len() <= MAX_UNMERGED_MARKS {
         return marks;
     }
-    let weight = |m: &Mark| match m {
-        Mark::Command { .. } => 5,
-        Mark::Record { lost: true, .. } => 4,
-        Mark::Record { acknowledged: false, .. } => 2,
-        Mark::Record { .. } => 1,
+    let weight = |m: &TimelineMark| match m {
+        TimelineMark::Command { .. } => 5,
+        TimelineMark::Record { lost: true, .. } => 4,
+        TimelineMark::Record { acknowledged: false, .. } => 2,
+        TimelineMark::Record { .. } => 1,
         _ => 3,
     };
-    let lane = |m: &Mark| match m {
-        Mark::Command { .. } => 0,
-        Mark::Record { .. } => 2,
+    let lane = |m: &TimelineMark| match m {
+        TimelineMark::Command { .. } => 0,
+        TimelineMark::Record { .. } => 2,
         _ => 1,
     };
-    let least = WIDTH / (MARKS as u32 / 2);
-    let mut kept: Vec<PlacedMark> = Vec::with_capacity(MARKS);
+    let least = WIDTH / (MAX_UNMERGED_MARKS as u32 / 2);
+    let mut kept: Vec<PlacedMark> = Vec::with_capacity(MAX_UNMERGED_MARKS);
     let mut last: [Option<usize>; 3] = [None; 3];
     for placed in marks {
         let slot = &mut last[lane(&placed.mark)];

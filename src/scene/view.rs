@@ -45,7 +45,7 @@ impl ControllerView {
 
 /// What a broker is doing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BrokerState {
+pub enum BrokerStatus {
     Alive,
     /// Registering, or catching up with the metadata log.
     Starting,
@@ -63,7 +63,7 @@ pub struct BrokerView {
     pub id: i32,
     /// The listener port; `None` if external clients used a port that is no longer known.
     pub port: Option<u16>,
-    pub state: BrokerState,
+    pub state: BrokerStatus,
     /// Whether the controller has fenced it, whatever its state.
     pub fenced: bool,
     /// Whether it is the controller of a ZooKeeper cluster.
@@ -79,7 +79,7 @@ pub struct BrokerView {
 
 /// A topic, drawn as neighbouring columns.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TopicView {
+pub struct TopicColumnsView {
     pub name: Topic,
     pub replication_factor: i32,
     pub min_insync_replicas: i32,
@@ -135,7 +135,7 @@ impl PartitionView {
 
 /// A replica's role, as it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum DisplayedRole {
     Leader,
     Follower,
     /// Was the leader when its process ended.
@@ -148,7 +148,7 @@ pub enum Role {
 
 /// How the controller lists a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplicaHealth {
+pub enum ReplicaListing {
     InIsr,
     InElr,
     /// The last known leader, with ISR and ELR empty.
@@ -182,7 +182,7 @@ pub struct CellView {
     /// Not committed yet.
     pub pending: bool,
     /// Whether the user sent it manually.
-    pub is_yours: bool,
+    pub is_manual: bool,
     pub mark: Option<CellMark>,
 }
 
@@ -191,11 +191,11 @@ pub struct CellView {
 pub struct ReplicaView {
     pub broker: i32,
     pub partition: TopicPartition,
-    pub role: Role,
+    pub role: DisplayedRole,
     pub leader_epoch: i32,
     /// Whether the controller lists it in the ISR.
     pub in_isr: bool,
-    pub standing: ReplicaHealth,
+    pub listing: ReplicaListing,
     pub start_offset: i64,
     /// The log end offset (LEO).
     pub end_offset: i64,
@@ -210,13 +210,13 @@ pub struct ReplicaView {
     /// The records from `base` on, ascending; compaction leaves gaps.
     pub cells: Vec<CellView>,
     /// Whether the log has records before `base`.
-    pub older: bool,
+    pub has_older_records: bool,
 }
 
 impl ReplicaView {
     /// Whether its process is gone, so that only the contents of its disk are shown.
     pub fn is_frozen(&self) -> bool {
-        matches!(self.role, Role::WasLeader | Role::WasFollower)
+        matches!(self.role, DisplayedRole::WasLeader | DisplayedRole::WasFollower)
     }
 }
 
@@ -319,7 +319,7 @@ pub struct WriteView {
 }
 
 impl WriteView {
-    pub fn is_trouble(&self) -> bool {
+    pub fn is_problem(&self) -> bool {
         !matches!(self.outcome, OutcomeView::Acknowledged { .. } | OutcomeView::Unasked { .. } | OutcomeView::Sent { retried: false, .. })
     }
 }
@@ -351,7 +351,7 @@ pub struct OutsideView {
 
 /// How an external client's request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NoAnswer {
+pub enum RequestFailure {
     /// An error, under the name that the client's own log uses.
     Error(Rc<str>),
     /// The connection closed, and the client library has no known error name for that.
@@ -367,7 +367,7 @@ pub struct PositionView {
     /// Records between `next` and the partition's high watermark.
     pub lag: i64,
     /// Why the last fetch failed, if it did. Known only for external clients.
-    pub failed: Option<NoAnswer>,
+    pub failed: Option<RequestFailure>,
 }
 
 /// A consumer, drawn as a card on the right.
@@ -474,7 +474,7 @@ pub struct ClusterView {
     pub controllers: Vec<ControllerView>,
     pub brokers: Vec<BrokerView>,
     /// Without internal topics.
-    pub topics: Vec<TopicView>,
+    pub topics: Vec<TopicColumnsView>,
     pub producers: Vec<Rc<ProducerView>>,
     /// External clients that produce, or that do nothing yet.
     pub outside: Vec<Rc<OutsideView>>,
@@ -492,7 +492,7 @@ impl ClusterView {
     /// Whether every counter is 0 and no fault is in effect. The counters alone stay at 0 until the controller notices a fault.
     pub fn is_healthy(&self) -> bool {
         self.health == Health::default()
-            && self.brokers.iter().all(|broker| broker.state == BrokerState::Alive && broker.disk_latency == 0)
+            && self.brokers.iter().all(|broker| broker.state == BrokerStatus::Alive && broker.disk_latency == 0)
             && self.controllers.iter().all(|controller| controller.up)
             && !self.links.iter().any(|link| link.changed)
     }

@@ -1,18 +1,18 @@
 //! Answers "Why not?": what a partition, producer or consumer is waiting for, and when a timer will end the wait.
 
 use super::view::{ClusterView, ConsumerView, GroupView, PartitionView};
-use crate::kafka::clients::consumer::{Consumer, MemberState};
+use crate::kafka::clients::consumer::{Consumer, ConsumerMemberState};
 use crate::kafka::group::Group;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId};
-use crate::world::command::Subscription;
-use crate::world::{ClientNode, World, Write};
+use crate::world::command::SubscriptionSpec;
+use crate::world::{ClientNode, OutsideWrite, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The reason why a partition, producer or consumer is not making progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Waiting {
+pub enum WaitReason {
     /// The high watermark is waiting for `followers` to fetch beyond `offset`, or to be removed from the ISR, which may happen at `until`.
     Followers { partition: TopicPartition, followers: Vec<i32>, offset: i64, until: Option<Micros> },
     /// The high watermark is waiting for the leader to learn that the controller has removed `gone` from the ISR.
@@ -65,19 +65,19 @@ pub enum Waiting {
     Records,
 }
 
-impl Waiting {
+impl WaitReason {
     /// Whether a write waits for this broker, as its leader or as a follower in the ISR.
     pub(super) fn is_for(&self, broker: i32) -> bool {
         match self {
-            Waiting::Session { leader, .. } => *leader == broker,
-            Waiting::Followers { followers, .. } => followers.contains(&broker),
+            WaitReason::Session { leader, .. } => *leader == broker,
+            WaitReason::Followers { followers, .. } => followers.contains(&broker),
             _ => false,
         }
     }
 }
 
 /// What a partition is waiting for.
-pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) -> Vec<Waiting> {
+pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) -> Vec<WaitReason> {
     let Some(column) = view.partition(partition) else { return Vec::new() };
     let mut waits = Vec::new();
     let name = || partition.clone();
@@ -86,23 +86,23 @@ pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) 
             let mut eligible = column.eligible();
             eligible.sort();
             let logs = eligible.iter().filter_map(|id| world.brokers.get(id)?.log(partition));
-            let at_stake = world.ledger.missing_in(partition, logs).len().saturating_sub(world.ledger.lost_of(partition));
+            let at_stake = world.ledger.missing_in(partition, logs).len().saturating_sub(world.ledger.lost_count(partition));
             let is_last_known = column.isr.is_empty() && column.elr.is_empty();
-            waits.push(Waiting::Leader { partition: name(), eligible, is_last_known, at_stake });
+            waits.push(WaitReason::Leader { partition: name(), eligible, is_last_known, at_stake });
         }
         Some(leader) if !world.is_up(NodeId(leader)) || world.is_paused(NodeId(leader)) => {
-            waits.push(Waiting::Session { partition: name(), leader, until: world.session_ends_at(leader) });
+            waits.push(WaitReason::Session { partition: name(), leader, until: world.session_ends_at(leader) });
         }
         Some(leader) => waits.extend(high_watermark(world, column, leader)),
     }
     if !column.adding.is_empty() {
         let adding = column.adding.iter().filter(|id| !column.isr.contains(id)).copied().collect();
-        waits.push(Waiting::Copies { partition: name(), adding });
+        waits.push(WaitReason::Copies { partition: name(), adding });
     }
     waits
 }
 
-fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<Waiting> {
+fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<WaitReason> {
     let (broker, partition) = (world.brokers.get(&leader)?, &column.partition);
     let replica = broker.replicas.get(partition)?;
     let state = replica.leader()?;
@@ -120,32 +120,32 @@ fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<
     let until = leaves_at.max();
     let (followers, gone): (Vec<i32>, Vec<i32>) = behind.map(|(id, _)| *id).partition(|id| column.isr.contains(id));
     if !followers.is_empty() {
-        return Some(Waiting::Followers { partition: partition.clone(), followers, offset, until });
+        return Some(WaitReason::Followers { partition: partition.clone(), followers, offset, until });
     }
     if !gone.is_empty() {
-        return Some(Waiting::IsrNews { partition: partition.clone(), leader, gone });
+        return Some(WaitReason::IsrNews { partition: partition.clone(), leader, gone });
     }
     let min = world.min_insync_replicas(&partition.topic);
-    (state.isr.len() < min as usize).then(|| Waiting::MinIsr { partition: partition.clone(), isr: state.isr.len(), min })
+    (state.isr.len() < min as usize).then(|| WaitReason::MinIsr { partition: partition.clone(), isr: state.isr.len(), min })
 }
 
 /// What a producer is waiting for.
-pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
+pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
-    let open = world.ledger.sends(node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record));
+    let open = world.ledger.sends(node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record));
     let partitions: BTreeSet<&TopicPartition> = open.map(|sent| &sent.partition).collect();
     partitions.into_iter().flat_map(|partition| write(world, view, node, partition)).collect()
 }
 
 /// What a sent record is waiting for.
-pub fn record(world: &World, view: &ClusterView, id: RecordId) -> Vec<Waiting> {
+pub fn record(world: &World, view: &ClusterView, id: RecordId) -> Vec<WaitReason> {
     let node = NodeId(id.producer);
-    let sent = world.ledger.sends(node).find(|sent| sent.record == id && !sent.is_answered());
+    let sent = world.ledger.sends(node).find(|sent| sent.record == id && !sent.is_complete());
     sent.map(|sent| write(world, view, node, &sent.partition)).unwrap_or_default()
 }
 
 /// What a write to a partition waits for.
-fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -> Vec<Waiting> {
+fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -> Vec<WaitReason> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
     let mut waits = partition(world, view, of);
     let column = view.partition(of);
@@ -155,40 +155,42 @@ fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -
         let former = producer.client.metadata().leader(of).map(|(known, _)| known).filter(|known| *known != leader);
         let (partition, name) = (of.clone(), producer.name.clone());
         if is_cut {
-            waits.push(Waiting::Link { partition, producer: name, leader: leader.0 });
-        } else if let Some(until) = world.network.resent_at(node, leader) {
-            waits.push(Waiting::Resent { partition, producer: name, leader: leader.0, until });
+            waits.push(WaitReason::Link { partition, producer: name, leader: leader.0 });
+        } else if let Some(until) = world.network.next_retransmission_arrival(node, leader) {
+            waits.push(WaitReason::Resent { partition, producer: name, leader: leader.0, until });
         } else if let Some(former) = former {
-            waits.push(Waiting::Metadata { partition, producer: name, former: former.0 });
+            waits.push(WaitReason::Metadata { partition, producer: name, former: former.0 });
         } else if column.under_min_isr && producer.client.config().acks == -1 {
             let (isr, min) = (column.isr.len(), world.min_insync_replicas(&of.topic));
-            waits.push(Waiting::Refused { partition, isr, min });
+            waits.push(WaitReason::Refused { partition, isr, min });
         }
     }
-    waits.push(Waiting::Answer { partition: of.clone(), timeout: producer.client.config().delivery_timeout });
+    waits.push(WaitReason::Answer { partition: of.clone(), timeout: producer.client.config().delivery_timeout });
     waits
 }
 
 /// What an external client is waiting for, as far as the cluster knows.
-pub fn outside(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
+pub fn outside(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     writes(world, view, node).into_iter().chain(consumer(world, view, node)).collect()
 }
 
 /// What delays an external client's acks.
-pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
+pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(client) = world.outside_client(node) else { return Vec::new() };
     let waits = client.writes.iter().filter(|(_, write)| write.waits_since.is_some());
-    let of_partition = |(of, write): (&TopicPartition, &Write)| {
+    let of_partition = |(of, write): (&TopicPartition, &OutsideWrite)| {
         let mut waits = partition(world, view, of);
         let column = view.partition(of);
         let leader = column.and_then(|column| column.leader).filter(|leader| world.is_up(NodeId(*leader)));
         let is_cut = |leader: &i32| world.network.link(node, NodeId(*leader)).cut || world.network.link(NodeId(*leader), node).cut;
         if let Some(leader) = leader.filter(is_cut) {
-            waits.push(Waiting::Link { partition: of.clone(), producer: client.name.clone(), leader });
-        } else if let Some((leader, until)) = leader.and_then(|leader| Some((leader, world.network.resent_at(node, NodeId(leader))?))) {
-            waits.push(Waiting::Resent { partition: of.clone(), producer: client.name.clone(), leader, until });
+            waits.push(WaitReason::Link { partition: of.clone(), producer: client.name.clone(), leader });
+        } else if let Some((leader, until)) =
+            leader.and_then(|leader| Some((leader, world.network.next_retransmission_arrival(node, NodeId(leader))?)))
+        {
+            waits.push(WaitReason::Resent { partition: of.clone(), producer: client.name.clone(), leader, until });
         } else if let Some(column) = column.filter(|column| column.under_min_isr && write.acks == -1) {
-            waits.push(Waiting::Refused { partition: of.clone(), isr: column.isr.len(), min: world.min_insync_replicas(&of.topic) });
+            waits.push(WaitReason::Refused { partition: of.clone(), isr: column.isr.len(), min: world.min_insync_replicas(&of.topic) });
         }
         waits
     };
@@ -196,14 +198,14 @@ pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<Wai
 }
 
 /// A group as its coordinator knows it.
-fn known<'a>(world: &'a World, group: &GroupView) -> Option<&'a Group> {
+fn coordinator_group<'a>(world: &'a World, group: &GroupView) -> Option<&'a Group> {
     world.brokers.get(&group.coordinator?)?.groups.group(&group.name)
 }
 
 /// Whether a member's target assignment has partitions that still belong to others.
 fn awaits_release(world: &World, group: &GroupView, client: &Rc<str>) -> bool {
-    let Some(known) = known(world, group).and_then(Group::consumer) else { return false };
-    known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_for_others(id))
+    let Some(known) = coordinator_group(world, group).and_then(Group::consumer) else { return false };
+    known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_on_unreleased_partition(id))
 }
 
 /// The partitions of the topics that a consumer subscribes to. Empty for an external client, whose subscription is unknown.
@@ -211,7 +213,7 @@ fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
     let topics = match world.clients.get(&consumer) {
         Some(ClientNode::Share(share)) => &share.topics[..],
         _ => match world.consumer(consumer).map(|consumer| &consumer.subscription) {
-            Some(Subscription::Topics(topics)) => topics,
+            Some(SubscriptionSpec::Topics(topics)) => topics,
             _ => &[][..],
         },
     };
@@ -222,33 +224,33 @@ fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
 /// the assignments.
 fn awaits_assignment(world: &World, member: &ConsumerView) -> bool {
     let membership = world.consumer(member.node).and_then(|consumer| consumer.client.membership());
-    member.up && membership.is_some_and(|membership| membership.state == MemberState::CompletingRebalance)
+    member.up && membership.is_some_and(|membership| membership.state == ConsumerMemberState::CompletingRebalance)
 }
 
 /// What an idle consumer is waiting for.
-pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
+pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(consumer) = view.consumer(node) else { return Vec::new() };
     if !consumer.up || consumer.paused {
         return member_session(world, consumer).into_iter().collect();
     }
     let client = world.consumer(node).map(|consumer| &consumer.client);
     if client.is_some_and(|client| !client.is_polling()) {
-        return vec![Waiting::Poll { until: client.and_then(Consumer::leaves_at) }];
+        return vec![WaitReason::Poll { until: client.and_then(Consumer::leaves_at) }];
     }
     if let Some(until) = client.and_then(Consumer::busy_until) {
-        return vec![Waiting::Work { until }];
+        return vec![WaitReason::Work { until }];
     }
-    if world.is_refused(node) {
+    if world.has_group_type_conflict(node) {
         let is_share = client.is_some();
         let group = world.clients.get(&node).and_then(ClientNode::group).cloned();
-        return group.map(|group| Waiting::GroupType { group, is_share }).into_iter().collect();
+        return group.map(|group| WaitReason::GroupType { group, is_share }).into_iter().collect();
     }
     let group = view.groups.iter().find(|group| group.members.iter().any(|member| member.node == node));
     if let Some(group) = group.filter(|group| group.is_rebalancing()) {
-        return vec![Waiting::Rebalance { group: group.name.clone(), missing: group.missing.clone() }];
+        return vec![WaitReason::Rebalance { group: group.name.clone(), missing: group.missing.clone() }];
     }
     if let Some(group) = group.filter(|group| awaits_release(world, group, &consumer.name)) {
-        return vec![Waiting::Release { group: group.name.clone(), holders: group.missing.clone() }];
+        return vec![WaitReason::Release { group: group.name.clone(), holders: group.missing.clone() }];
     }
     // An external client's subscription is unknown until it has joined.
     if world.outside_client(node).is_some_and(|client| client.members.is_empty()) && consumer.positions.is_empty() {
@@ -256,19 +258,19 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
     }
     if consumer.positions.is_empty() {
         let idle = |view: &Rc<GroupView>| {
-            let (group, known) = (view.name.clone(), known(world, view));
+            let (group, known) = (view.name.clone(), coordinator_group(world, view));
             // Share groups have members of another kind.
             let has_joined = client.is_none() || known.is_some_and(|known| known.session_ends_at(&consumer.name).is_some());
             if view.state.is_none() || !has_joined {
-                return Waiting::Coordinator { group };
+                return WaitReason::Coordinator { group };
             }
             if view.members.iter().any(|member| awaits_assignment(world, member)) {
-                return Waiting::Rebalance { group, missing: Vec::new() };
+                return WaitReason::Rebalance { group, missing: Vec::new() };
             }
             let read = || view.members.iter().flat_map(|member| &member.positions).map(|position| &position.partition);
             let mut partitions = subscribed(world, node);
             if partitions.is_empty() && (!consumer.is_outside || read().next().is_none()) {
-                return Waiting::Topic;
+                return WaitReason::Topic;
             }
             partitions.retain(|partition| !read().any(|other| other == partition));
             // With the protocol of KIP-848 and in share groups, the coordinator looks for new partitions itself.
@@ -276,18 +278,18 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
             // Every member of a share group gets a partition.
             let is_share = client.is_none() && !consumer.is_outside;
             match classic.map(|client| client.config().client.metadata_max_age) {
-                _ if partitions.is_empty() && !is_share => Waiting::Assignment { group },
-                Some(every) => Waiting::NewPartitions { group, partitions, every },
-                None => Waiting::Release { group, holders: Vec::new() },
+                _ if partitions.is_empty() && !is_share => WaitReason::Assignment { group },
+                Some(every) => WaitReason::NewPartitions { group, partitions, every },
+                None => WaitReason::Release { group, holders: Vec::new() },
             }
         };
         return group.map(idle).into_iter().collect();
     }
-    if let Some((broker, until)) = world.network.silent_server(node) {
-        return vec![Waiting::Timeout { broker: broker.0, until }];
+    if let Some((broker, until)) = world.network.unresponsive_server(node) {
+        return vec![WaitReason::Timeout { broker: broker.0, until }];
     }
     if client.is_some_and(Consumer::reads_committed) {
-        let undecided: Vec<Waiting> =
+        let undecided: Vec<WaitReason> =
             consumer.positions.iter().filter_map(|position| transaction(world, view, &position.partition, position.next?)).collect();
         if !undecided.is_empty() {
             return undecided;
@@ -297,12 +299,12 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
         return Vec::new();
     }
     // Uncommitted records can't be read, so the consumer waits for the same as the partition.
-    let stuck: Vec<Waiting> = consumer.positions.iter().flat_map(|position| partition(world, view, &position.partition)).collect();
-    if stuck.is_empty() { vec![Waiting::Records] } else { stuck }
+    let stuck: Vec<WaitReason> = consumer.positions.iter().flat_map(|position| partition(world, view, &position.partition)).collect();
+    if stuck.is_empty() { vec![WaitReason::Records] } else { stuck }
 }
 
 /// The wait for a dead or paused member's session to expire. Until then its partitions are not reassigned.
-fn member_session(world: &World, consumer: &ConsumerView) -> Option<Waiting> {
+fn member_session(world: &World, consumer: &ConsumerView) -> Option<WaitReason> {
     let client = world.clients.get(&consumer.node)?;
     let group = client.group()?.clone();
     let known = world.brokers.get(&world.coordinator(&group)?)?.groups.group(&group)?;
@@ -312,11 +314,11 @@ fn member_session(world: &World, consumer: &ConsumerView) -> Option<Waiting> {
     };
     let until = until.filter(|until| *until > world.now)?;
     let partitions: Vec<TopicPartition> = consumer.positions.iter().map(|position| position.partition.clone()).collect();
-    (!partitions.is_empty()).then_some(Waiting::MemberSession { group, partitions, until })
+    (!partitions.is_empty()).then_some(WaitReason::MemberSession { group, partitions, until })
 }
 
 /// The undecided transaction that keeps a consumer at `next` from reading further.
-fn transaction(world: &World, view: &ClusterView, partition: &TopicPartition, next: i64) -> Option<Waiting> {
+fn transaction(world: &World, view: &ClusterView, partition: &TopicPartition, next: i64) -> Option<WaitReason> {
     let leader = world.brokers.get(&view.partition(partition)?.leader?)?;
     let replica = leader.replicas.get(partition)?;
     let stable = replica.last_stable_offset();
@@ -325,9 +327,9 @@ fn transaction(world: &World, view: &ClusterView, partition: &TopicPartition, ne
     }
     let all = world.brokers.values().flat_map(|broker| broker.transactions.transactions());
     let open = all.filter(|(_, transaction)| transaction.partitions.contains(partition)).min_by_key(|(_, t)| t.started_at_ms);
-    Some(Waiting::Transaction {
+    Some(WaitReason::Transaction {
         partition: partition.clone(),
         id: open.map(|(id, _)| id.clone()),
-        until: open.and_then(|(_, transaction)| transaction.aborted_from()),
+        until: open.and_then(|(_, transaction)| transaction.timeout_deadline()),
     })
 }

@@ -2,7 +2,7 @@
 //! parser.
 
 use super::{Figure, StoryError};
-use crate::question::Words;
+use crate::question::Wording;
 use crate::text::Lang;
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, MetadataBlockKind, Options, Parser, Tag, TagEnd, html};
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use std::rc::Rc;
 /// The roles whose colour a bold term can take, as the front matter names them.
 const ROLES: [&str; 5] = ["record", "leader", "follower", "consumer", "controller"];
 /// The valid targets of `lab:` links.
-const DOORS: [&str; 4] = ["questions", "search", "application", ""];
+const LAB_LINK_TARGETS: [&str; 4] = ["questions", "search", "application", ""];
 
 /// A story in one language.
 #[derive(Clone, Debug)]
@@ -24,7 +24,7 @@ pub struct Article {
     /// The sentence above the first figure, as plain text.
     pub headline: String,
     /// The figure of the first screen.
-    pub opening: WordedFigure,
+    pub opening: LocalizedFigure,
     /// The first one has no heading.
     pub chapters: Vec<Chapter>,
 }
@@ -33,29 +33,29 @@ pub struct Article {
 pub struct Chapter {
     /// As plain text.
     pub heading: String,
-    pub blocks: Vec<Block>,
+    pub blocks: Vec<ArticleBlock>,
 }
 
 #[derive(Clone, Debug)]
-pub enum Block {
+pub enum ArticleBlock {
     Html(String),
-    Figure(WordedFigure),
+    Figure(LocalizedFigure),
     /// A list of links into the lab.
-    Doors(Vec<Door>),
+    LabLinks(Vec<LabLink>),
 }
 
 /// A figure with its wording in one language.
 #[derive(Clone, Debug)]
-pub struct WordedFigure {
+pub struct LocalizedFigure {
     pub figure: Rc<Figure>,
-    pub words: Rc<Words>,
+    pub words: Rc<Wording>,
     /// The text from which `words` was parsed.
     pub source: String,
 }
 
 /// A link into the lab, drawn as a card.
 #[derive(Clone, Debug)]
-pub struct Door {
+pub struct LabLink {
     /// The part of the link after `lab:`.
     pub opens: String,
     pub title: String,
@@ -63,7 +63,7 @@ pub struct Door {
 }
 
 /// The first line number of a top-level Markdown block, and its parser events.
-type Events<'a> = (usize, Vec<Event<'a>>);
+type BlockEvents<'a> = (usize, Vec<Event<'a>>);
 
 impl Article {
     /// Parses `en.md` or `ko.md`, and runs the checks of its figures. `read` returns the text of another file of the story by its name.
@@ -71,11 +71,11 @@ impl Article {
     /// # Errors
     /// Returns the file and line of the first error.
     pub fn parse(lang: Lang, markdown: &str, read: &dyn Fn(&str) -> Option<String>) -> Result<Article, StoryError> {
-        let mut reader = Reader { lang, file: format!("{}.md", lang.tag()), read, front_matter: Vec::new(), names: Vec::new() };
+        let mut reader = ArticleParser { lang, file: format!("{}.md", lang.tag()), read, front_matter: Vec::new(), names: Vec::new() };
         let mut blocks = blocks(markdown).into_iter();
         match blocks.next() {
             Some((_, events)) if events[0] == Event::Start(Tag::MetadataBlock(MetadataBlockKind::YamlStyle)) => {
-                reader.read_front_matter(&plain(&events))?;
+                reader.read_front_matter(&plain_text(&events))?;
             }
             _ => {
                 return Err(
@@ -84,12 +84,12 @@ impl Article {
             }
         }
         let headline = match blocks.next() {
-            Some((_, events)) if matches!(events[0], Event::Start(Tag::Heading { level: HeadingLevel::H1, .. })) => plain(&events),
+            Some((_, events)) if matches!(events[0], Event::Start(Tag::Heading { level: HeadingLevel::H1, .. })) => plain_text(&events),
             other => return Err(reader.error(other.map_or(1, |(line, _)| line), "found no headline, expected `# …` first")),
         };
         let second = blocks.next();
         let line = second.as_ref().map_or(markdown.lines().count(), |(line, _)| *line);
-        let Some(Block::Figure(opening)) = second.map(|events| reader.block(events)).transpose()? else {
+        let Some(ArticleBlock::Figure(opening)) = second.map(|events| reader.block(events)).transpose()? else {
             return Err(reader.error(line, "found no figure below the headline, expected a fence ```figure NAME"));
         };
         let (mut chapters, mut chapter) = (Vec::new(), Chapter::default());
@@ -99,7 +99,7 @@ impl Article {
                     return Err(reader.error(line, "found a second `#`, expected `##`"));
                 }
                 Event::Start(Tag::Heading { level: HeadingLevel::H2, .. }) => {
-                    chapters.push(std::mem::replace(&mut chapter, Chapter { heading: plain(&events), blocks: Vec::new() }));
+                    chapters.push(std::mem::replace(&mut chapter, Chapter { heading: plain_text(&events), blocks: Vec::new() }));
                 }
                 _ => chapter.blocks.push(reader.block((line, events))?),
             }
@@ -110,18 +110,18 @@ impl Article {
     }
 
     /// All figures, in order.
-    pub fn figures(&self) -> impl Iterator<Item = &WordedFigure> {
+    pub fn figures(&self) -> impl Iterator<Item = &LocalizedFigure> {
         std::iter::once(&self.opening).chain(self.chapters.iter().flat_map(Chapter::figures))
     }
 }
 
 impl Chapter {
-    pub fn figures(&self) -> impl Iterator<Item = &WordedFigure> {
-        self.blocks.iter().filter_map(|block| if let Block::Figure(figure) = block { Some(figure) } else { None })
+    pub fn figures(&self) -> impl Iterator<Item = &LocalizedFigure> {
+        self.blocks.iter().filter_map(|block| if let ArticleBlock::Figure(figure) = block { Some(figure) } else { None })
     }
 }
 
-struct Reader<'a> {
+struct ArticleParser<'a> {
     lang: Lang,
     file: String,
     read: &'a dyn Fn(&str) -> Option<String>,
@@ -130,7 +130,7 @@ struct Reader<'a> {
     names: Vec<String>,
 }
 
-impl Reader<'_> {
+impl ArticleParser<'_> {
     fn error(&self, line: usize, why: impl Into<String>) -> StoryError {
         StoryError::new(&self.file, line, why)
     }
@@ -151,14 +151,14 @@ impl Reader<'_> {
         found.ok_or_else(|| self.error(1, format!("found no `{name}:` in the front matter, expected one")))
     }
 
-    fn block(&mut self, (line, events): Events) -> Result<Block, StoryError> {
+    fn block(&mut self, (line, events): BlockEvents) -> Result<ArticleBlock, StoryError> {
         if let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = &events[0]
             && let Some(name) = info.strip_prefix("figure")
         {
-            return self.figure(line, name.trim(), plain(&events)).map(Block::Figure);
+            return self.figure(line, name.trim(), plain_text(&events)).map(ArticleBlock::Figure);
         }
         if events.iter().any(|event| lab_link(event).is_some()) {
-            return self.doors(line, &events).map(Block::Doors);
+            return self.lab_links(line, &events).map(ArticleBlock::LabLinks);
         }
         let mut marked = Vec::new();
         for (index, event) in events.iter().enumerate() {
@@ -171,7 +171,7 @@ impl Reader<'_> {
         }
         let mut text = String::new();
         html::push_html(&mut text, marked.into_iter());
-        Ok(Block::Html(text))
+        Ok(ArticleBlock::Html(text))
     }
 
     /// The opening tag of a bold term that the front matter gives a colour. The first term of a role also gets the role's symbol.
@@ -182,7 +182,7 @@ impl Reader<'_> {
         })
     }
 
-    fn figure(&mut self, line: usize, name: &str, source: String) -> Result<WordedFigure, StoryError> {
+    fn figure(&mut self, line: usize, name: &str, source: String) -> Result<LocalizedFigure, StoryError> {
         let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
         if !is_name || self.names.iter().any(|used| used == name) {
             return Err(
@@ -193,23 +193,23 @@ impl Reader<'_> {
         let missing = || self.error(line, format!("found no file `{name}.txt`, expected the figure's scenario in it"));
         let figure = Rc::new(Figure::parse(name, &(self.read)(&format!("{name}.txt")).ok_or_else(missing)?)?);
         // Blank lines in front keep the line numbers of the Markdown file.
-        let words = Rc::new(Words::parse("", &("\n".repeat(line) + &source)).map_err(StoryError::in_file(&self.file))?);
+        let words = Rc::new(Wording::parse("", &("\n".repeat(line) + &source)).map_err(StoryError::in_file(&self.file))?);
         figure.check(&words, self.lang, &self.file, line)?;
-        Ok(WordedFigure { figure, words, source })
+        Ok(LocalizedFigure { figure, words, source })
     }
 
-    fn doors(&self, line: usize, events: &[Event]) -> Result<Vec<Door>, StoryError> {
+    fn lab_links(&self, line: usize, events: &[Event]) -> Result<Vec<LabLink>, StoryError> {
         let wrong = || {
-            let expected = format!("a list whose items each begin with a link to one of `lab:{}`", DOORS.join("`, `lab:"));
+            let expected = format!("a list whose items each begin with a link to one of `lab:{}`", LAB_LINK_TARGETS.join("`, `lab:"));
             self.error(line, format!("found a `lab:` link, expected {expected}"))
         };
         if !matches!(events[0], Event::Start(Tag::List(_))) {
             return Err(wrong());
         }
         let door = |item: &[Event]| {
-            let opens = item.iter().find_map(lab_link).filter(|opens| DOORS.contains(opens))?;
+            let opens = item.iter().find_map(lab_link).filter(|opens| LAB_LINK_TARGETS.contains(opens))?;
             let (title, text) = item.split_at(item.iter().position(|event| *event == Event::End(TagEnd::Link))?);
-            Some(Door { opens: opens.to_owned(), title: plain(title), text: plain(text).trim().to_owned() })
+            Some(LabLink { opens: opens.to_owned(), title: plain_text(title), text: plain_text(text).trim().to_owned() })
         };
         events.split(|event| *event == Event::Start(Tag::Item)).skip(1).map(|item| door(item).ok_or_else(wrong)).collect()
     }
@@ -219,9 +219,9 @@ fn lab_link<'a>(event: &'a Event) -> Option<&'a str> {
     if let Event::Start(Tag::Link { dest_url, .. }) = event { dest_url.strip_prefix("lab:") } else { None }
 }
 
-fn blocks(markdown: &str) -> Vec<Events<'_>> {
+fn blocks(markdown: &str) -> Vec<BlockEvents<'_>> {
     let options = Options::ENABLE_YAML_STYLE_METADATA_BLOCKS | Options::ENABLE_SMART_PUNCTUATION | Options::ENABLE_TABLES;
-    let (mut blocks, mut depth) = (Vec::<Events>::new(), 0);
+    let (mut blocks, mut depth) = (Vec::<BlockEvents>::new(), 0);
     for (event, range) in Parser::new_ext(markdown, options).into_offset_iter() {
         if depth == 0 {
             blocks.push((markdown[..range.start].matches('\n').count() + 1, Vec::new()));
@@ -237,7 +237,7 @@ fn blocks(markdown: &str) -> Vec<Events<'_>> {
 }
 
 /// The text without formatting.
-fn plain(events: &[Event]) -> String {
+fn plain_text(events: &[Event]) -> String {
     let texts = events.iter().map(|event| match event {
         Event::Text(text) | Event::Code(text) => text,
         Event::SoftBreak => " ",

@@ -1,7 +1,7 @@
 //! The situations that a figure's caption can describe, and how a caption is filled in from a story's wording.
 
 use crate::kafka::record::RecordId;
-use crate::question::Words;
+use crate::question::Wording;
 use crate::text::{Rich, fill};
 use std::rc::Rc;
 use strum::{EnumIter, IntoStaticStr};
@@ -9,7 +9,7 @@ use strum::{EnumIter, IntoStaticStr};
 /// A situation that a figure detects in its run. It gets a caption if the story has a text under the variant's name in lower case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
-pub enum Moment {
+pub enum CaptionTrigger {
     // ---- the steps of the user's record; each is captioned while the record travels towards it
     /// The producer has chosen the record's partition.
     Sent,
@@ -61,14 +61,14 @@ pub enum Moment {
     Synced,
 }
 
-impl Moment {
+impl CaptionTrigger {
     pub fn key(self) -> &'static str {
         self.into()
     }
 
     /// The placeholders that the trigger's text may use.
     pub(super) fn placeholders(self) -> &'static [&'static str] {
-        use Moment::*;
+        use CaptionTrigger::*;
         match self {
             Sent | Refused => &["key", "partition"],
             Appended | Copied | Committed | Delivered => &["key", "partition", "offset", "broker"],
@@ -84,7 +84,7 @@ impl Moment {
 
 /// The record, partition and broker that a caption names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Subject {
+pub struct CaptionSubject {
     pub record: Option<RecordId>,
     pub key: Option<Rc<str>>,
     pub partition: Option<i32>,
@@ -95,12 +95,12 @@ pub struct Subject {
 
 /// The content of a figure's caption, independent of language.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Caption {
+pub enum FigureCaption {
     /// The text under this key: `start`, `why`, or a key given by `say` in the scenario.
     Said(String),
     /// The question of an `ask`.
     Ask,
-    Moment(Moment, Subject),
+    Moment(CaptionTrigger, CaptionSubject),
     /// The story has no text for the current state.
     Blank,
 }
@@ -109,17 +109,17 @@ pub enum Caption {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sentences(pub Rich, pub Rich);
 
-impl Caption {
+impl FigureCaption {
     /// Looks up the caption's text, preferring `KEY.CHOICE` to `KEY`, and fills in its placeholders. Empty if there is no text.
-    pub fn sentences(&self, words: &Words, choice: &str) -> Sentences {
+    pub fn sentences(&self, words: &Wording, choice: &str) -> Sentences {
         let key = match self {
-            Caption::Said(key) => key,
-            Caption::Ask => "ask",
-            Caption::Moment(moment, _) => moment.key(),
-            Caption::Blank => return Sentences::default(),
+            FigureCaption::Said(key) => key,
+            FigureCaption::Ask => "ask",
+            FigureCaption::Moment(moment, _) => moment.key(),
+            FigureCaption::Blank => return Sentences::default(),
         };
         let mut text = lookup(words, key, choice).unwrap_or_default().markdown();
-        if let Caption::Moment(_, Subject { key, partition, offset, broker, .. }) = self {
+        if let FigureCaption::Moment(_, CaptionSubject { key, partition, offset, broker, .. }) = self {
             let numbers = [("{partition}", partition.map(i64::from)), ("{offset}", *offset), ("{broker}", broker.map(i64::from))];
             for (placeholder, number) in numbers {
                 text = text.replace(placeholder, &number.unwrap_or(-1).to_string());
@@ -130,7 +130,7 @@ impl Caption {
     }
 }
 
-pub(super) fn lookup(words: &Words, key: &str, choice: &str) -> Option<Rich> {
+pub(super) fn lookup(words: &Wording, key: &str, choice: &str) -> Option<Rich> {
     words.get(&format!("{key}.{choice}")).or_else(|| words.get(key))
 }
 

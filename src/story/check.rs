@@ -2,13 +2,13 @@
 //! `check` lines expect.
 
 use super::StoryError;
-use super::caption::{Moment, Sentences};
-use super::figure::{Check, Figure};
+use super::caption::{CaptionTrigger, Sentences};
+use super::figure::{Figure, FigureCheck};
 use super::playback::{MAX_STEPS, Playback, Press};
 use crate::kafka::config::nearest::nearest;
 use crate::lab::runner::Runner;
-use crate::question::Words;
-use crate::question::scenario::Mark;
+use crate::question::Wording;
+use crate::question::scenario::Directive;
 use crate::sim::NodeId;
 use crate::text::Lang;
 use crate::world::script::answer_matches;
@@ -38,7 +38,7 @@ impl Figure {
     ///
     /// # Errors
     /// Returns the file and line of the first error.
-    pub fn check(self: &Rc<Figure>, words: &Rc<Words>, lang: Lang, file: &str, line: usize) -> Result<(), StoryError> {
+    pub fn check(self: &Rc<Figure>, words: &Rc<Wording>, lang: Lang, file: &str, line: usize) -> Result<(), StoryError> {
         self.check_words(words).map_err(|(at, why)| StoryError::new(file, at.unwrap_or(line), why))?;
         for choice in 0..self.variants.len() {
             // Every control has to work, whether or not a check presses it.
@@ -55,7 +55,10 @@ impl Figure {
             let mut lab = play(&start, check)?.0.lab().clone();
             lab.branch();
             let mut runner = Runner::new(lab, MAX_STEPS);
-            runner.give(&check.command).and_then(|()| runner.run_until(None)).map_err(|error| self.error(check.line, error.to_string()))?;
+            runner
+                .apply(&check.command)
+                .and_then(|()| runner.run_until(None))
+                .map_err(|error| self.error(check.line, error.to_string()))?;
             let answer = runner.answers.concat();
             if !answer_matches(&check.answer, &answer) {
                 let (found, expected) = (answer.join("\n"), check.answer.join("\n"));
@@ -82,17 +85,17 @@ impl Figure {
     }
 
     /// Checks the wording. The error has the line of the faulty text, or `None` if a text is missing.
-    fn check_words(&self, words: &Words) -> Result<(), (Option<usize>, String)> {
+    fn check_words(&self, words: &Wording) -> Result<(), (Option<usize>, String)> {
         let mut needed = vec!["start".to_owned()];
         let mut optional = Vec::new();
         needed.extend(self.choices.iter().filter(|_| self.choice_restarts).cloned());
         for action in self.actions() {
             needed.extend(action.options().iter().chain([&action.key]).cloned());
             optional.extend(action.options().iter().map(|option| format!("wrong.{option}")));
-            for (_, mark) in &action.scenario.marks {
+            for (_, mark) in &action.scenario.directives {
                 match mark {
-                    Mark::Say(key) => needed.push(key.clone()),
-                    Mark::Ask => needed.extend(["ask".to_owned(), "why".to_owned()]),
+                    Directive::Say(key) => needed.push(key.clone()),
+                    Directive::Ask => needed.extend(["ask".to_owned(), "why".to_owned()]),
                     _ => {}
                 }
             }
@@ -102,7 +105,8 @@ impl Figure {
         if let Some(key) = needed.iter().find(|key| !has(key) && !has_for_each_choice(key)) {
             return Err((None, format!("found no `{key}` for the figure `{}`, expected a line `{key}: …`", self.name)));
         }
-        let known = || needed.iter().chain(&optional).map(String::as_str).chain(Moment::iter().map(|moment| -> &str { moment.key() }));
+        let known =
+            || needed.iter().chain(&optional).map(String::as_str).chain(CaptionTrigger::iter().map(|moment| -> &str { moment.key() }));
         for (key, line, text) in words.iter() {
             let plain =
                 key.rsplit_once('.').filter(|(_, choice)| self.choices.iter().any(|name| name == choice)).map_or(key, |(key, _)| key);
@@ -111,8 +115,8 @@ impl Figure {
                 return Err((Some(line), format!("found `{key}`, expected a key that the figure uses, or a moment{meant}")));
             }
             let is_said = needed.iter().any(|needed| needed == plain);
-            let allowed = Moment::iter().find(|moment| moment.key() == plain).map_or(&[][..], Moment::placeholders);
-            if is_said && Moment::iter().any(|moment| moment.key() == plain) {
+            let allowed = CaptionTrigger::iter().find(|moment| moment.key() == plain).map_or(&[][..], CaptionTrigger::placeholders);
+            if is_said && CaptionTrigger::iter().any(|moment| moment.key() == plain) {
                 return Err((
                     Some(line),
                     format!("found `{plain}`, which is the name of a moment; expected another key for a button or `say`"),
@@ -131,7 +135,7 @@ impl Figure {
 }
 
 /// Performs a check's presses, playing each to its end before the next. Returns the final playback and the captions shown.
-fn play(start: &Playback, check: &Check) -> Result<(Playback, Vec<Sentences>), StoryError> {
+fn play(start: &Playback, check: &FigureCheck) -> Result<(Playback, Vec<Sentences>), StoryError> {
     let (mut playback, mut captions) = (start.clone(), Vec::new());
     let figure = start.figure();
     for name in &check.presses {

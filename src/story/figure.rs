@@ -1,16 +1,16 @@
 //! Parses a figure's file: the scenario that sets up the cluster, the controls, and the checks.
 
 use super::StoryError;
-use crate::question::scenario::{self, Goal, Mark, Scenario};
+use crate::question::scenario::{self, Directive, Goal, Scenario};
 use crate::world::command::Command;
 use crate::world::error::ScenarioError;
-use crate::world::script::{ANSWER, Script};
+use crate::world::script::{ANSWER_SEPARATOR, Script};
 use strum::{EnumString, VariantNames};
 
 /// An optional element that a figure draws in addition to clients, brokers and logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantNames)]
 #[strum(serialize_all = "lowercase")]
-pub enum Detail {
+pub enum FigureDetail {
     /// The keys of as many records as fit, instead of only the newest record's key.
     Keys,
     Offsets,
@@ -26,7 +26,7 @@ pub enum Detail {
 
 /// A button of a figure, with the commands that it runs.
 #[derive(Clone, Debug)]
-pub struct Action {
+pub struct FigureAction {
     /// The key of its label.
     pub key: String,
     /// Whether it is a step. Steps are offered once each, in order; other buttons are always available.
@@ -36,14 +36,14 @@ pub struct Action {
 
 /// A figure's setup and actions with one choice substituted for `{…}`.
 #[derive(Clone, Debug)]
-pub(super) struct Variant {
+pub(super) struct FigureVariant {
     pub(super) setup: Script,
-    pub(super) actions: Vec<Action>,
+    pub(super) actions: Vec<FigureAction>,
 }
 
 /// A build-time test of a figure: after `presses`, `command` must return `answer`.
 #[derive(Clone, Debug)]
-pub(super) struct Check {
+pub(super) struct FigureCheck {
     pub(super) line: usize,
     pub(super) presses: Vec<String>,
     pub(super) command: Command,
@@ -56,9 +56,9 @@ pub struct Figure {
     pub name: String,
     /// The text from which the figure was parsed.
     pub source: String,
-    pub details: Vec<Detail>,
+    pub details: Vec<FigureDetail>,
     /// Whether each caption waits for "Next".
-    pub holds: bool,
+    pub waits_for_next: bool,
     /// The brokers that have a power switch.
     pub switches: Vec<i32>,
     pub(super) switch_line: usize,
@@ -69,8 +69,8 @@ pub struct Figure {
     /// Whether the choice is part of the setup, so that changing it restarts the figure. Otherwise it selects the key to send.
     pub choice_restarts: bool,
     /// One variant per choice, and at least one.
-    pub(super) variants: Vec<Variant>,
-    pub(super) checks: Vec<Check>,
+    pub(super) variants: Vec<FigureVariant>,
+    pub(super) checks: Vec<FigureCheck>,
 }
 
 /// A figure's file split into setup and actions. Each text is padded with blank lines to preserve line numbers.
@@ -93,11 +93,11 @@ impl Figure {
             name: name.to_owned(),
             source: source.to_owned(),
             details: Vec::new(),
-            holds: false,
+            waits_for_next: false,
             switches: Vec::new(),
             switch_line: 0,
             choices: axes.first().map(|axis| axis.values.clone()).unwrap_or_default(),
-            first_choice: axes.first().map_or(0, |axis| axis.own),
+            first_choice: axes.first().map_or(0, |axis| axis.default_index),
             choice_restarts: false,
             variants: Vec::new(),
             checks: Vec::new(),
@@ -109,37 +109,39 @@ impl Figure {
         let sections = figure.read_lines(source)?;
         figure.choice_restarts = sections.setup.lines().any(|line| !line.starts_with('#') && line.contains('{'));
         for choice in 0..figure.choices.len().max(1) {
-            let chosen = |text: &str| scenario::with(text, &axes, [choice, 0]);
+            let chosen = |text: &str| scenario::substitute(text, &axes, [choice, 0]);
             let setup = Script::parse(&chosen(&sections.setup))
                 .map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
             let action = |(line, key, is_step, text): &(usize, String, bool, String)| {
                 let scenario = Scenario::parse_part(&chosen(text)).map_err(StoryError::in_file(&file))?;
-                if let Some((line, _)) = scenario.marks.iter().find(|(_, mark)| matches!(mark, Mark::Show(_) | Mark::Twin(_))) {
+                if let Some((line, _)) =
+                    scenario.directives.iter().find(|(_, mark)| matches!(mark, Directive::Show(_) | Directive::Twin(_)))
+                {
                     return Err(figure.error(*line, "found `show`, which only questions know; expected a command, `say`, `ask` or `goal`"));
                 }
                 if scenario.script.steps.is_empty() {
                     return Err(figure.error(*line, format!("found nothing that `{key}` does, expected indented commands below it")));
                 }
-                Ok(Action { key: key.clone(), is_step: *is_step, scenario })
+                Ok(FigureAction { key: key.clone(), is_step: *is_step, scenario })
             };
             let actions = sections.actions.iter().map(action).collect::<Result<_, _>>()?;
-            figure.variants.push(Variant { setup, actions });
+            figure.variants.push(FigureVariant { setup, actions });
         }
         Ok(figure)
     }
 
-    pub fn draws(&self, detail: Detail) -> bool {
+    pub fn draws(&self, detail: FigureDetail) -> bool {
         self.details.contains(&detail)
     }
 
     /// The buttons and steps, in the order of the file.
-    pub fn actions(&self) -> &[Action] {
+    pub fn actions(&self) -> &[FigureAction] {
         &self.variants[0].actions
     }
 
     /// The index of the button that is drawn on the producer: the first non-step button that sends records.
     pub fn send_button(&self) -> Option<usize> {
-        let sends = |action: &Action| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
+        let sends = |action: &FigureAction| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
         self.actions().iter().position(|action| !action.is_step && sends(action))
     }
 
@@ -156,11 +158,11 @@ impl Figure {
             let wrong = |expected: &str| format!("found `{}`, expected {expected}", line.trim());
             match words[..] {
                 ["draw", ref details @ ..] => {
-                    let details: Result<Vec<Detail>, _> = details.iter().map(|detail| detail.parse()).collect();
-                    let expected = format!("some of `{}`", Detail::VARIANTS.join("`, `"));
+                    let details: Result<Vec<FigureDetail>, _> = details.iter().map(|detail| detail.parse()).collect();
+                    let expected = format!("some of `{}`", FigureDetail::VARIANTS.join("`, `"));
                     self.details.extend(details.map_err(|_| self.error(number, wrong(&expected)))?);
                 }
-                ["hold"] => self.holds = true,
+                ["hold"] => self.waits_for_next = true,
                 ["switch", ref brokers @ ..] => {
                     let brokers: Result<Vec<i32>, _> = brokers.iter().map(|broker| broker.parse()).collect();
                     self.switch_line = number;
@@ -179,14 +181,14 @@ impl Figure {
                 }
                 ["button" | "step", ..] => return Err(self.error(number, wrong("one key that no other button has"))),
                 ["check", ..] => {
-                    let expected = format!("`check PRESS…: COMMAND`, then `{ANSWER}` and the command's answer");
-                    let parts = line.split_once(':').filter(|_| lines.next_if(|(_, line)| line.trim_end() == ANSWER).is_some());
+                    let expected = format!("`check PRESS…: COMMAND`, then `{ANSWER_SEPARATOR}` and the command's answer");
+                    let parts = line.split_once(':').filter(|_| lines.next_if(|(_, line)| line.trim_end() == ANSWER_SEPARATOR).is_some());
                     let (presses, command) = parts.ok_or_else(|| self.error(number, wrong(&expected)))?;
                     let command = Command::parse(command.trim()).map_err(|error| self.error(number, error.to_string()))?;
                     let presses = presses.split_whitespace().skip(1).map(str::to_owned).collect();
                     let answer = std::iter::from_fn(|| lines.next_if(|(_, line)| !line.trim().is_empty()));
                     let answer = answer.map(|(_, line)| line.trim_end().to_owned()).collect();
-                    self.checks.push(Check { line: number, presses, command, answer });
+                    self.checks.push(FigureCheck { line: number, presses, command, answer });
                 }
                 _ => {
                     let missing = number - 1 - sections.setup.lines().count();
@@ -198,14 +200,14 @@ impl Figure {
     }
 }
 
-impl Action {
+impl FigureAction {
     /// The answer options, if the action asks a question.
     pub fn options(&self) -> &[String] {
         &self.scenario.options
     }
 
     pub(super) fn goals(&self) -> impl Iterator<Item = (usize, &Goal)> {
-        self.scenario.marks.iter().filter_map(|(line, mark)| if let Mark::Goal(goal) = mark { Some((*line, goal)) } else { None })
+        self.scenario.directives.iter().filter_map(|(line, mark)| if let Directive::Goal(goal) = mark { Some((*line, goal)) } else { None })
     }
 }
 

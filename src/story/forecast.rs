@@ -1,6 +1,6 @@
 //! Runs a fork of a figure's run to find out which [`CaptionTrigger`]s will occur if the user does nothing more.
 
-use super::caption::{Moment, Subject};
+use super::caption::{CaptionSubject, CaptionTrigger};
 use crate::kafka::broker::BrokerState;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::PartitionRegistration;
@@ -8,17 +8,17 @@ use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::lab::Lab;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::fate::{Answer, OffsetAndEpoch, Sent};
-use crate::world::trace::Entry;
+use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
+use crate::world::trace::TraceEntry;
 use std::ops::Range;
 use std::rc::Rc;
 
 /// The fork stops when nothing has happened for this long. A broker's session takes 9 s to expire.
-const HORIZON: Micros = 15 * SECOND;
+const IDLE_TIMEOUT: Micros = 15 * SECOND;
 
 /// The user's latest actions, which determine what the captions are about.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Focus {
+pub(super) struct CaptionFocus {
     /// The records of the last press that sent any.
     pub(super) records: Vec<RecordId>,
     /// The key of the last of those records.
@@ -30,21 +30,21 @@ pub(super) struct Focus {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Event {
+pub(super) enum ForecastEvent {
     /// The record has reached this step.
-    Arrival(Moment, Subject),
+    Arrival(CaptionTrigger, CaptionSubject),
     /// Something has happened, and stays true.
-    Change(Moment, Subject),
+    Change(CaptionTrigger, CaptionSubject),
     /// A broker was fenced or unfenced, so the picture has other followers than before.
     NewFollowers,
     /// The states that hold from here on, most important first. This event is repeated after every other event.
-    State(Vec<(Moment, Subject)>),
+    State(Vec<(CaptionTrigger, CaptionSubject)>),
 }
 
 /// The events observed in the fork.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Forecast {
-    pub(super) events: Vec<(Micros, Event)>,
+    pub(super) events: Vec<(Micros, ForecastEvent)>,
     /// The flight times of the messages that advance any record.
     pub(super) flights: Vec<Range<Micros>>,
     /// When the controller will fence a broker that is off.
@@ -75,14 +75,14 @@ fn is_synced(world: &World, broker: i32) -> bool {
 }
 
 /// The ledger's entry for a record; `None` while the record has no partition.
-pub(super) fn sent(world: &World, record: RecordId) -> Option<&Sent> {
+pub(super) fn sent(world: &World, record: RecordId) -> Option<&LedgerSend> {
     world.ledger.sends(NodeId(record.producer)).rfind(|sent| sent.record == record)
 }
 
 /// Whether every consumer of a partition has read up to `end`.
 fn is_read(world: &World, partition: &TopicPartition, end: i64) -> bool {
     let mut positions = world.consumers().flat_map(|(_, consumer)| consumer.client.positions());
-    positions.all(|(of, position)| of != partition || position.known().is_some_and(|next| next >= end))
+    positions.all(|(of, position)| of != partition || position.valid_offset().is_some_and(|next| next >= end))
 }
 
 /// Whether nothing is left to happen.
@@ -105,7 +105,7 @@ fn is_progress(fact: &Fact) -> bool {
 }
 
 /// Runs a fork from the playhead of `lab` until nothing is left to happen, and at least until `script_end`.
-pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast {
+pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> Forecast {
     let mut lab = lab.clone();
     let mut observer = Observer::new(&lab, focus);
     let mut forecast = Forecast::default();
@@ -117,7 +117,7 @@ pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast
         let arriving = lab.world().network.flights().filter(|flight| flight.arrives_at == now);
         let departure = arriving.map(|flight| flight.sent_at).min();
         lab.advance_to(now, usize::MAX);
-        let facts: Vec<&Entry> = lab.facts().since(next_fact).map(|(_, entry)| &**entry).collect();
+        let facts: Vec<&TraceEntry> = lab.facts().since(next_fact).map(|(_, entry)| &**entry).collect();
         next_fact = lab.facts().end();
         let world = lab.world();
 
@@ -147,7 +147,9 @@ pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast
             }
         }
         match lab.next_at() {
-            Some(next) if next <= last_news + HORIZON && (next <= script_end || now > script_end || !is_settled(lab.world())) => now = next,
+            Some(next) if next <= last_news + IDLE_TIMEOUT && (next <= script_end || now > script_end || !is_settled(lab.world())) => {
+                now = next
+            }
             _ => return forecast,
         }
     }
@@ -155,30 +157,30 @@ pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast
 
 /// Detects caption triggers, one instant at a time.
 struct Observer<'a> {
-    focus: &'a Focus,
+    focus: &'a CaptionFocus,
     /// Whether captions about the record are suppressed for now.
     is_muted: bool,
     has_failed: bool,
     /// How far the record has come, and where it was appended.
-    reached: Option<(Moment, Option<OffsetAndEpoch>)>,
+    reached: Option<(CaptionTrigger, Option<OffsetAndEpoch>)>,
     /// Whether the partitions of a multi-record press have been reported.
-    is_spread_told: bool,
+    is_spread_reported: bool,
     /// The brokers that have not been in sync since they were last off.
     unsynced: Vec<i32>,
-    state: Option<Vec<(Moment, Subject)>>,
+    state: Option<Vec<(CaptionTrigger, CaptionSubject)>>,
 }
 
 impl<'a> Observer<'a> {
-    fn new(lab: &Lab, focus: &'a Focus) -> Observer<'a> {
+    fn new(lab: &Lab, focus: &'a CaptionFocus) -> Observer<'a> {
         let world = lab.world();
         let is_failure =
-            |entry: &Rc<Entry>| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(&record) == focus.records.last());
+            |entry: &Rc<TraceEntry>| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(&record) == focus.records.last());
         let mut observer = Observer {
             focus,
             is_muted: focus.is_record_older,
-            has_failed: lab.facts().latest().any(is_failure),
+            has_failed: lab.facts().newest_first().any(is_failure),
             reached: None,
-            is_spread_told: focus.is_record_older,
+            is_spread_reported: focus.is_record_older,
             unsynced: world.brokers.keys().copied().filter(|broker| !is_synced(world, *broker)).collect(),
             state: None,
         };
@@ -190,23 +192,23 @@ impl<'a> Observer<'a> {
     }
 
     /// The events of an instant, given the world at its end and its facts.
-    fn observe(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
+    fn observe(&mut self, world: &World, facts: &[&TraceEntry]) -> Vec<ForecastEvent> {
         let mut events = self.changes(world, facts);
         self.is_muted &= events.is_empty();
         if facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerFenced { .. } | Fact::BrokerUnfenced { .. })) {
-            events.push(Event::NewFollowers);
+            events.push(ForecastEvent::NewFollowers);
         }
-        let is_failure = |entry: &&Entry| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(record) == self.record());
+        let is_failure = |entry: &&TraceEntry| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(record) == self.record());
         if facts.iter().any(is_failure) {
             self.has_failed = true;
-            events.push(Event::Change(Moment::Failed, self.subject()));
+            events.push(ForecastEvent::Change(CaptionTrigger::Failed, self.subject()));
         }
         let arrival = self.arrival(world, facts);
         events.extend(arrival.filter(|_| !self.is_muted));
         events.extend(self.spread(world));
         let state = self.state(world);
         if !events.is_empty() || self.state.as_ref() != Some(&state) {
-            events.push(Event::State(state.clone()));
+            events.push(ForecastEvent::State(state.clone()));
             self.state = Some(state);
         }
         events
@@ -217,13 +219,14 @@ impl<'a> Observer<'a> {
         if let [record] = self.focus.records[..] { Some(record) } else { None }
     }
 
-    fn subject(&self) -> Subject {
-        Subject { record: self.record(), key: self.focus.key.clone(), ..Subject::default() }
+    fn subject(&self) -> CaptionSubject {
+        CaptionSubject { record: self.record(), key: self.focus.key.clone(), ..CaptionSubject::default() }
     }
 
     /// The events for elections, fenced brokers, and brokers that are back in sync.
-    fn changes(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
-        let of_broker = |moment, broker| Event::Change(moment, Subject { broker: Some(broker), ..Subject::default() });
+    fn changes(&mut self, world: &World, facts: &[&TraceEntry]) -> Vec<ForecastEvent> {
+        let of_broker =
+            |moment, broker| ForecastEvent::Change(moment, CaptionSubject { broker: Some(broker), ..CaptionSubject::default() });
         let elections = facts.iter().filter_map(|entry| match &entry.fact {
             Fact::LeaderElected { partition, from, to, .. } if from != to && !entry.fact.is_internal() => Some((partition, *from, *to)),
             _ => None,
@@ -233,15 +236,15 @@ impl<'a> Observer<'a> {
         let takeovers = elections.clone().filter(|(_, _, to)| is_running(world, *to) || was_unfenced(facts, *to));
         let mut events = Vec::new();
         if let Some((partition, _, to)) = takeovers.min_by_key(|(partition, ..)| Some(*partition) != own) {
-            let subject = Subject { partition: Some(partition.partition), broker: Some(to), ..Subject::default() };
-            events.push(Event::Change(Moment::Elected, subject));
+            let subject = CaptionSubject { partition: Some(partition.partition), broker: Some(to), ..CaptionSubject::default() };
+            events.push(ForecastEvent::Change(CaptionTrigger::Elected, subject));
         }
         for entry in facts {
             if let Fact::BrokerFenced { broker, .. } = entry.fact
                 && is_off(world, broker)
                 && elections.clone().next().is_none()
             {
-                events.push(of_broker(Moment::Fenced, broker));
+                events.push(of_broker(CaptionTrigger::Fenced, broker));
             }
         }
         for broker in world.brokers.keys().copied() {
@@ -249,12 +252,14 @@ impl<'a> Observer<'a> {
                 self.unsynced.push(broker);
             }
         }
-        events.extend(self.unsynced.extract_if(.., |broker| is_synced(world, *broker)).map(|broker| of_broker(Moment::Synced, broker)));
+        events.extend(
+            self.unsynced.extract_if(.., |broker| is_synced(world, *broker)).map(|broker| of_broker(CaptionTrigger::Synced, broker)),
+        );
         events
     }
 
     /// The record's current step, its ledger entry, and its leader, unless that broker is off or lacks the record.
-    fn stage<'w>(&self, world: &'w World) -> Option<(Moment, &'w Sent, Option<i32>)> {
+    fn stage<'w>(&self, world: &'w World) -> Option<(CaptionTrigger, &'w LedgerSend, Option<i32>)> {
         let sent = sent(world, self.record().filter(|_| !self.has_failed)?)?;
         let state = world.metadata()?.partition(&sent.partition)?;
         let has_it = |broker: &i32| {
@@ -266,62 +271,64 @@ impl<'a> Observer<'a> {
         };
         let mut followers = state.replicas.iter().filter(|id| **id != state.leader && !is_fenced(world, **id)).peekable();
         let moment = match sent.appended {
-            None => Moment::Sent,
+            None => CaptionTrigger::Sent,
             Some(at) if world.ledger.is_committed(&sent.partition, at) => {
-                let is_delivered =
-                    matches!(sent.answer, Answer::Acknowledged(_) | Answer::Unasked) && is_read(world, &sent.partition, at.offset + 1);
-                if is_delivered { Moment::Delivered } else { Moment::Committed }
+                let is_delivered = matches!(sent.status, SendStatus::Acknowledged(_) | SendStatus::NoAckRequested)
+                    && is_read(world, &sent.partition, at.offset + 1);
+                if is_delivered { CaptionTrigger::Delivered } else { CaptionTrigger::Committed }
             }
-            Some(_) if followers.peek().is_some() && followers.all(|id| is_running(world, *id) && has_it(id)) => Moment::Copied,
-            Some(_) => Moment::Appended,
+            Some(_) if followers.peek().is_some() && followers.all(|id| is_running(world, *id) && has_it(id)) => CaptionTrigger::Copied,
+            Some(_) => CaptionTrigger::Appended,
         };
         Some((moment, sent, Some(state.leader).filter(|leader| has_it(leader) && is_running(world, *leader))))
     }
 
     /// An event for the record's furthest step, if that step is new.
-    fn arrival(&mut self, world: &World, facts: &[&Entry]) -> Option<Event> {
+    fn arrival(&mut self, world: &World, facts: &[&TraceEntry]) -> Option<ForecastEvent> {
         // If no leader has the record, the producer will retry it.
-        let (moment, sent, leader) = self.stage(world).filter(|(moment, _, leader)| *moment == Moment::Sent || leader.is_some())?;
+        let (moment, sent, leader) = self.stage(world).filter(|(moment, _, leader)| *moment == CaptionTrigger::Sent || leader.is_some())?;
         let before = self.reached.filter(|(_, at)| *at == sent.appended).map(|(moment, _)| moment);
         if before >= Some(moment) {
             return None;
         }
         self.reached = Some((moment, sent.appended));
         // When the only follower without the record is fenced, all remaining followers have it although none fetched it.
-        if moment == Moment::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
+        if moment == CaptionTrigger::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
             return None;
         }
         // A single replica commits a record by appending it.
-        let moment = if before.is_none() && moment == Moment::Committed { Moment::Appended } else { moment };
+        let moment = if before.is_none() && moment == CaptionTrigger::Committed { CaptionTrigger::Appended } else { moment };
         let (partition, offset) = (Some(sent.partition.partition), sent.appended.map(|at| at.offset));
-        Some(Event::Arrival(moment, Subject { partition, offset, broker: leader, ..self.subject() }))
+        Some(ForecastEvent::Arrival(moment, CaptionSubject { partition, offset, broker: leader, ..self.subject() }))
     }
 
     /// An event for how several records were spread over partitions, once all are acknowledged.
-    fn spread(&mut self, world: &World) -> Option<Event> {
+    fn spread(&mut self, world: &World) -> Option<ForecastEvent> {
         let records = &self.focus.records;
-        if self.is_spread_told || records.len() < 2 {
+        if self.is_spread_reported || records.len() < 2 {
             return None;
         }
-        let stored = |record: &RecordId| sent(world, *record).filter(|sent| matches!(sent.answer, Answer::Acknowledged(_)));
+        let stored = |record: &RecordId| sent(world, *record).filter(|sent| matches!(sent.status, SendStatus::Acknowledged(_)));
         let mut partitions: Vec<i32> = records.iter().map(|record| Some(stored(record)?.partition.partition)).collect::<Option<_>>()?;
         partitions.sort();
         partitions.dedup();
-        self.is_spread_told = true;
+        self.is_spread_reported = true;
         Some(match partitions[..] {
-            [partition] => Event::Change(Moment::Together, Subject { partition: Some(partition), ..Subject::default() }),
-            _ if partitions.len() == records.len() => Event::Change(Moment::Apart, Subject::default()),
-            _ => Event::Change(Moment::Split, Subject::default()),
+            [partition] => {
+                ForecastEvent::Change(CaptionTrigger::Together, CaptionSubject { partition: Some(partition), ..CaptionSubject::default() })
+            }
+            _ if partitions.len() == records.len() => ForecastEvent::Change(CaptionTrigger::Apart, CaptionSubject::default()),
+            _ => ForecastEvent::Change(CaptionTrigger::Split, CaptionSubject::default()),
         })
     }
 
     /// The states that hold now, most important first.
-    fn state(&self, world: &World) -> Vec<(Moment, Subject)> {
+    fn state(&self, world: &World) -> Vec<(CaptionTrigger, CaptionSubject)> {
         let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
         brokers.sort_by_cached_key(|broker| Some(*broker) != self.focus.broker);
-        let of = |moment: Moment, holds: &dyn Fn(i32) -> bool| {
+        let of = |moment: CaptionTrigger, holds: &dyn Fn(i32) -> bool| {
             let broker = brokers.iter().copied().find(|broker| holds(*broker))?;
-            Some((moment, Subject { broker: Some(broker), ..Subject::default() }))
+            Some((moment, CaptionSubject { broker: Some(broker), ..CaptionSubject::default() }))
         };
         let is_booting = |broker| !is_off(world, broker) && !is_running(world, broker);
         let is_switched = |broker| self.is_muted && Some(broker) == self.focus.broker;
@@ -331,57 +338,58 @@ impl<'a> Observer<'a> {
         let offline = offline.min_by_key(|(partition, _)| Some(partition) != own);
         // With several brokers, an offline partition is more informative than a waiting record.
         let is_cause = offline.as_ref().is_some_and(|(partition, _)| brokers.len() > 1 && own.is_none_or(|own| own == partition));
-        let offline =
-            offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));
+        let offline = offline.map(|(partition, _)| {
+            (CaptionTrigger::Offline, CaptionSubject { partition: Some(partition.partition), ..CaptionSubject::default() })
+        });
         let states = [
-            offline.clone().filter(|_| is_cause && matches!(obstacle, Some((Moment::Waiting, _)))),
+            offline.clone().filter(|_| is_cause && matches!(obstacle, Some((CaptionTrigger::Waiting, _)))),
             obstacle,
-            of(Moment::Starting, &|broker| is_switched(broker) && is_booting(broker)),
-            of(Moment::Silent, &|broker| is_off(world, broker) && !is_fenced(world, broker)),
-            of(Moment::Starting, &is_booting),
+            of(CaptionTrigger::Starting, &|broker| is_switched(broker) && is_booting(broker)),
+            of(CaptionTrigger::Silent, &|broker| is_off(world, broker) && !is_fenced(world, broker)),
+            of(CaptionTrigger::Starting, &is_booting),
             offline,
-            of(Moment::Behind, &|broker| is_running(world, broker) && self.unsynced.contains(&broker)),
-            of(Moment::Down, &|broker| is_switched(broker) && is_off(world, broker) && is_fenced(world, broker)),
-            self.is_searching(world).then(|| (Moment::Searching, self.subject())),
+            of(CaptionTrigger::Behind, &|broker| is_running(world, broker) && self.unsynced.contains(&broker)),
+            of(CaptionTrigger::Down, &|broker| is_switched(broker) && is_off(world, broker) && is_fenced(world, broker)),
+            self.is_searching(world).then(|| (CaptionTrigger::Searching, self.subject())),
         ];
         states.into_iter().flatten().collect()
     }
 
     fn is_searching(&self, world: &World) -> bool {
-        let is_unsent = |record| sent(world, record).is_none_or(|sent| matches!(sent.answer, Answer::Sent { .. }));
+        let is_unsent = |record| sent(world, record).is_none_or(|sent| matches!(sent.status, SendStatus::Sent { .. }));
         !self.is_muted && !self.has_failed && self.record().is_some_and(is_unsent)
     }
 
     /// Why the record has no ack, if that is because of a broker.
-    fn obstacle(&self, world: &World) -> Option<(Moment, Subject)> {
+    fn obstacle(&self, world: &World) -> Option<(CaptionTrigger, CaptionSubject)> {
         let sent = sent(world, self.record().filter(|_| !self.has_failed)?);
-        if sent.is_some_and(Sent::is_answered) {
+        if sent.is_some_and(LedgerSend::is_complete) {
             return None;
         }
-        let subject = Subject { partition: sent.map(|sent| sent.partition.partition), ..self.subject() };
+        let subject = CaptionSubject { partition: sent.map(|sent| sent.partition.partition), ..self.subject() };
         let (moment, needed) = match sent.and_then(|sent| Some((&sent.partition, world.metadata()?.partition(&sent.partition)?))) {
             // The producer needs any broker, to ask it for the partitions.
             None if world.brokers.keys().any(|broker| is_running(world, *broker)) => return None,
-            None => (Moment::Waiting, world.brokers.keys().copied().collect()),
-            Some((_, state)) if state.leader < 0 => (Moment::Waiting, state.replicas.clone()),
-            Some((_, state)) if !is_running(world, state.leader) => (Moment::Waiting, vec![state.leader]),
+            None => (CaptionTrigger::Waiting, world.brokers.keys().copied().collect()),
+            Some((_, state)) if state.leader < 0 => (CaptionTrigger::Waiting, state.replicas.clone()),
+            Some((_, state)) if !is_running(world, state.leader) => (CaptionTrigger::Waiting, vec![state.leader]),
             Some(_) if world.producers().any(|(_, producer)| producer.client.config().acks != -1) => return None,
             Some((partition, state))
                 if (state.isr.len() as i32) < world.min_insync_replicas(&partition.topic).min(state.replicas.len() as i32) =>
             {
-                (Moment::Refused, state.replicas.clone())
+                (CaptionTrigger::Refused, state.replicas.clone())
             }
-            Some((_, state)) => (Moment::Waiting, state.isr.clone()),
+            Some((_, state)) => (CaptionTrigger::Waiting, state.isr.clone()),
         };
         let starting = needed.iter().copied().find(|broker| !is_off(world, *broker) && !is_running(world, *broker));
         match starting {
-            Some(broker) => Some((Moment::Delayed, Subject { broker: Some(broker), ..subject })),
+            Some(broker) => Some((CaptionTrigger::Delayed, CaptionSubject { broker: Some(broker), ..subject })),
             None => needed.iter().any(|broker| is_off(world, *broker)).then_some((moment, subject)),
         }
     }
 }
 
 /// Whether the controller has just unfenced a broker, which learns of that a moment later.
-fn was_unfenced(facts: &[&Entry], id: i32) -> bool {
+fn was_unfenced(facts: &[&TraceEntry], id: i32) -> bool {
     facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerUnfenced { broker } if broker == id))
 }

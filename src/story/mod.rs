@@ -13,10 +13,10 @@ pub mod picture;
 mod plan;
 mod playback;
 
-pub use caption::{Caption, Moment, Sentences, Subject};
+pub use caption::{CaptionSubject, CaptionTrigger, FigureCaption, Sentences};
 pub use check::transcript;
-pub use figure::{Action, Detail, Figure};
-pub use playback::{Control, Playback, Press, Quiz};
+pub use figure::{Figure, FigureAction, FigureDetail};
+pub use playback::{Playback, PlaybackControl, Press, Quiz};
 
 use crate::question::QuestionError;
 use std::fmt;

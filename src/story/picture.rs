@@ -1,7 +1,7 @@
 //! Reads what a figure draws at its playhead: the lab's view of the cluster, plus a few things that only figures show.
 
-use super::caption::{Caption, Moment};
-use super::figure::Detail;
+use super::caption::{CaptionTrigger, FigureCaption};
+use super::figure::FigureDetail;
 use super::forecast::sent;
 use super::plan::Motion;
 use super::playback::Playback;
@@ -12,20 +12,20 @@ use crate::scene::read::{ViewOptions, view};
 use crate::scene::view::{CellMark, CellView, ClusterView, PartitionView};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
-use crate::world::fate::Answer;
+use crate::world::fate::SendStatus;
 use std::rc::Rc;
 
 /// The number of log slots read per replica. It exceeds what any figure can draw.
-const SLOTS: usize = 9;
+const LOG_SLOTS: usize = 9;
 /// How many consumed records are kept per consumer. It exceeds what fits on a consumer's card.
 const MAX_READS: usize = 4;
 
 /// A record's key; `None` if it has none.
-pub type Key = Option<Rc<str>>;
+pub type RecordKey = Option<Rc<str>>;
 
 /// The state of the user's last record, as the producer sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
+pub enum LastRecordStatus {
     /// It has no ack yet.
     Waiting,
     Stored,
@@ -34,15 +34,15 @@ pub enum Status {
 
 /// Everything that a figure draws except the messages in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Picture {
+pub struct FigureView {
     /// A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
     pub cluster: ClusterView,
     /// The partition that the caption is about.
     pub lane: Option<i32>,
     /// The key and status of the user's last record.
-    pub last_record: Option<(Key, Status)>,
+    pub last_record: Option<(RecordKey, LastRecordStatus)>,
     /// The keys of the last records that each consumer has read from its current partitions, oldest first.
-    pub reads: Vec<(NodeId, Vec<Key>)>,
+    pub reads: Vec<(NodeId, Vec<RecordKey>)>,
     pub has_controller: bool,
     /// The broker whose heartbeat the controller is waiting for, and the seconds until it is fenced.
     pub countdown: Option<(i32, i64)>,
@@ -52,12 +52,12 @@ pub struct Picture {
 
 /// What a message in flight carries.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Load {
+pub enum TokenPayload {
     /// Records of a partition. `offset` is that of the first record, and is `None` until a leader assigns it.
     Records {
         partition: i32,
         offset: Option<i64>,
-        keys: Vec<Key>,
+        keys: Vec<RecordKey>,
         is_committed: bool,
     },
     /// A follower's fetch for the offsets after the records that it has just copied.
@@ -73,41 +73,44 @@ pub enum Load {
 pub struct Token {
     pub from: NodeId,
     pub to: NodeId,
-    pub load: Load,
+    pub load: TokenPayload,
     /// The fraction of its route that it has covered, in millionths.
     pub progress: i64,
 }
 
 impl Playback {
-    pub fn picture(&self) -> Picture {
+    pub fn picture(&self) -> FigureView {
         let world = self.lab().world();
-        let mut cluster = view(world, &self.memory, &ViewOptions { slots: SLOTS, ..ViewOptions::default() });
+        let mut cluster = view(world, &self.memory, &ViewOptions { slots: LOG_SLOTS, ..ViewOptions::default() });
         self.mark_lost_record(&mut cluster);
         let (moment, lane) = match self.caption() {
-            Caption::Moment(moment, subject) => (Some(*moment), subject.partition),
+            FigureCaption::Moment(moment, subject) => (Some(*moment), subject.partition),
             _ => (None, None),
         };
-        let election = self.memory.moves().rfind(|moved| !is_internal(&moved.partition.topic) && Some(moved.partition.partition) == lane);
+        let election =
+            self.memory.leader_changes().rfind(|moved| !is_internal(&moved.partition.topic) && Some(moved.partition.partition) == lane);
         let seconds = |at: Micros| (at - world.now + SECOND - 1) / SECOND;
         let draws = |detail| self.figure().draws(detail);
-        Picture {
+        FigureView {
             lane,
             last_record: self.last_record(),
             reads: cluster.consumers().map(|consumer| (consumer.node, reads(world, consumer.node))).collect(),
-            has_controller: draws(Detail::Heartbeats) || draws(Detail::Controller) && self.has_had_failure,
+            has_controller: draws(FigureDetail::Heartbeats) || draws(FigureDetail::Controller) && self.has_had_failure,
             // A countdown would give the answer to a question away.
             countdown: self
                 .plan
                 .next_fencing(world.now)
-                .filter(|_| *self.caption() != Caption::Ask)
+                .filter(|_| *self.caption() != FigureCaption::Ask)
                 .map(|(at, broker)| (broker, seconds(at))),
-            election: election.filter(|_| moment == Some(Moment::Elected)).map(|moved| (moved.partition.partition, moved.from, moved.to)),
+            election: election
+                .filter(|_| moment == Some(CaptionTrigger::Elected))
+                .map(|moved| (moved.partition.partition, moved.from, moved.to)),
             cluster,
         }
     }
 
     /// The messages that carry or confirm records. Empty while time runs too fast to see them.
-    pub fn tokens(&self, picture: &Picture) -> Vec<Token> {
+    pub fn tokens(&self, picture: &FigureView) -> Vec<Token> {
         let world = self.lab().world();
         if self.motion() != Some(Motion::Flights) {
             return Vec::new();
@@ -120,18 +123,18 @@ impl Playback {
         tokens
     }
 
-    fn last_record(&self) -> Option<(Key, Status)> {
+    fn last_record(&self) -> Option<(RecordKey, LastRecordStatus)> {
         let world = self.lab().world();
         let [record] = self.focus.records[..] else { return None };
         let producer = &world.producer(NodeId(record.producer))?.client;
-        let status = match sent(world, record).map(|sent| &sent.answer) {
+        let status = match sent(world, record).map(|sent| &sent.status) {
             _ if producer.next_record() <= record => return None,
-            Some(Answer::Acknowledged(_)) => Status::Stored,
-            Some(Answer::Unasked) => return None,
-            Some(Answer::Failed { .. }) => Status::Failed,
+            Some(SendStatus::Acknowledged(_)) => LastRecordStatus::Stored,
+            Some(SendStatus::NoAckRequested) => return None,
+            Some(SendStatus::Failed { .. }) => LastRecordStatus::Failed,
             // A record fails without a partition if no broker answers.
-            None if producer.waits_for_metadata_since().is_none() => Status::Failed,
-            _ => Status::Waiting,
+            None if producer.waits_for_metadata_since().is_none() => LastRecordStatus::Failed,
+            _ => LastRecordStatus::Waiting,
         };
         Some((self.focus.key.clone(), status))
     }
@@ -140,8 +143,8 @@ impl Playback {
     fn mark_lost_record(&self, cluster: &mut ClusterView) {
         let world = self.lab().world();
         let last = self.focus.records.last().and_then(|record| sent(world, *record));
-        let lost = last.and_then(|sent| match sent.answer {
-            Answer::Acknowledged(Some(at)) if world.ledger.fate(&sent.partition, at).lost => Some((sent, at)),
+        let lost = last.and_then(|sent| match sent.status {
+            SendStatus::Acknowledged(Some(at)) if world.ledger.fate(&sent.partition, at).lost => Some((sent, at)),
             _ => None,
         });
         for log in cluster.topics.iter_mut().flat_map(|topic| &mut topic.partitions).flat_map(|partition| &mut partition.logs) {
@@ -150,7 +153,7 @@ impl Playback {
             let Some((sent, at)) = lost.filter(|(sent, at)| sent.partition == log.partition && at.offset >= log.end_offset) else {
                 continue;
             };
-            if self.memory.cut(log.broker, &log.partition).is_some_and(|cut| (cut.to..cut.from).contains(&at.offset)) {
+            if self.memory.last_truncation(log.broker, &log.partition).is_some_and(|cut| (cut.to..cut.from).contains(&at.offset)) {
                 log.cells.push(CellView {
                     offset: at.offset,
                     leader_epoch: at.epoch,
@@ -159,7 +162,7 @@ impl Playback {
                     value: None,
                     kind: crate::kafka::record::BatchKind::Data,
                     pending: false,
-                    is_yours: true,
+                    is_manual: true,
                     mark: Some(CellMark::Truncated),
                 });
             }
@@ -167,21 +170,21 @@ impl Playback {
     }
 }
 
-fn reads(world: &World, consumer: NodeId) -> Vec<Key> {
+fn reads(world: &World, consumer: NodeId) -> Vec<RecordKey> {
     let Some(client) = world.consumer(consumer).map(|consumer| &consumer.client) else { return Vec::new() };
-    let own = client.received().kept().filter(|read| client.positions().any(|(partition, _)| *partition == read.partition));
-    let mut keys: Vec<Key> = own.map(|read| read.record.key.clone()).collect();
+    let own = client.received().buffered().filter(|read| client.positions().any(|(partition, _)| *partition == read.partition));
+    let mut keys: Vec<RecordKey> = own.map(|read| read.record.key.clone()).collect();
     keys.split_off(keys.len().saturating_sub(MAX_READS))
 }
 
-fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Load> {
+fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<TokenPayload> {
     match &flight.payload {
         Payload::Produce(_) => {
             let request = world.messages().find(|(message, ..)| message.id == flight.id).map(|(_, request, _)| request);
             let Some(Request::Produce { batches, .. }) = request else { return Vec::new() };
             let loads = batches.iter().map(|(partition, batch)| {
                 let keys = batch.iter().map(|(_, record)| record.key.clone()).collect();
-                Load::Records { partition: partition.partition, offset: None, keys, is_committed: false }
+                TokenPayload::Records { partition: partition.partition, offset: None, keys, is_committed: false }
             });
             loads.collect()
         }
@@ -191,7 +194,7 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Load>
                 let first = span.offset?;
                 let cells = log.cells.iter().filter(|cell| (first..first + span.records).contains(&cell.offset));
                 let (offset, keys) = (cells.clone().next().map(|cell| cell.offset), cells.map(|cell| cell.key.clone()).collect());
-                Some(Load::Records {
+                Some(TokenPayload::Records {
                     partition: span.partition.partition,
                     offset: offset.or(span.offset),
                     keys,
@@ -206,10 +209,14 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Load>
                     partition.log_on(flight.from.0).zip(partition.log_on(flight.to.0)).filter(|_| partition.leader == Some(flight.to.0));
                 logs.is_some_and(|(follower, leader)| follower.end_offset > leader.high_watermark)
             };
-            cluster.partitions().filter(is_confirmed).map(|partition| Load::Fetch { partition: partition.partition.partition }).collect()
+            cluster
+                .partitions()
+                .filter(is_confirmed)
+                .map(|partition| TokenPayload::Fetch { partition: partition.partition.partition })
+                .collect()
         }
-        Payload::ProduceResponse { error: false } => vec![Load::Ack],
-        Payload::ProduceResponse { error: true } => vec![Load::Refusal],
+        Payload::ProduceResponse { error: false } => vec![TokenPayload::Ack],
+        Payload::ProduceResponse { error: true } => vec![TokenPayload::Refusal],
         _ => Vec::new(),
     }
 }

@@ -1,17 +1,17 @@
 //! Plays a figure: handles presses, and advances time while there are captions to show.
 
 use super::StoryError;
-use super::caption::{Caption, Moment, Sentences, lookup};
-use super::figure::{Action, Detail, Figure, sent_by};
-use super::forecast::{Focus, forecast};
-use super::plan::{Beat, Motion, Plan, Script};
+use super::caption::{CaptionTrigger, FigureCaption, Sentences, lookup};
+use super::figure::{Figure, FigureAction, FigureDetail, sent_by};
+use super::forecast::{CaptionFocus, forecast};
+use super::plan::{ActionScript, Motion, PlaybackPlan, TimedCaption};
 use crate::kafka::record::RecordId;
 use crate::lab::player::Player;
 use crate::lab::runner::Runner;
 use crate::lab::{Lab, link};
-use crate::question::Words;
-use crate::question::scenario::Mark;
-use crate::scene::memory::Memory;
+use crate::question::Wording;
+use crate::question::scenario::Directive;
+use crate::scene::memory::SceneHistory;
 use crate::scene::pacer::Pacer;
 use crate::sim::{Micros, NodeId};
 use crate::text::{Lang, reading_time};
@@ -23,7 +23,7 @@ use std::rc::Rc;
 /// The step limit for the setup or for one button.
 pub(super) const MAX_STEPS: u64 = 200_000;
 /// With reduced motion, a message is shown this long before it arrives, which is about halfway.
-const HALFWAY: Micros = 1_200;
+const HALF_FLIGHT_DURATION: Micros = 1_200;
 
 /// A user's input to a figure. Presses that don't apply in the current state are ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ pub enum Press {
 
 /// The playback control that is offered at the current instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Control {
+pub enum PlaybackControl {
     Pause,
     Resume,
     Skip,
@@ -63,25 +63,25 @@ pub struct Quiz {
     pub options: Vec<String>,
     pub guess: Option<usize>,
     /// The index of the correct option; `None` until the run has revealed it.
-    pub right: Option<usize>,
+    pub correct_option: Option<usize>,
 }
 
 /// A figure together with its run and playback state.
 #[derive(Clone, Debug)]
 pub struct Playback {
     figure: Rc<Figure>,
-    words: Rc<Words>,
+    words: Rc<Wording>,
     lang: Lang,
     longest_caption: Sentences,
     /// Whether the user prefers reduced motion: every caption then waits for "Next", and the picture jumps.
-    pub is_still: bool,
+    pub reduced_motion: bool,
     choice: usize,
     player: Player,
-    pub(super) memory: Memory,
-    pub(super) focus: Focus,
+    pub(super) memory: SceneHistory,
+    pub(super) focus: CaptionFocus,
     /// How often each action was pressed.
     presses: Vec<usize>,
-    pub(super) plan: Plan,
+    pub(super) plan: PlaybackPlan,
     /// When the commands of the last press complete.
     script_end: Micros,
     /// The index of the current caption in the plan.
@@ -98,17 +98,17 @@ impl Playback {
     ///
     /// # Errors
     /// Returns the line of the setup that the cluster refused.
-    pub fn new(figure: Rc<Figure>, words: Rc<Words>, lang: Lang) -> Result<Playback, StoryError> {
+    pub fn new(figure: Rc<Figure>, words: Rc<Wording>, lang: Lang) -> Result<Playback, StoryError> {
         let choice = figure.first_choice;
         Playback::with_choice(figure, words, lang, choice)
     }
 
-    pub(super) fn with_choice(figure: Rc<Figure>, words: Rc<Words>, lang: Lang, choice: usize) -> Result<Playback, StoryError> {
+    pub(super) fn with_choice(figure: Rc<Figure>, words: Rc<Wording>, lang: Lang, choice: usize) -> Result<Playback, StoryError> {
         let setup = &figure.variants[choice].setup;
-        let mut runner = Runner::new(Lab::of(World::without_loader()), MAX_STEPS);
+        let mut runner = Runner::new(Lab::from_world(World::without_loader()), MAX_STEPS);
         runner.run(setup).map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
-        let mut player = Player::of(runner.target);
-        player.lab.opened(setup.opening());
+        let mut player = Player::from_lab(runner.target);
+        player.lab.mark_sequential_setup(setup.setup_len());
         player.playing = true;
         let now = player.lab.now();
         let mut playback = Playback {
@@ -122,12 +122,12 @@ impl Playback {
             figure,
             words,
             lang,
-            is_still: false,
+            reduced_motion: false,
             choice,
             player,
-            memory: Memory::default(),
-            focus: Focus::default(),
-            plan: Plan::start(now),
+            memory: SceneHistory::default(),
+            focus: CaptionFocus::default(),
+            plan: PlaybackPlan::start(now),
             script_end: now,
             beat: 0,
             pacer: Pacer::default(),
@@ -144,7 +144,7 @@ impl Playback {
         &self.figure
     }
 
-    pub fn words(&self) -> &Rc<Words> {
+    pub fn words(&self) -> &Rc<Wording> {
         &self.words
     }
 
@@ -161,8 +161,8 @@ impl Playback {
         self.choice
     }
 
-    pub fn caption(&self) -> &Caption {
-        &self.present().caption
+    pub fn caption(&self) -> &FigureCaption {
+        &self.current_beat().caption
     }
 
     pub fn sentences(&self) -> Sentences {
@@ -181,7 +181,7 @@ impl Playback {
 
     /// Whether the user has changed the run.
     pub fn is_touched(&self) -> bool {
-        self.lab().commands().len() > self.lab().opening()
+        self.lab().commands().len() > self.lab().setup_len()
     }
 
     /// Whether everything that follows from the last press has been shown.
@@ -191,37 +191,38 @@ impl Playback {
 
     /// Whether [`Playback::frame`] would change anything.
     pub fn needs_frames(&self) -> bool {
-        let is_waiting = self.waits_for_press() && self.pacer.limit(self.present().until).is_some_and(|limit| self.lab().now() >= limit);
-        self.player.playing && !self.is_still && !self.is_finished() && !is_waiting
+        let is_waiting =
+            self.waits_for_press() && self.pacer.limit(self.current_beat().until).is_some_and(|limit| self.lab().now() >= limit);
+        self.player.playing && !self.reduced_motion && !self.is_finished() && !is_waiting
     }
 
-    pub fn control(&self) -> Option<Control> {
+    pub fn control(&self) -> Option<PlaybackControl> {
         if self.is_finished() {
-            let is_next = |(action, presses): (&Action, &usize)| action.is_step && *presses == 0;
-            return self.figure.actions().iter().zip(&self.presses).position(is_next).map(Control::Step);
+            let is_next = |(action, presses): (&FigureAction, &usize)| action.is_step && *presses == 0;
+            return self.figure.actions().iter().zip(&self.presses).position(is_next).map(PlaybackControl::Step);
         }
         match self.motion() {
             _ if self.is_asking() => None,
-            _ if self.holds() => (self.beat + 1 < self.plan.beats.len() || self.is_still).then_some(Control::Next),
-            _ if !self.player.playing => Some(Control::Resume),
-            Some(Motion::Countdown) => Some(Control::Skip),
-            _ => Some(Control::Pause),
+            _ if self.waits_for_next() => (self.beat + 1 < self.plan.beats.len() || self.reduced_motion).then_some(PlaybackControl::Next),
+            _ if !self.player.playing => Some(PlaybackControl::Resume),
+            Some(Motion::Countdown) => Some(PlaybackControl::Skip),
+            _ => Some(PlaybackControl::Pause),
         }
     }
 
     /// Whether each caption waits for "Next".
-    pub fn holds(&self) -> bool {
-        self.figure.holds || self.is_still
+    pub fn waits_for_next(&self) -> bool {
+        self.figure.waits_for_next || self.reduced_motion
     }
 
     pub fn can_go_back(&self) -> bool {
-        self.holds() && self.beat > 0 && self.plan.beats[self.beat - 1].caption != Caption::Ask
+        self.waits_for_next() && self.beat > 0 && self.plan.beats[self.beat - 1].caption != FigureCaption::Ask
     }
 
     /// The question of the last press, once it has been asked.
     pub fn quiz(&self) -> Option<Quiz> {
         let quiz = self.quiz.as_ref().filter(|quiz| quiz.guess.is_some() || self.is_asking())?;
-        Some(Quiz { right: quiz.right.filter(|_| self.is_finished()), ..quiz.clone() })
+        Some(Quiz { correct_option: quiz.correct_option.filter(|_| self.is_finished()), ..quiz.clone() })
     }
 
     /// The fragment of a link that opens the run up to this instant in the lab.
@@ -232,10 +233,10 @@ impl Playback {
     }
 
     pub(super) fn motion(&self) -> Option<Motion> {
-        self.plan.stretch(self.lab().now()).map(|stretch| stretch.motion)
+        self.plan.segment_at(self.lab().now()).map(|stretch| stretch.motion)
     }
 
-    fn present(&self) -> &Beat {
+    fn current_beat(&self) -> &TimedCaption {
         &self.plan.beats[self.beat]
     }
 
@@ -244,11 +245,11 @@ impl Playback {
     }
 
     fn is_asking(&self) -> bool {
-        *self.caption() == Caption::Ask
+        *self.caption() == FigureCaption::Ask
     }
 
     fn waits_for_press(&self) -> bool {
-        self.holds() || self.is_asking()
+        self.waits_for_next() || self.is_asking()
     }
 
     // ---- time
@@ -262,8 +263,8 @@ impl Playback {
             self.pacer.elapse(real);
         }
         let next_from = self.plan.beats.get(self.beat + 1).map(|next| next.from);
-        if let Some(stretch) = self.plan.stretch(self.lab().now()) {
-            let limit = self.pacer.limit(self.present().until).or(next_from).unwrap_or(self.plan.end);
+        if let Some(stretch) = self.plan.segment_at(self.lab().now()) {
+            let limit = self.pacer.limit(self.current_beat().until).or(next_from).unwrap_or(self.plan.end);
             self.player.limit = Some(limit.min(stretch.until));
             self.player.frame(real, stretch.rate);
         }
@@ -276,18 +277,20 @@ impl Playback {
     /// Shows the caption with this index in the plan, and moves the playhead to it.
     fn show(&mut self, beat: usize) {
         self.beat = beat;
-        let reading_time = if *self.caption() == Caption::Blank { 1 } else { reading_time(self.lang, &self.sentences().joined()) };
+        let reading_time = if *self.caption() == FigureCaption::Blank { 1 } else { reading_time(self.lang, &self.sentences().joined()) };
         self.pacer.show(beat, reading_time);
-        let at = if self.is_still { self.still_instant() } else { self.present().from };
+        let at = if self.reduced_motion { self.still_instant() } else { self.current_beat().from };
         self.player.lab.seek(at);
     }
 
     /// The instant shown for the current caption with reduced motion.
     fn still_instant(&self) -> Micros {
-        let beat = self.present();
+        let beat = self.current_beat();
         match (&beat.caption, beat.arrival()) {
             _ if self.beat + 1 == self.plan.beats.len() => self.plan.end,
-            (Caption::Moment(Moment::Appended | Moment::Copied, _), Some(arrival)) => (arrival - HALFWAY).max(beat.from),
+            (FigureCaption::Moment(CaptionTrigger::Appended | CaptionTrigger::Copied, _), Some(arrival)) => {
+                (arrival - HALF_FLIGHT_DURATION).max(beat.from)
+            }
             (_, Some(arrival)) => arrival,
             _ => beat.from,
         }
@@ -309,7 +312,7 @@ impl Playback {
     pub fn press(&mut self, press: Press) -> Result<(), StoryError> {
         match press {
             Press::Action(index) => match self.figure.actions().get(index) {
-                Some(action) if !action.is_step || self.control() == Some(Control::Step(index)) => self.act(index)?,
+                Some(action) if !action.is_step || self.control() == Some(PlaybackControl::Step(index)) => self.act(index)?,
                 _ => {}
             },
             Press::Switch(broker) if self.figure.switches.contains(&broker) => self.switch(broker)?,
@@ -321,10 +324,10 @@ impl Playback {
                     self.show(self.beat + 1);
                 }
             }
-            Press::Next if self.control() == Some(Control::Next) => self.show((self.beat + 1).min(self.plan.beats.len() - 1)),
+            Press::Next if self.control() == Some(PlaybackControl::Next) => self.show((self.beat + 1).min(self.plan.beats.len() - 1)),
             Press::Back if self.can_go_back() => self.show(self.beat - 1),
-            Press::Pause if !self.holds() => self.player.playing ^= true,
-            Press::Skip if self.control() == Some(Control::Skip) => self.skip(),
+            Press::Pause if !self.waits_for_next() => self.player.playing ^= true,
+            Press::Skip if self.control() == Some(PlaybackControl::Skip) => self.skip(),
             Press::Restart => self.restart(self.choice)?,
             _ => {}
         }
@@ -341,7 +344,10 @@ impl Playback {
     }
 
     fn restart(&mut self, choice: usize) -> Result<(), StoryError> {
-        *self = Playback { is_still: self.is_still, ..Playback::with_choice(self.figure.clone(), self.words.clone(), self.lang, choice)? };
+        *self = Playback {
+            reduced_motion: self.reduced_motion,
+            ..Playback::with_choice(self.figure.clone(), self.words.clone(), self.lang, choice)?
+        };
         Ok(())
     }
 
@@ -376,7 +382,7 @@ impl Playback {
         self.focus.broker = Some(broker);
         self.focus.is_record_older = true;
         self.quiz = None;
-        let script = Script { captions: Vec::new(), end: lab.now(), stops: false };
+        let script = ActionScript { captions: Vec::new(), end: lab.now(), stops: false };
         self.play(lab, script);
         Ok(())
     }
@@ -389,29 +395,29 @@ impl Playback {
         let (start, first_command, first_record) = (lab.now(), lab.commands().len(), next_record(lab.world()));
         let mut runner = Runner::new(lab, MAX_STEPS);
         let (mut captions, mut right, mut key) = (Vec::new(), None, None);
-        let mut marks = action.scenario.marks.iter().peekable();
+        let mut marks = action.scenario.directives.iter().peekable();
         for step in action.scenario.script.steps.iter().map(Some).chain([None]) {
             let lab = &runner.target;
             while let Some((_, mark)) = marks.next_if(|(line, _)| step.is_none_or(|step| *line < step.line_no)) {
                 match mark {
-                    Mark::Say(key) => captions.push((lab.now(), Caption::Said(key.clone()))),
-                    Mark::Ask => captions.push((lab.now(), Caption::Ask)),
-                    Mark::Goal(goal) if right.is_none() && goal.holds(lab.world()) => right = Some(goal.option),
+                    Directive::Say(key) => captions.push((lab.now(), FigureCaption::Said(key.clone()))),
+                    Directive::Ask => captions.push((lab.now(), FigureCaption::Ask)),
+                    Directive::Goal(goal) if right.is_none() && goal.holds(lab.world()) => right = Some(goal.option),
                     _ => {}
                 }
             }
             let Some(step) = step else { break };
-            let command = with_key_in_turn(&step.command, self.presses[index]);
+            let command = with_rotated_key(&step.command, self.presses[index]);
             key = sent_by(&command).map_or(key, |send| send.key.clone());
-            runner.give(&command).and_then(|()| runner.run_until(None)).map_err(|error| figure.error(step.line_no, error.to_string()))?;
+            runner.apply(&command).and_then(|()| runner.run_until(None)).map_err(|error| figure.error(step.line_no, error.to_string()))?;
         }
         let (mut lab, line) = (runner.target, action.scenario.ask_line);
         let end = lab.now();
         if line > 0 {
             right.ok_or_else(|| figure.error(line, format!("found no goal that holds, expected one{}", answers(action, lab.world()))))?;
-            captions.push((end, Caption::Said("why".into())));
+            captions.push((end, FigureCaption::Said("why".into())));
         }
-        self.quiz = right.map(|_| Quiz { options: action.options().to_vec(), guess: None, right });
+        self.quiz = right.map(|_| Quiz { options: action.options().to_vec(), guess: None, correct_option: right });
         self.presses[index] += 1;
 
         let sent = first_record
@@ -419,24 +425,24 @@ impl Playback {
             .map(|(first, end)| (first.number..end.number).map(move |number| RecordId { number, ..first }));
         let records: Vec<RecordId> = sent.into_iter().flatten().collect();
         self.focus = match records.is_empty() {
-            true => Focus { is_record_older: true, broker: None, ..self.focus.clone() },
-            false => Focus { records, key, broker: None, is_record_older: false },
+            true => CaptionFocus { is_record_older: true, broker: None, ..self.focus.clone() },
+            false => CaptionFocus { records, key, broker: None, is_record_older: false },
         };
         if end > start {
             lab.seek_command(first_command);
         }
-        self.play(lab, Script { captions, end, stops: action.is_step });
+        self.play(lab, ActionScript { captions, end, stops: action.is_step });
         Ok(())
     }
 
     /// Plans what follows from the playhead of `lab`, and shows the first caption.
-    fn play(&mut self, lab: Lab, script: Script) {
+    fn play(&mut self, lab: Lab, script: ActionScript) {
         self.script_end = script.end;
         let forecast = forecast(&lab, &self.focus, script.end);
-        let has_words = |moment: Moment| lookup(&self.words, moment.key(), self.choice_name()).is_some();
-        let counts_down = self.figure.draws(Detail::Controller) || self.figure.draws(Detail::Heartbeats);
-        self.plan = Plan::new(lab.now(), script, forecast, has_words, counts_down);
-        self.player = Player::of(lab);
+        let has_words = |moment: CaptionTrigger| lookup(&self.words, moment.key(), self.choice_name()).is_some();
+        let counts_down = self.figure.draws(FigureDetail::Controller) || self.figure.draws(FigureDetail::Heartbeats);
+        self.plan = PlaybackPlan::new(lab.now(), script, forecast, has_words, counts_down);
+        self.player = Player::from_lab(lab);
         self.player.playing = true;
         self.pacer = Pacer::default();
         self.show(0);
@@ -449,7 +455,7 @@ fn next_record(world: &World) -> Option<RecordId> {
 }
 
 /// Replaces `key=a,b,c` with one of those keys, cycling through them with each press.
-fn with_key_in_turn(command: &Command, presses: usize) -> Command {
+fn with_rotated_key(command: &Command, presses: usize) -> Command {
     let mut command = command.clone();
     if let Command::Send { send, .. } | Command::Produce { send, .. } = &mut command {
         send.key = send.key.as_deref().and_then(|keys| keys.split(',').nth(presses % keys.split(',').count())).map(Rc::from);
@@ -458,7 +464,7 @@ fn with_key_in_turn(command: &Command, presses: usize) -> Command {
 }
 
 /// The actual answers to an action's goal commands, for an error message.
-fn answers(action: &Action, world: &World) -> String {
+fn answers(action: &FigureAction, world: &World) -> String {
     let answer = |(line, goal): (usize, &crate::question::scenario::Goal)| {
         format!("\nline {line}, at the end: {}\n{}", goal.command, goal.answer(world).unwrap_or_default().join("\n"))
     };

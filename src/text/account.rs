@@ -3,15 +3,15 @@
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, list, span};
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{Client, ClientReport, Report, Tally, Wait};
+use crate::world::account::{AccountReport, ClientReport, ClientStats, ClientWait, ReportedClient};
 
 /// Shorter waits are not reported as trouble.
-pub const NOTICED: Micros = SECOND;
+pub const MIN_REPORTED_WAIT_DURATION: Micros = SECOND;
 
 /// One line of a report about a client.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Noted {
-    pub said: Rich,
+pub struct ReportLine {
+    pub text: Rich,
     /// Whether the line reports a problem rather than plain information.
     pub is_trouble: bool,
 }
@@ -22,26 +22,26 @@ pub fn since(lang: Lang, clock: &str) -> String {
 }
 
 /// Keeps a wait only if it is long enough to be reported.
-pub(super) fn noticed(wait: Option<&Wait>) -> Option<&Wait> {
-    wait.filter(|wait| wait.lasts() >= NOTICED)
+pub(super) fn significant_wait(wait: Option<&ClientWait>) -> Option<&ClientWait> {
+    wait.filter(|wait| wait.duration() >= MIN_REPORTED_WAIT_DURATION)
 }
 
 /// The report lines for a client, problems first.
-pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<Noted> {
+pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
     let tally = &report.tally;
     let mut lines = Vec::new();
     let mut add = |is_so: bool, is_trouble: bool, en: &'static str, ko: &'static str, args: &[Arg]| {
         if is_so {
-            lines.push(Noted { said: say(lang, en, ko, args), is_trouble });
+            lines.push(ReportLine { text: say(lang, en, ko, args), is_trouble });
         }
     };
     add(tally.lost > 0, true, "%0 acknowledged record|s lost", "ack를 받은 레코드 %0개 유실", &[Arg::Text(&tally.lost)]);
-    if let Some(wait) = noticed(tally.unanswered.as_ref()) {
-        let (lasts, at) = (span(lang, wait.lasts()), place(wait));
+    if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
+        let (lasts, at) = (span(lang, wait.duration()), partition_suffix(wait));
         add(true, true, "no ack for up to %0%1", "최대 %0 동안 ack 없음%1", &[Arg::Text(&lasts), Arg::Text(&at)]);
     }
-    if let Some(wait) = noticed(tally.unread.as_ref()) {
-        let (lasts, at) = (span(lang, wait.lasts()), place(wait));
+    if let Some(wait) = significant_wait(tally.unread.as_ref()) {
+        let (lasts, at) = (span(lang, wait.duration()), partition_suffix(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];
         add(true, true, "read nothing for %0%1, although records were available", "읽을 레코드가 있는데도 %0 동안 읽지 못함%1", &args);
     }
@@ -62,23 +62,23 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<Noted> {
     let (en, ko) = ("%0 record|s retried: %1", "레코드 %0개 재전송: %1");
     add(retried > 0, false, en, ko, &[Arg::Text(&retried), Arg::Code(&list(tally.retried.keys()))]);
     if !lines.iter().any(|line| line.is_trouble) {
-        lines.insert(0, Noted { said: undisturbed(lang, &report.client, tally), is_trouble: false });
+        lines.insert(0, ReportLine { text: undisturbed(lang, &report.client, tally), is_trouble: false });
     }
     lines
 }
 
 /// The line for a client that had no problems.
-fn undisturbed(lang: Lang, client: &Client, tally: &Tally) -> Rich {
-    let longest = |wait: &Option<Wait>| span(lang, wait.as_ref().map_or(0, Wait::lasts));
+fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich {
+    let longest = |wait: &Option<ClientWait>| span(lang, wait.as_ref().map_or(0, ClientWait::duration));
     match client {
-        Client::Producer(_) if tally.acknowledged > 0 => {
-            say(lang, "every ack came within %0", "모든 ack가 %0 안에 도착", &[Arg::Text(&longest(&tally.unanswered))])
+        ReportedClient::Producer(_) if tally.acknowledged > 0 => {
+            say(lang, "every ack came within %0", "모든 ack가 %0 안에 도착", &[Arg::Text(&longest(&tally.longest_ack_wait))])
         }
-        Client::Producer(_) if tally.unasked > 0 => {
-            let args = [Arg::Text(&tally.unasked)];
+        ReportedClient::Producer(_) if tally.sent_without_ack > 0 => {
+            let args = [Arg::Text(&tally.sent_without_ack)];
             say(lang, "%0 record|s sent without asking for an ack", "ack를 요청하지 않고 보낸 레코드 %0개", &args)
         }
-        Client::Producer(_) => say(lang, "no ack yet", "아직 받은 ack 없음", &[]),
+        ReportedClient::Producer(_) => say(lang, "no ack yet", "아직 받은 ack 없음", &[]),
         _ if tally.read > 0 => say(
             lang,
             "no stored record waited more than %0 to be read",
@@ -90,7 +90,7 @@ fn undisturbed(lang: Lang, client: &Client, tally: &Tally) -> Rich {
 }
 
 /// The partition of a wait: ` (orders-1)`.
-fn place(wait: &Wait) -> String {
+fn partition_suffix(wait: &ClientWait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
 }
 
@@ -103,8 +103,9 @@ pub struct Impact {
 }
 
 /// The impact on a partition; empty if no client used it.
-pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Impact {
-    let waits = [noticed(tally.unanswered.as_ref()), noticed(tally.unread.as_ref())].map(|wait| wait.map(|wait| span(lang, wait.lasts())));
+pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) -> Impact {
+    let waits = [significant_wait(tally.longest_ack_wait.as_ref()), significant_wait(tally.unread.as_ref())]
+        .map(|wait| wait.map(|wait| span(lang, wait.duration())));
     let impact = |en, ko, value: &str, is_trouble| {
         let label = say(lang, en, ko, &[Arg::Text(&value)]).text();
         // A lane can be so narrow that only the number fits.
@@ -122,8 +123,9 @@ pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Imp
 }
 
 /// Explains why clients had to wait. This includes clients of healthy brokers, where users would otherwise look for a fault.
-pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
-    let longest = report.clients.iter().filter_map(|client| noticed(client.tally.unanswered.as_ref())).map(Wait::lasts).max();
+pub fn wait_explanations(lang: Lang, report: &AccountReport) -> Vec<Rich> {
+    let longest =
+        report.clients.iter().filter_map(|client| significant_wait(client.tally.longest_ack_wait.as_ref())).map(ClientWait::duration).max();
     let mut expired = report.expired.clone();
     expired.sort();
     expired.dedup();
@@ -136,7 +138,7 @@ pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
             &[Arg::Name(&broker_names(lang, &expired))],
         ));
     }
-    if report.is_untold && longest > Some(20 * SECOND) {
+    if report.has_silent_failure && longest > Some(20 * SECOND) {
         why.push(say(
             lang,
             "A host that loses power or network can't close its connections, so requests to it wait until `request.timeout.ms` expires.",
@@ -148,26 +150,26 @@ pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
 }
 
 /// The line that says whether acknowledged records were lost.
-pub fn losses(lang: Lang, report: &Report) -> Noted {
+pub fn losses(lang: Lang, report: &AccountReport) -> ReportLine {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
     match report.lost() {
         0 if !report.offline.is_empty() => {
             let args = [Arg::Code(&list(&report.offline))];
             let said = say(lang, "%0: no leader, so the records can't be read.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);
-            Noted { said, is_trouble: true }
+            ReportLine { text: said, is_trouble: true }
         }
-        0 if acknowledged == 0 => Noted {
-            said: say(lang, "No record acknowledged yet.", "아직 ack를 받은 레코드가 없습니다.", &[]),
+        0 if acknowledged == 0 => ReportLine {
+            text: say(lang, "No record acknowledged yet.", "아직 ack를 받은 레코드가 없습니다.", &[]),
             is_trouble: false,
         },
-        0 => Noted {
-            said: say(lang, "No acknowledged record is lost.", "ack를 받은 레코드는 유실되지 않았습니다.", &[]),
+        0 => ReportLine {
+            text: say(lang, "No acknowledged record is lost.", "ack를 받은 레코드는 유실되지 않았습니다.", &[]),
             is_trouble: false,
         },
         lost => {
             let args = [Arg::Text(&lost)];
             let said = say(lang, "%0 acknowledged record|s lost.", "ack를 받은 레코드 %0개가 유실됐습니다.", &args);
-            Noted { said, is_trouble: true }
+            ReportLine { text: said, is_trouble: true }
         }
     }
 }

@@ -3,48 +3,48 @@
 use super::say::{explain, say};
 use super::{Arg, Lang, Rich, Word, broker_names, ids, list, record, span};
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fault::{Fault, Part};
+use crate::kafka::fault::{CallPart, RequestFault};
 use crate::scene::caption::Caption;
-use crate::scene::director::Reason;
-use crate::scene::journey::{Journey, Obstacle, Records, Step};
-use crate::scene::narrator::Reading;
-use crate::scene::waiting::Waiting;
+use crate::scene::director::PaceReason;
+use crate::scene::journey::{Journey, JourneyRecords, JourneyStep, Obstacle};
+use crate::scene::narrator::ReadingTime;
+use crate::scene::waiting::WaitReason;
 use crate::sim::Micros;
 
 /// The label that explains the current playback speed.
-pub fn reason(reason: Reason) -> Word {
+pub fn reason(reason: PaceReason) -> Word {
     match reason {
-        Reason::Record => Word::SlowRecord,
-        Reason::Acknowledgement => Word::SlowAck,
-        Reason::Reading => Word::SlowRead,
-        Reason::Decision => Word::SlowIsr,
-        Reason::Election => Word::SlowElection,
-        Reason::Truncation => Word::SlowTruncation,
-        Reason::Rebalance => Word::SlowRebalance,
-        Reason::Explained => Word::SlowExplained,
-        Reason::JustHappened => Word::SlowAct,
-        Reason::Quiet => Word::OnlyBackground,
-        Reason::FaultPending => Word::FastFault,
-        Reason::NobodyRuns => Word::NobodyRuns,
-        Reason::Fixed => Word::FixedWhy,
-        Reason::Live => Word::LiveWhy,
+        PaceReason::Record => Word::SlowRecord,
+        PaceReason::Acknowledgement => Word::SlowAck,
+        PaceReason::Reading => Word::SlowRead,
+        PaceReason::Decision => Word::SlowIsr,
+        PaceReason::Election => Word::SlowElection,
+        PaceReason::Truncation => Word::SlowTruncation,
+        PaceReason::Rebalance => Word::SlowRebalance,
+        PaceReason::Explained => Word::SlowExplained,
+        PaceReason::JustHappened => Word::SlowAct,
+        PaceReason::Quiet => Word::OnlyBackground,
+        PaceReason::FaultPending => Word::FastFault,
+        PaceReason::AllBrokersDown => Word::NobodyRuns,
+        PaceReason::Fixed => Word::FixedWhy,
+        PaceReason::Live => Word::LiveWhy,
     }
 }
 
 /// The time needed to read a caption.
-pub fn caption_time(lang: Lang, told: &Caption) -> Reading {
+pub fn caption_time(lang: Lang, told: &Caption) -> ReadingTime {
     let (headline, because) = caption(lang, told, true);
     let headline = reading_time(lang, &headline);
-    Reading { headline, whole: headline + letters_time(lang, &because) }
+    ReadingTime { headline, whole: headline + letters_time(lang, &because) }
 }
 
 /// The time needed to notice and read a new sentence, in real microseconds.
 pub fn reading_time(lang: Lang, sentence: &Rich) -> Micros {
-    NOTICED + letters_time(lang, sentence)
+    NOTICE_DELAY + letters_time(lang, sentence)
 }
 
 /// The time that a reader needs to notice a new sentence, in real microseconds.
-const NOTICED: Micros = 1_000_000;
+const NOTICE_DELAY: Micros = 1_000_000;
 
 /// The reading time for a sentence's characters. A Hangul syllable takes as long as two Latin letters.
 fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
@@ -64,7 +64,7 @@ pub fn caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
 
 fn hint(caption: &Caption) -> Option<(&'static str, &'static str)> {
     Some(match caption {
-        Caption::Record(Journey { step: Step::Sending { leads: true, retried: false, .. }, .. }) | Caption::Streaming { .. } => {
+        Caption::Record(Journey { step: JourneyStep::Sending { leads: true, retried: false, .. }, .. }) | Caption::Streaming { .. } => {
             ("Click a record in flight to lose or delay it.", "전송 중인 레코드를 누르면 유실시키거나 늦출 수 있습니다.")
         }
         Caption::Down { .. } => ("A broker's power button starts it again.", "브로커의 전원 버튼을 누르면 다시 켜집니다."),
@@ -82,43 +82,45 @@ fn hint(caption: &Caption) -> Option<(&'static str, &'static str)> {
 fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -> (Rich, Rich) {
     use Arg::{Broker, Code, Name, Text};
     let name = match records {
-        Records::Followed(followed) => match &followed.key {
+        JourneyRecords::Followed(followed) => match &followed.key {
             Some(key) => format!("{key}{}", lang.pick("", " 레코드")),
             None => lang.pick("the record", "레코드").to_owned(),
         },
-        Records::Count(count) => say(lang, "%0 record|s", "레코드 %0개", &[Text(count)]).text(),
-        Records::At(offset) => record(partition, *offset),
+        JourneyRecords::Count(count) => say(lang, "%0 record|s", "레코드 %0개", &[Text(count)]).text(),
+        JourneyRecords::At(offset) => record(partition, *offset),
     };
     let name = match records {
-        Records::Followed(followed) if followed.key.is_some() => Name(&name),
-        Records::At(_) => Code(&name),
+        JourneyRecords::Followed(followed) if followed.key.is_some() => Name(&name),
+        JourneyRecords::At(_) => Code(&name),
         _ => Text(&name),
     };
     // %0 is the client, %1 the record and %2 its partition. %3 and %4 differ from step to step.
     let told = |en, ko, third: Arg, fourth: Arg| explain(lang, en, ko, &[Name(client), name, Code(partition), third, fourth]);
     let none = Text(&"");
     match step {
-        Step::Pending { retried: false } => told(["%0 is sending %1 to %2.", ""], ["%0|이 %1|을 %2|로 보내는 중입니다.", ""], none, none),
-        Step::Pending { retried: true } => told(
+        JourneyStep::Pending { retried: false } => {
+            told(["%0 is sending %1 to %2.", ""], ["%0|이 %1|을 %2|로 보내는 중입니다.", ""], none, none)
+        }
+        JourneyStep::Pending { retried: true } => told(
             ["%0 got no ack for %1, so it tries again.", "A producer keeps each record until it is acknowledged or its time runs out."],
             ["%0|이 %1의 ack를 받지 못해 다시 시도합니다.", "프로듀서는 ack를 받거나 제한 시간이 지날 때까지 레코드를 보관합니다."],
             none,
             none,
         ),
-        Step::Sending { to, leads: false, .. } => told(
+        JourneyStep::Sending { to, leads: false, .. } => told(
             ["%0 sends %1 to %3.", "That broker no longer leads %2, but %0 does not know it."],
             ["%0|이 %1|을 %3에 보냅니다.", "이 브로커는 이제 %2의 리더가 아니지만 %0|은 아직 모릅니다."],
             Broker(*to),
             none,
         ),
-        Step::Sending { to, retried, .. } => {
+        JourneyStep::Sending { to, retried, .. } => {
             let (en, ko) = match retried {
                 true => ("%0 sends %1 again, to %3, the leader of %2.", "%0|이 %1|을 %2의 리더 %3에 다시 보냅니다."),
                 false => ("%0 sends %1 to %3, the leader of %2.", "%0|이 %1|을 %2의 리더 %3에 보냅니다."),
             };
             told([en, ""], [ko, ""], Broker(*to), none)
         }
-        Step::Copying { leader, only, waits } => {
+        JourneyStep::Copying { leader, only, waits } => {
             let (en, ko) = match only {
                 Some(_) => ("The follower %4 fetches %1 from the leader, %3.", "팔로워 %4|이 리더 %3에서 %1|을 가져옵니다."),
                 None => ("The followers fetch %1 from the leader, %3.", "팔로워들이 리더 %3에서 %1|을 가져옵니다."),
@@ -131,31 +133,31 @@ fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -
             };
             told([en, why], [ko, ko_why], Broker(*leader), Broker(only.unwrap_or_default()))
         }
-        Step::Confirming { leader } => told(
+        JourneyStep::Confirming { leader } => told(
             ["A follower's next fetch tells %3 that it has %1.", ""],
             ["팔로워가 다음 fetch 요청으로 %1|을 저장했음을 %3에 알립니다.", ""],
             Broker(*leader),
             none,
         ),
-        Step::Answering { broker, error: ErrorCode::None } => told(
+        JourneyStep::Answering { broker, error: ErrorCode::None } => told(
             ["The ack for %1 is on its way from %3 to %0.", ""],
             ["%3|이 보낸 %1의 ack가 %0에 가고 있습니다.", ""],
             Broker(*broker),
             none,
         ),
-        Step::Answering { broker, error } => told(
+        JourneyStep::Answering { broker, error } => told(
             ["%3 answers %0 that writing %1 failed: %4.", ""],
             ["%3|이 %1 쓰기에 실패했다고 %0에 응답합니다: %4.", ""],
             Broker(*broker),
             Code(&error.name()),
         ),
-        Step::Reading { broker } => told(
+        JourneyStep::Reading { broker } => told(
             ["%0 reads %1 from %3.", "Consumers get only committed records."],
             ["%0|이 %3에서 %1|을 읽습니다.", "컨슈머는 커밋된 레코드만 읽습니다."],
             Broker(*broker),
             none,
         ),
-        Step::Blocked(obstacle) => {
+        JourneyStep::Blocked(obstacle) => {
             let (why, ko_why, broker) = match obstacle {
                 Obstacle::NoLeader => ("%2 has no leader.", "%2에 리더가 없습니다.", 0),
                 Obstacle::Leader(id) => (
@@ -180,7 +182,7 @@ fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -
             };
             told(["%0 is waiting for the ack for %1.", why], ["%0|이 %1의 ack를 기다립니다.", ko_why], Broker(broker), none)
         }
-        Step::Acknowledged { position, retried } => {
+        JourneyStep::Acknowledged { position, retried } => {
             let (en, ko) = match retried {
                 true => ("The retry worked: %0 has the ack for %1.", "재시도가 성공해 %0|이 %1의 ack를 받았습니다."),
                 false => ("%0 has the ack for %1.", "%0|이 %1의 ack를 받았습니다."),
@@ -191,13 +193,15 @@ fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -
             };
             told([en, why], [ko, ko_why], Text(&position.map_or(0, |position| position.offset)), none)
         }
-        Step::Unasked => told(
+        JourneyStep::Unasked => told(
             ["%0 has sent %1 with acks=0.", "It gets no ack, so it never learns whether the record was stored."],
             ["%0|이 %1|을 acks=0으로 보냈습니다.", "ack를 받지 않으므로 레코드가 저장됐는지 알 수 없습니다."],
             none,
             none,
         ),
-        Step::Failed(error) => told(["%0 has given up on %1: %3.", ""], ["%0|이 %1 전송을 포기했습니다: %3.", ""], Code(error), none),
+        JourneyStep::Failed(error) => {
+            told(["%0 has given up on %1: %3.", ""], ["%0|이 %1 전송을 포기했습니다: %3.", ""], Code(error), none)
+        }
     }
 }
 
@@ -221,7 +225,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "Gone: %2 record|s sent with acks=0. The producer does not know.",
                     "acks=0으로 보낸 레코드 %2개가 사라졌고, 프로듀서는 이를 모릅니다.",
                 ),
-                Some(failover) if failover.lucky && silent.is_some() => {
+                Some(failover) if failover.early_ack_survived && silent.is_some() => {
                     ("Safe this time: the copies had arrived in time.", "제때 복제돼 이번에는 안전합니다.")
                 }
                 Some(_) => ("Nothing acknowledged was lost.", "ack를 받은 레코드는 유실되지 않았습니다."),
@@ -348,31 +352,31 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         ),
         Caption::Injected { server, api, client, fault } => {
             let (error, late) = match fault {
-                Fault::Error(error) => (error.name(), 0),
-                Fault::Delay(_, by) => ("", *by),
-                Fault::Lose(_) => ("", 0),
+                RequestFault::Error(error) => (error.name(), 0),
+                RequestFault::Delay(_, by) => ("", *by),
+                RequestFault::Lose(_) => ("", 0),
             };
             let (en, ko) = match fault {
-                Fault::Error(_) => (
+                RequestFault::Error(_) => (
                     ["%0 refused a %1 request from %2: %3.", "You asked for this error. %0 did not process the request."],
                     ["%0|이 %2의 %1 요청을 거부했습니다: %3.", "직접 지정한 오류입니다. 요청은 처리되지 않았습니다."],
                 ),
-                Fault::Delay(Part::Request, _) => (
+                RequestFault::Delay(CallPart::Request, _) => (
                     [
                         "A %1 request from %2 was delayed by %4.",
                         "You asked for this delay. It also holds up everything behind it on the connection.",
                     ],
                     ["%2의 %1 요청을 %4 늦췄습니다.", "직접 지정한 지연입니다. 같은 연결의 다음 메시지도 기다립니다."],
                 ),
-                Fault::Delay(Part::Response, _) => (
+                RequestFault::Delay(CallPart::Response, _) => (
                     ["The response to a %1 request from %2 was delayed by %4.", "You asked for this delay."],
                     ["%2의 %1 요청에 대한 응답을 %4 늦췄습니다.", "직접 지정한 지연입니다."],
                 ),
-                Fault::Lose(Part::Request) => (
+                RequestFault::Lose(CallPart::Request) => (
                     ["A %1 request from %2 was lost.", "You asked for this: the connection broke before %0 got the request."],
                     ["%2의 %1 요청이 유실됐습니다.", "지정한 대로 %0|이 요청을 받기 전에 연결이 끊겼습니다."],
                 ),
-                Fault::Lose(Part::Response) => (
+                RequestFault::Lose(CallPart::Response) => (
                     [
                         "The response to a %1 request from %2 was lost.",
                         "You asked for this: the connection broke, so %2 can't know whether %0 processed it.",
@@ -402,7 +406,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             (say(lang, "%0 gets no ack.", "%0|이 ack를 받지 못하고 있습니다.", &[Name(client)]), super::waiting(lang, waiting))
         }
         Caption::Rebalancing { group, missing } => {
-            (super::waiting(lang, &Waiting::Rebalance { group: group.clone(), missing: missing.clone() }), Rich::default())
+            (super::waiting(lang, &WaitReason::Rebalance { group: group.clone(), missing: missing.clone() }), Rich::default())
         }
         Caption::Unnoticed { broker, left, client: Some((_, client)), .. } => {
             let (why, ko_why) = match left {
@@ -495,10 +499,10 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         }
         Caption::Waits { consumer, waiting, .. } => {
             let (en, ko) = match waiting {
-                Waiting::Assignment { .. } | Waiting::NewPartitions { .. } | Waiting::GroupType { .. } | Waiting::Topic => {
+                WaitReason::Assignment { .. } | WaitReason::NewPartitions { .. } | WaitReason::GroupType { .. } | WaitReason::Topic => {
                     ("%0 has nothing to read.", "%0|은 읽을 파티션이 없습니다.")
                 }
-                Waiting::MemberSession { .. } => ("%0 is silent.", "%0|이 응답하지 않습니다."),
+                WaitReason::MemberSession { .. } => ("%0 is silent.", "%0|이 응답하지 않습니다."),
                 _ => ("%0 can't read any further.", "%0|은 더 읽지 못합니다."),
             };
             (say(lang, en, ko, &[Name(consumer)]), super::waiting(lang, waiting))

@@ -2,17 +2,17 @@
 
 use super::say::say;
 use super::{Arg, Lang, Particle, Rich, list, particle};
-use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, Valid};
+use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, ValidValues};
 use crate::lab::link::LinkError;
 use crate::world::apply::{Refusal, Requirement};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{Expected, ParseError};
-use crate::world::store::Unreadable;
+use crate::world::store::LoadWorldError;
 
 /// Explains why a line failed.
 pub fn line_error(lang: Lang, error: &LineError) -> Rich {
     match error {
-        LineError::Unreadable(error) => unreadable(lang, error),
+        LineError::Unreadable(error) => parse_error(lang, error),
         LineError::Refused(refusal) => refused(lang, refusal),
         LineError::NoAnswer { steps } => {
             let steps = [Arg::Text(steps)];
@@ -57,7 +57,7 @@ fn found_and_expected(lang: Lang, found: Arg, expected: Rich) -> Rich {
     say(lang, "Found %0, expected ", "%0 자리에는 ", &[found]).and(expected).and(Rich::plain(&end))
 }
 
-fn unreadable(lang: Lang, error: &ParseError) -> Rich {
+fn parse_error(lang: Lang, error: &ParseError) -> Rich {
     let end = lang.pick("the end of the line", "줄 끝의 빈");
     let found = if error.found.is_empty() { Arg::Text(&end) } else { Arg::Code(&error.found) };
     found_and_expected(lang, found, expected(lang, &error.expected))
@@ -160,15 +160,15 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
             say(lang, "There is no node or client %0.", "이름이 %0인 노드나 클라이언트가 없습니다.", &[Arg::Code(found)])
         }
         Refusal::Taken { found } => say(lang, "The name %0 is already in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
-        Refusal::Unexpected { found, expected } => unmet(lang, found, expected),
-        Refusal::Config(error) => invalid(lang, error),
-        Refusal::World(Unreadable::Damaged) => say(
+        Refusal::Unexpected { found, expected } => unmet_requirement(lang, found, expected),
+        Refusal::Config(error) => invalid_config(lang, error),
+        Refusal::World(LoadWorldError::Damaged) => say(
             lang,
             "The stored cluster is damaged: its text has changed since it was saved.",
             "저장된 클러스터가 손상되었습니다. 텍스트가 저장할 때와 다릅니다.",
             &[],
         ),
-        Refusal::World(Unreadable::Version) => say(
+        Refusal::World(LoadWorldError::Version) => say(
             lang,
             "This cluster was stored by another version of this program. Open it with that version.",
             "이 프로그램의 다른 버전이 저장한 클러스터입니다. 그 버전으로 여세요.",
@@ -177,7 +177,7 @@ fn refused(lang: Lang, refusal: &Refusal) -> Rich {
     }
 }
 
-fn unmet(lang: Lang, found: &str, expected: &Requirement) -> Rich {
+fn unmet_requirement(lang: Lang, found: &str, expected: &Requirement) -> Rich {
     let found = Arg::Code(&found);
     let (en, ko) = match expected {
         Requirement::Running => ("%0 is not running.", "%0|은 실행 중이 아닙니다."),
@@ -221,12 +221,12 @@ fn unmet(lang: Lang, found: &str, expected: &Requirement) -> Rich {
 }
 
 /// Explains why Kafka rejects a configuration.
-pub(super) fn invalid(lang: Lang, error: &ConfigError) -> Rich {
-    found_and_expected(lang, Arg::Code(&format!("{}={}", error.name, error.found)), valid(lang, error))
+pub(super) fn invalid_config(lang: Lang, error: &ConfigError) -> Rich {
+    found_and_expected(lang, Arg::Code(&format!("{}={}", error.name, error.found)), expected_config_value(lang, error))
 }
 
 /// Describes the values that Kafka accepts for a configuration.
-pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
+pub(super) fn expected_config_value(lang: Lang, error: &ConfigError) -> Rich {
     let (en, ko) = match &error.expected {
         // A user who writes `10s` needs to be told the unit.
         Expectation::Type(ConfigType::Int | ConfigType::Long) if error.name.ends_with(".ms") => {
@@ -240,9 +240,9 @@ pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
         Expectation::Type(ConfigType::Double) => ("a decimal number", "실수"),
         Expectation::Type(ConfigType::Class) => ("a class name", "클래스 이름"),
         Expectation::Type(ConfigType::List) => ("comma-separated values", "쉼표로 구분한 값"),
-        Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(Valid::Any) => ("a value", "값"),
-        Expectation::Valid(Valid::NotEmpty) => ("a value that is not empty", "비어 있지 않은 값"),
-        Expectation::Valid(Valid::Range { low, high, also }) => {
+        Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(ValidValues::Any) => ("a value", "값"),
+        Expectation::Valid(ValidValues::NotEmpty) => ("a value that is not empty", "비어 있지 않은 값"),
+        Expectation::Valid(ValidValues::Range { low, high, also }) => {
             let args = [Arg::Text(low), Arg::Text(&high.as_deref().unwrap_or_default()), Arg::Text(&also.as_deref().unwrap_or_default())];
             return match (high, also) {
                 (None, _) => say(lang, "at least %0", "%0 이상의 수", &args),
@@ -250,10 +250,10 @@ pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
                 _ => say(lang, "a number from %0 to %1, or %2", "%0부터 %1까지의 수 또는 %2", &args),
             };
         }
-        Expectation::Valid(Valid::OneOf(valid) | Valid::OneOfAnyCase(valid)) => {
+        Expectation::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
             return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&valid.replace(',', ", "))]);
         }
-        Expectation::Valid(Valid::Throttled) => ("`*` or pairs of `partition:broker`", "`*` 또는 `partition:broker` 쌍"),
+        Expectation::Valid(ValidValues::Throttled) => ("`*` or pairs of `partition:broker`", "`*` 또는 `partition:broker` 쌍"),
         Expectation::Rule(rule) => return Rich::plain(rule),
     };
     say(lang, en, ko, &[])

@@ -1,22 +1,22 @@
 //! Describes facts as sentences with a subject and a predicate.
 
-use super::errors::invalid;
+use super::errors::invalid_config;
 use super::rich::{Arg, Rich, list};
 use super::say::say;
 use super::{Lang, span};
 use crate::kafka::config::Expectation;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, PartitionChoice, RemovedBy, ShareChange, TransactionEnd};
-use crate::kafka::fault::{Fault, Part};
+use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::metadata::registration::NO_LEADER;
-use crate::kafka::protocol::Broken;
+use crate::kafka::protocol::CallError;
 use crate::kafka::record::TopicPartition;
-use crate::lab::group_protocol::client_of;
+use crate::lab::group_protocol::client_id_of;
 use crate::sim::{Micros, NodeId};
 
 /// The role of a sentence's subject, which determines the colour of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Voice {
+pub enum SubjectRole {
     Producer,
     /// A consumer or a group coordinator.
     Consumer,
@@ -32,7 +32,7 @@ pub enum Voice {
 /// A fact as a sentence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sentence {
-    pub voice: Voice,
+    pub voice: SubjectRole,
     /// The subject: a node, the two ends of a link, or the partition whose ISR changed.
     pub who: String,
     pub said: Rich,
@@ -54,11 +54,12 @@ pub fn new_facts(lang: Lang, count: usize, or_more: bool) -> String {
 }
 
 /// Describes a fact that happened at `now`. `who` is the name of the node that emitted it; `name` returns the name of any node.
-pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Sentence {
+pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Sentence {
     use Arg::{Broker, Code, Ids, Name, Text};
     let by = |voice| move |en: &'static str, ko: &'static str, args: &[Arg]| (voice, say(lang, en, ko, args));
-    let (producer, consumer) = (by(Voice::Producer), by(Voice::Consumer));
-    let (leader, follower, controller, you) = (by(Voice::Leader), by(Voice::Follower), by(Voice::Controller), by(Voice::You));
+    let (producer, consumer) = (by(SubjectRole::Producer), by(SubjectRole::Consumer));
+    let (leader, follower, controller, you) =
+        (by(SubjectRole::Leader), by(SubjectRole::Follower), by(SubjectRole::Controller), by(SubjectRole::You));
     let (voice, said) = match fact {
         Fact::RecordSent { partition, key: Some(key), .. } => {
             producer("sends a record with key %0 to %1", "키가 %0인 레코드를 %1에 보냄", &[Code(key), Code(partition)])
@@ -170,17 +171,17 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         ),
         Fact::ConsumerFailed { error } => consumer("fails to poll: %0", "poll 실패: %0", &[Code(error)]),
         Fact::MemberJoined { group, member } => {
-            consumer("adds %1 to group %0", "%1|을 그룹 %0에 추가", &[Code(group), Name(&client_of(member))])
+            consumer("adds %1 to group %0", "%1|을 그룹 %0에 추가", &[Code(group), Name(&client_id_of(member))])
         }
         Fact::MemberLeft { group, member, expired: false } => consumer(
             "removes %1 from group %0: it has left",
             "%1|을 그룹 %0에서 제외: 스스로 나감",
-            &[Code(group), Name(&client_of(member))],
+            &[Code(group), Name(&client_id_of(member))],
         ),
         Fact::MemberLeft { group, member, expired: true } => consumer(
             "removes %1 from group %0: its session timed out",
             "%1|을 그룹 %0에서 제외: 세션 만료",
-            &[Code(group), Name(&client_of(member))],
+            &[Code(group), Name(&client_id_of(member))],
         ),
         Fact::MemberAway { group, member } => consumer(
             "keeps the partitions of %1 in group %0 while it is away, until its session expires",
@@ -190,7 +191,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::RebalanceOverdue { group, member } => consumer(
             "finds that %1 did not give up its partitions in group %0 in time",
             "그룹 %0의 %1|이 파티션을 제때 반납하지 않았음을 확인",
-            &[Code(group), Name(&client_of(member))],
+            &[Code(group), Name(&client_id_of(member))],
         ),
         Fact::TargetAssigned { group, epoch, assignor } => consumer(
             "assigns the partitions of group %0: epoch %1, %2",
@@ -213,7 +214,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         }
         Fact::RecordsShared { partition, first_offset, last_offset, member, change, .. } => {
             let records = records(partition, *first_offset, *last_offset);
-            (Voice::Leader, shared(lang, &records, member.as_deref().map_or("", client_of), *change))
+            (SubjectRole::Leader, share_change(lang, &records, member.as_deref().map_or("", client_id_of), *change))
         }
         Fact::Appended { partition, base_offset, last_offset, leader_epoch, .. } => leader(
             "appends %0 in epoch %3; log end %1 → %2",
@@ -374,7 +375,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::AdminRefused { request, error, config } => {
             let (voice, mut said) = controller("refuses %0: %1", "%0 거부: %1", &[Code(request), Code(&error.name())]);
             if let Some(wrong) = config {
-                said = said.and(Rich::plain(". ")).and(invalid(lang, wrong));
+                said = said.and(Rich::plain(". ")).and(invalid_config(lang, wrong));
                 if let Expectation::Name { nearest: Some(nearest), .. } = &wrong.expected {
                     said = said.and(say(lang, " The nearest known name is %0.", " 가장 가까운 이름은 %0입니다.", &[Code(nearest)]));
                 }
@@ -414,7 +415,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::DiskSlowed { latency } => {
             you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&span(lang, *latency))])
         }
-        Fact::FaultInjected { api, client, fault } => (Voice::You, injected(lang, api.name(), &name(*client), *fault)),
+        Fact::FaultInjected { api, client, fault } => (SubjectRole::You, injected(lang, api.name(), &name(*client), *fault)),
         Fact::Paused => leader("is paused", "일시 정지", &[]),
         Fact::Resumed => leader("is resumed", "재개", &[]),
         Fact::LinkCut { both_ways: true, .. } => you("can no longer reach each other", "서로 연결 끊김", &[]),
@@ -426,9 +427,9 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::ConnectionLost { to, why } => {
             let to = name(*to);
             match why {
-                Broken::Unreachable => follower("cannot reach %0", "%0에 연결할 수 없음", &[Name(&to)]),
-                Broken::Disconnected => follower("loses its connection to %0", "%0|과의 연결 끊김", &[Name(&to)]),
-                Broken::TimedOut => follower("gives up waiting for %0", "%0의 응답 대기 시간 초과", &[Name(&to)]),
+                CallError::Unreachable => follower("cannot reach %0", "%0에 연결할 수 없음", &[Name(&to)]),
+                CallError::Disconnected => follower("loses its connection to %0", "%0|과의 연결 끊김", &[Name(&to)]),
+                CallError::TimedOut => follower("gives up waiting for %0", "%0의 응답 대기 시간 초과", &[Name(&to)]),
             }
         }
     };
@@ -443,27 +444,27 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
 }
 
 /// Describes a fault that was injected into a client's request.
-fn injected(lang: Lang, api: &str, client: &str, fault: Fault) -> Rich {
+fn injected(lang: Lang, api: &str, client: &str, fault: RequestFault) -> Rich {
     use Arg::{Code, Name, Text};
     let say = |en: &'static str, ko: &'static str, more: Arg| say(lang, en, ko, &[Code(&api), Name(&client), more]);
     match fault {
-        Fault::Error(error) => {
+        RequestFault::Error(error) => {
             say("refuses %1's %0 request with %2, as you asked", "지정하신 대로 %1의 %0 요청을 %2 오류로 거부", Code(&error.name()))
         }
-        Fault::Delay(Part::Request, by) => {
+        RequestFault::Delay(CallPart::Request, by) => {
             say("gets %1's %0 request %2 late, as you asked", "지정하신 대로 %1의 %0 요청을 %2 늦게 받음", Text(&span(lang, by)))
         }
-        Fault::Delay(Part::Response, by) => say(
+        RequestFault::Delay(CallPart::Response, by) => say(
             "answers %1's %0 request %2 late, as you asked",
             "지정하신 대로 %1의 %0 요청에 보낸 응답이 %2 늦게 도착",
             Text(&span(lang, by)),
         ),
-        Fault::Lose(Part::Request) => say(
+        RequestFault::Lose(CallPart::Request) => say(
             "never gets %1's %0 request: the connection breaks, as you asked",
             "지정하신 대로 연결이 끊겨 %1의 %0 요청을 받지 못함",
             Text(&""),
         ),
-        Fault::Lose(Part::Response) => say(
+        RequestFault::Lose(CallPart::Response) => say(
             "answers %1's %0 request, but the response is lost: the connection breaks, as you asked",
             "지정하신 대로 연결이 끊겨 %1의 %0 요청에 보낸 응답이 사라짐",
             Text(&""),
@@ -472,7 +473,7 @@ fn injected(lang: Lang, api: &str, client: &str, fault: Fault) -> Rich {
 }
 
 /// Describes a state change of a share group's records.
-fn shared(lang: Lang, records: &str, member: &str, change: ShareChange) -> Rich {
+fn share_change(lang: Lang, records: &str, member: &str, change: ShareChange) -> Rich {
     use Arg::{Code, Name, Text};
     let deliveries = match change {
         ShareChange::Acquired { deliveries } | ShareChange::Archived { deliveries } => deliveries,

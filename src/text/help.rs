@@ -3,7 +3,7 @@
 use super::Lang;
 use super::promise::promise;
 use crate::lab::change::EXAMPLES;
-use crate::world::command::{Command, Fault};
+use crate::world::command::{Command, RequestFault};
 use crate::world::grammar::COMMANDS;
 
 /// The `twin` command, which exists only in the console and not in scenarios.
@@ -29,7 +29,7 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
             "Repeats the run with one thing changed, and shows both side by side.",
             "하나만 바꿔 같은 실행을 반복하고, 두 실행을 나란히 보여 줍니다.",
         )),
-        Some(Ok(command)) => Some(does(lang, &command)),
+        Some(Ok(command)) => Some(command_description(lang, &command)),
         _ => None,
     };
     let does = does.map(|does| format!("# {does}"));
@@ -40,7 +40,7 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
     Some(does.into_iter().chain(explained).collect())
 }
 
-fn does(lang: Lang, command: &Command) -> &'static str {
+fn command_description(lang: Lang, command: &Command) -> &'static str {
     let (en, ko) = match command {
         Command::Cluster(_) => {
             ("Creates a cluster. On the page, this starts a new run.", "클러스터를 만듭니다. 페이지에서는 새 실행으로 시작합니다.")
@@ -127,7 +127,7 @@ fn does(lang: Lang, command: &Command) -> &'static str {
             "Waits for a request or an event, and then runs a command. It can also fail, delay or lose that request. nth= waits for the nth occurrence, times= repeats it, and off cancels it.",
             "요청이나 이벤트를 기다렸다가 명령을 실행합니다. 바로 그 요청을 오류로 거부하거나, 늦추거나, 사라지게 할 수도 있습니다. nth=는 몇 번째인지, times=는 몇 번 할지 정하고, off로 취소합니다.",
         ),
-        Command::Fault { fault: Fault::Lose(_), .. } => (
+        Command::Fault { fault: RequestFault::Lose(_), .. } => (
             "Loses a message by breaking its connection. A client that gets no response retries, which can cause duplicates.",
             "연결을 끊어 메시지를 유실시킵니다. 응답을 받지 못한 클라이언트는 다시 보내므로 중복이 생길 수 있습니다.",
         ),

@@ -1,16 +1,16 @@
 //! The sentences of "In & out": how a pasted cluster description was interpreted, and notes for the exported Kafka scripts.
 
-use super::errors::valid;
+use super::errors::expected_config_value;
 use super::say::{broker_names, say};
 use super::{Arg, Lang, Rich, Word, list};
-use crate::world::paste::{Broker, Expected, Paste, Problem, Remark, Topic};
-use crate::world::shell_scripts::Note;
+use crate::world::paste::{Paste, PasteError, PasteExpected, PastedBroker, PastedTopic, Remark};
+use crate::world::shell_scripts::ExportNote;
 
 /// How many brokers are listed by name.
-const LISTED: usize = 12;
+const MAX_LISTED_BROKERS: usize = 12;
 
 /// Lists the tool outputs that can be pasted.
-pub fn outputs(lang: Lang) -> Rich {
+pub fn supported_outputs(lang: Lang) -> Rich {
     say(
         lang,
         "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe`",
@@ -25,7 +25,7 @@ pub fn more(lang: Lang, left: usize) -> String {
 }
 
 /// Describes a parse error in a pasted line; `line` is 1-based.
-pub fn problem(lang: Lang, line: usize, problem: &Problem) -> Rich {
+pub fn problem(lang: Lang, line: usize, problem: &PasteError) -> Rich {
     let expected = expected(lang, &problem.expected);
     let args = [Arg::Text(&line), Arg::Code(&problem.found), Arg::Text(&expected)];
     if problem.found.is_empty() {
@@ -35,24 +35,24 @@ pub fn problem(lang: Lang, line: usize, problem: &Problem) -> Rich {
     }
 }
 
-fn expected(lang: Lang, expected: &Expected) -> String {
+fn expected(lang: Lang, expected: &PasteExpected) -> String {
     let (en, ko) = match expected {
-        Expected::Line => ("a line printed by one of these tools", "이 도구들이 출력하는 행"),
-        Expected::Field => ("a field of kafka-topics.sh --describe", "kafka-topics.sh --describe의 필드"),
-        Expected::Given(field) => return format!("{field}:"),
-        Expected::Number => ("a whole number", "정수"),
-        Expected::Ids => ("comma-separated broker ids", "쉼표로 구분한 브로커 id"),
-        Expected::Once => ("each id once", "중복되지 않는 id"),
-        Expected::Replicas => ("ids that are among the replicas", "replicas에 있는 id"),
-        Expected::Leader => ("an id from the ISR, or none", "ISR에 있는 id 또는 none"),
-        Expected::NewPartition => ("each partition once", "중복되지 않는 파티션"),
-        Expected::FewerPartitions => ("at most 10,000 partitions", "파티션 10,000개 이하"),
-        Expected::FewerBrokers => ("at most 100 brokers", "브로커 100대 이하"),
-        Expected::Section => ("“All configs for broker … are:” above it", "위쪽에 “All configs for broker … are:” 행"),
-        Expected::Config => ("name=value sensitive=… synonyms={…}", "name=value sensitive=… synonyms={…}"),
-        Expected::Valid(error) => return valid(lang, error).text(),
-        Expected::Nodes => ("a list of nodes in brackets", "대괄호로 묶은 노드 목록"),
-        Expected::Status => ("Leader, Follower or Observer", "Leader, Follower, Observer 중 하나"),
+        PasteExpected::Line => ("a line printed by one of these tools", "이 도구들이 출력하는 행"),
+        PasteExpected::Field => ("a field of kafka-topics.sh --describe", "kafka-topics.sh --describe의 필드"),
+        PasteExpected::Given(field) => return format!("{field}:"),
+        PasteExpected::Number => ("a whole number", "정수"),
+        PasteExpected::Ids => ("comma-separated broker ids", "쉼표로 구분한 브로커 id"),
+        PasteExpected::Once => ("each id once", "중복되지 않는 id"),
+        PasteExpected::Replicas => ("ids that are among the replicas", "replicas에 있는 id"),
+        PasteExpected::Leader => ("an id from the ISR, or none", "ISR에 있는 id 또는 none"),
+        PasteExpected::NewPartition => ("each partition once", "중복되지 않는 파티션"),
+        PasteExpected::FewerPartitions => ("at most 10,000 partitions", "파티션 10,000개 이하"),
+        PasteExpected::FewerBrokers => ("at most 100 brokers", "브로커 100대 이하"),
+        PasteExpected::Section => ("“All configs for broker … are:” above it", "위쪽에 “All configs for broker … are:” 행"),
+        PasteExpected::Config => ("name=value sensitive=… synonyms={…}", "name=value sensitive=… synonyms={…}"),
+        PasteExpected::Valid(error) => return expected_config_value(lang, error).text(),
+        PasteExpected::Nodes => ("a list of nodes in brackets", "대괄호로 묶은 노드 목록"),
+        PasteExpected::Status => ("Leader, Follower or Observer", "Leader, Follower, Observer 중 하나"),
     };
     lang.pick(en, ko).to_owned()
 }
@@ -63,10 +63,10 @@ pub fn size(lang: Lang, brokers: usize, partitions: usize) -> String {
 }
 
 /// The ids of the brokers found, and their racks if known.
-pub fn brokers(lang: Lang, brokers: &[Broker]) -> Rich {
-    let listed = brokers.iter().take(LISTED);
+pub fn brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
+    let listed = brokers.iter().take(MAX_LISTED_BROKERS);
     let mut ids = list(listed.clone().map(|broker| broker.id));
-    if brokers.len() > LISTED {
+    if brokers.len() > MAX_LISTED_BROKERS {
         ids.push('…');
     }
     let mut racks: Vec<&str> = Vec::new();
@@ -90,13 +90,13 @@ pub fn voters(lang: Lang, voters: usize) -> Rich {
 }
 
 /// How many of a topic's partitions were parsed.
-pub fn topic(lang: Lang, topic: &Topic) -> Rich {
+pub fn topic(lang: Lang, topic: &PastedTopic) -> Rich {
     let understood = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
     say(
         lang,
         "%2: %0 of %1 partition|s",
         "%2: 파티션 %1개 중 %0개",
-        &[Arg::Text(&understood), Arg::Text(&topic.size()), Arg::Code(&topic.name)],
+        &[Arg::Text(&understood), Arg::Text(&topic.partition_count()), Arg::Code(&topic.name)],
     )
 }
 
@@ -181,16 +181,16 @@ pub fn remark(lang: Lang, remark: &Remark) -> Rich {
 }
 
 /// Says whether the pasted cluster can be loaded. `refused` is the error, if building it failed.
-pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
+pub fn load_status(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     let nothing = Word::NothingLoaded.of(lang);
-    let args = [Arg::Text(&(paste.counted() - paste.wrong())), Arg::Text(&paste.counted())];
+    let args = [Arg::Text(&(paste.relevant_line_count() - paste.error_count())), Arg::Text(&paste.relevant_line_count())];
     if let Some(refused) = refused {
         say(lang, "The cluster could not be built: %0", "클러스터를 만들 수 없습니다: %0", &[Arg::Text(&refused)])
     } else if paste.lines.is_empty() {
         Rich::plain(nothing)
-    } else if !paste.is_cluster() {
+    } else if !paste.describes_cluster() {
         say(lang, "%0 No line describes a broker.", "%0 브로커 정보가 있는 행이 없습니다.", &[Arg::Name(&nothing)])
-    } else if paste.wrong() == 0 {
+    } else if paste.error_count() == 0 {
         say(
             lang,
             "All %0 lines are understood. The cluster opens as a new run; your current run is kept.",
@@ -208,7 +208,7 @@ pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
 }
 
 /// The note below the scripts that says what the user has to fill in.
-pub fn to_fill_in(lang: Lang) -> Rich {
+pub fn fill_in_note(lang: Lang) -> Rich {
     say(
         lang,
         "`$B` is your cluster's address. Fill in the underlined parts. The waits between commands are not included. Each console producer is a new client.",
@@ -218,22 +218,22 @@ pub fn to_fill_in(lang: Lang) -> Rich {
 }
 
 /// The note beside a script: where to run it, or why there is no script.
-pub fn note(lang: Lang, note: &Note) -> String {
+pub fn note(lang: Lang, note: &ExportNote) -> String {
     match note {
-        Note::None => String::new(),
-        Note::OnHost(host) => say(
+        ExportNote::None => String::new(),
+        ExportNote::OnHost(host) => say(
             lang,
             "Kafka has no script for this; on a test cluster only, on the host of %0",
             "Kafka 스크립트로는 안 됨: 테스트 클러스터에서만, %0의 호스트에서",
             &[Arg::Text(host)],
         )
         .text(),
-        Note::ScriptOnHost(host) => say(lang, "on the host of %0", "%0의 호스트에서", &[Arg::Text(host)]).text(),
-        Note::Nothing => {
+        ExportNote::ScriptOnHost(host) => say(lang, "on the host of %0", "%0의 호스트에서", &[Arg::Text(host)]).text(),
+        ExportNote::Nothing => {
             lang.pick("there is no script for this; the command here was:", "해당 스크립트 없음. 여기서 실행한 명령:").to_owned()
         }
-        Note::AtClient(client) => say(lang, "in the terminal of %0", "%0의 터미널에서", &[Arg::Text(client)]).text(),
-        Note::EmptyGroup => lang.pick("once the group has no members", "그룹에 멤버가 없을 때").to_owned(),
-        Note::Terminals => lang.pick("each in its own terminal", "각각 다른 터미널에서").to_owned(),
+        ExportNote::AtClient(client) => say(lang, "in the terminal of %0", "%0의 터미널에서", &[Arg::Text(client)]).text(),
+        ExportNote::EmptyGroup => lang.pick("once the group has no members", "그룹에 멤버가 없을 때").to_owned(),
+        ExportNote::Terminals => lang.pick("each in its own terminal", "각각 다른 터미널에서").to_owned(),
     }
 }

@@ -2,52 +2,52 @@
 
 use super::in_out::more;
 use super::say::say;
-use super::{Arg, Lang, Rich, broker_names, date, fill, lasted, list, second_of_day, time_of_day};
-use crate::incident::events::{BrokerEvent, Event, events};
+use super::{Arg, Lang, Rich, broker_names, date, duration_from_ms, fill, list, second_of_day, time_of_day};
+use crate::incident::events::{BrokerEvent, IncidentEvent, events};
 use crate::incident::replica::ClusterHealth;
-use crate::incident::report::{Election, Gone, Handover, Id, Outage, Report, Risk, Span};
+use crate::incident::report::{AbsenceReason, ControllerFailover, IncidentReport, IndexedPartition, Outage, Period, Risk, RiskyElection};
 use crate::incident::simulate::Simulation;
-use crate::incident::why::{Cause, Step, step};
-use crate::incident::{Damage, Fault, Incident, Refused};
+use crate::incident::why::{ChangeCause, ExplainedChange, explain_change};
+use crate::incident::{DamageKind, FileDamage, Incident, ReadLogError};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::world::describe;
 use std::collections::BTreeSet;
 
 /// Explains why a log can't be shown.
-pub fn refused(lang: Lang, refused: &Refused) -> String {
+pub fn refused(lang: Lang, refused: &ReadLogError) -> String {
     match (refused, lang) {
-        (Refused::NoLog { files }, Lang::En) => format!(
+        (ReadLogError::NoLog { files }, Lang::En) => format!(
             "found no metadata log in {}, expected the folder `__cluster_metadata-0`, its .log and .checkpoint files, or a dump of them",
             if *files == 1 { "this file".to_owned() } else { format!("these {files} files") }
         ),
-        (Refused::NoLog { files }, Lang::Ko) => format!(
+        (ReadLogError::NoLog { files }, Lang::Ko) => format!(
             "파일 {files}개에 메타데이터 로그가 없습니다. `__cluster_metadata-0` 폴더나 그 안의 .log·.checkpoint 파일, 또는 그 덤프가 필요합니다"
         ),
-        (Refused::Excerpt, _) => lang
+        (ReadLogError::Excerpt, _) => lang
             .pick(
                 "found single lines of a dump, expected the whole output of `kafka-dump-log.sh --cluster-metadata-decoder`: each record builds on the ones before it",
                 "덤프의 일부 행만 있습니다. 레코드는 앞선 상태를 바꾸므로 `kafka-dump-log.sh --cluster-metadata-decoder`의 출력 전체가 필요합니다",
             )
             .to_owned(),
-        (Refused::NoRecords, _) => lang
+        (ReadLogError::NoRecords, _) => lang
             .pick(
                 "found no record that says anything about a cluster; a dump has them only with the option `--cluster-metadata-decoder`",
                 "클러스터에 대한 레코드가 없습니다. 덤프라면 `--cluster-metadata-decoder` 옵션으로 다시 만들어 주세요",
             )
             .to_owned(),
-        (Refused::NoSnapshot { from }, Lang::En) => {
+        (ReadLogError::NoSnapshot { from }, Lang::En) => {
             format!("the log begins at offset {from}, and the snapshot before it is missing: add the .checkpoint files of the folder")
         }
-        (Refused::NoSnapshot { from }, Lang::Ko) => {
+        (ReadLogError::NoSnapshot { from }, Lang::Ko) => {
             format!("로그가 오프셋 {from}에서 시작하는데 그 앞의 스냅샷이 없습니다. 폴더의 .checkpoint 파일도 함께 넣어 주세요")
         }
-        (Refused::Broken(damage), _) => self::damage(lang, damage),
+        (ReadLogError::Broken(damage), _) => self::damage(lang, damage),
     }
 }
 
 /// The error for finding several logs where one is expected.
-pub fn several(lang: Lang, folders: &str, count: usize) -> String {
+pub fn several_logs(lang: Lang, folders: &str, count: usize) -> String {
     match lang {
         Lang::En => format!("found {count} metadata logs, expected one: choose among {folders}"),
         Lang::Ko => format!("메타데이터 로그가 {count}개 있습니다. 하나만 지정해 주세요: {folders}"),
@@ -55,16 +55,16 @@ pub fn several(lang: Lang, folders: &str, count: usize) -> String {
 }
 
 /// Describes where a file is corrupt, and the last record that could be read.
-pub fn damage(lang: Lang, damage: &Damage) -> String {
-    let Damage { file, byte, fault, after } = damage;
+pub fn damage(lang: Lang, damage: &FileDamage) -> String {
+    let FileDamage { file, byte, fault, after } = damage;
     let what = match fault {
-        Fault::CutOff => lang.pick("it is cut off", "파일이 도중에 끊겼습니다"),
-        Fault::Checksum => lang.pick("a checksum is wrong", "체크섬이 맞지 않습니다"),
-        Fault::NoBatch => lang.pick("these bytes are not a record batch", "레코드 배치가 아닌 바이트입니다"),
-        Fault::Compressed => {
+        DamageKind::CutOff => lang.pick("it is cut off", "파일이 도중에 끊겼습니다"),
+        DamageKind::Checksum => lang.pick("a checksum is wrong", "체크섬이 맞지 않습니다"),
+        DamageKind::NoBatch => lang.pick("these bytes are not a record batch", "레코드 배치가 아닌 바이트입니다"),
+        DamageKind::Compressed => {
             lang.pick("a batch is compressed, which a metadata log never is", "메타데이터 로그에는 있을 수 없는 압축된 배치입니다")
         }
-        Fault::Unfinished => lang.pick("the snapshot is incomplete", "스냅샷이 완전하지 않습니다"),
+        DamageKind::Unfinished => lang.pick("the snapshot is incomplete", "스냅샷이 완전하지 않습니다"),
     };
     let last = match (after, lang) {
         (None, _) => String::new(),
@@ -88,11 +88,11 @@ pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String 
 // ---- importing a log
 
 /// The command that copies the log's folder. The host and data directory are placeholders.
-pub const FETCH: &str = "scp -r HOST:/var/lib/kafka/data/__cluster_metadata-0 .";
+pub const FETCH_COMMAND: &str = "scp -r HOST:/var/lib/kafka/data/__cluster_metadata-0 .";
 /// The command that prints a dump.
-pub const DUMP: &str = "kafka-dump-log.sh --cluster-metadata-decoder --files 00000000000000000000.log";
+pub const DUMP_COMMAND: &str = "kafka-dump-log.sh --cluster-metadata-decoder --files 00000000000000000000.log";
 
-pub fn where_it_lies(lang: Lang) -> Rich {
+pub fn log_location(lang: Lang) -> Rich {
     say(
         lang,
         "Copy it from any controller or broker; Kafka can keep running. The folder is in `metadata.log.dir`, or else in the first of `log.dirs`.",
@@ -140,8 +140,8 @@ pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static s
 }
 
 /// An abbreviated list of partitions: `orders-0…5, -8, clicks-2`.
-pub fn partitions(lang: Lang, incident: &Incident, ids: &[Id]) -> String {
-    const MOST: usize = 8;
+pub fn partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition]) -> String {
+    const MAX_ITEMS: usize = 8;
     let (mut pieces, mut counted) = (Vec::new(), 0);
     let mut rest = ids;
     while let Some(&(topic, first)) = rest.first() {
@@ -149,11 +149,11 @@ pub fn partitions(lang: Lang, incident: &Incident, ids: &[Id]) -> String {
         // Two consecutive partitions are listed separately rather than as a range.
         let run = if run < 3 { 1 } else { run };
         let is_same_topic = ids.len() > rest.len() && ids[ids.len() - rest.len() - 1].0 == topic;
-        let name = if is_same_topic { format!("-{first}") } else { incident.name(topic, first) };
+        let name = if is_same_topic { format!("-{first}") } else { incident.partition_name(topic, first) };
         pieces.push(if run > 1 { format!("{name}…{}", first + run as i32 - 1) } else { name });
         counted += run;
         rest = &rest[run..];
-        if pieces.len() == MOST && !rest.is_empty() {
+        if pieces.len() == MAX_ITEMS && !rest.is_empty() {
             return format!("{} {}", list(pieces), more(lang, ids.len() - counted));
         }
     }
@@ -161,20 +161,20 @@ pub fn partitions(lang: Lang, incident: &Incident, ids: &[Id]) -> String {
 }
 
 /// Formats a period with its duration. `from` and `to` are in milliseconds since 1970; the date is repeated only if it differs.
-pub fn when(lang: Lang, from: i64, to: i64) -> String {
+pub fn period(lang: Lang, from: i64, to: i64) -> String {
     let (first, last) = (date(from), date(to));
     if from == to {
         return format!("{first} {} UTC", time_of_day(from));
     }
     let last = if first == last { time_of_day(to) } else { format!("{last} {}", time_of_day(to)) };
-    format!("{first} {}–{last} UTC · {}", time_of_day(from), lasted(to - from, lang))
+    format!("{first} {}–{last} UTC · {}", time_of_day(from), duration_from_ms(to - from, lang))
 }
 
 // ---- simulating the incident
 
 /// Introduces a simulation of the incident, and suggests what to try in it.
 pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
-    let Simulation { time, failing, left_out, .. } = simulation;
+    let Simulation { time, failing, omitted_topics: left_out, .. } = simulation;
     let (time, brokers) = (second_of_day(*time), broker_names(lang, failing));
     let (en, ko) = match failing.len() {
         0 => (
@@ -206,64 +206,70 @@ pub enum Harm {
     /// The last leader came back, so normally nothing is lost.
     Safe,
     Offline,
-    Short,
-    Alone,
-    Away,
+    UnderMinIsr,
+    SingleCopy,
+    BrokerAway,
     Controller,
 }
 
 /// A line of the report, which links to an instant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Line {
+pub struct IncidentLine {
     /// The line's subject: partitions, a broker or a controller.
     pub who: String,
-    pub partitions: Vec<Id>,
+    pub partitions: Vec<IndexedPartition>,
     pub time: i64,
     /// The number of the log's changes that have been applied at the linked instant.
     pub after: usize,
     /// The start and end in milliseconds since 1970, if the line describes a period.
     pub span: Option<(i64, i64)>,
-    pub says: Rich,
+    pub text: Rich,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Section {
+pub struct IncidentSection {
     pub harm: Harm,
     /// The number of partitions, brokers or changes. The title is worded to follow this number.
     pub count: usize,
     pub title: Rich,
-    pub lines: Vec<Line>,
+    pub lines: Vec<IncidentLine>,
     /// The number of lines that were left out.
-    pub left: usize,
+    pub omitted: usize,
 }
 
 /// The maximum number of lines in a section.
-const LINES: usize = 100;
+const MAX_SECTION_LINES: usize = 100;
 
-impl Section {
-    fn new(harm: Harm, count: usize, title: Rich, lines: impl ExactSizeIterator<Item = Line>) -> Section {
-        Section { harm, count, title, left: lines.len().saturating_sub(LINES), lines: lines.take(LINES).collect() }
+impl IncidentSection {
+    fn new(harm: Harm, count: usize, title: Rich, lines: impl ExactSizeIterator<Item = IncidentLine>) -> IncidentSection {
+        IncidentSection {
+            harm,
+            count,
+            title,
+            omitted: lines.len().saturating_sub(MAX_SECTION_LINES),
+            lines: lines.take(MAX_SECTION_LINES).collect(),
+        }
     }
 }
 
 /// The sections of the report, worst first.
-pub fn sections(lang: Lang, incident: &Incident, report: &Report) -> Vec<Section> {
+pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<IncidentSection> {
     let section = |harm, outages: &[Outage], (subject, en, ko), says: &Rich| {
-        let count = counted(outages);
-        let lines = outages.iter().map(|outage| Line {
+        let count = count_partitions(outages);
+        let lines = outages.iter().map(|outage| IncidentLine {
             who: partitions(lang, incident, &outage.partitions),
             partitions: outage.partitions.clone(),
-            says: says.clone(),
+            text: says.clone(),
             ..line(incident, &outage.span)
         });
-        Section::new(harm, count, title(lang, count, subject, en, ko), lines)
+        IncidentSection::new(harm, count, title(lang, count, subject, en, ko), lines)
     };
     let refused = say(lang, "It refused writes with `acks=all`.", "`acks=all` 레코드를 받지 않았습니다.", &[]);
     let were = "partition was|partitions were";
     let offline = (were, "without a leader", "리더가 없던 파티션");
     let short = (were, "under `min.insync.replicas`", "`min.insync.replicas`에 못 미친 파티션");
     // If `server.properties` set a higher minimum, writes with `acks=all` were refused instead, so state the assumption.
-    let (en, ko) = if report.may_be_short {
+    let (en, ko) = if report.may_be_under_min_isr {
         ("ran on one copy, if `min.insync.replicas` was 1", "`min.insync.replicas`가 1이었다면 복제본 하나로 계속 쓴 파티션")
     } else {
         ("ran on one copy: `min.insync.replicas` was 1", "복제본 하나로 계속 쓴 파티션(`min.insync.replicas`=1)")
@@ -271,15 +277,15 @@ pub fn sections(lang: Lang, incident: &Incident, report: &Report) -> Vec<Section
     vec![
         lost(lang, incident, &report.elections),
         section(Harm::Offline, &report.offline, offline, &Rich::default()),
-        section(Harm::Short, &report.short, short, &refused),
+        section(Harm::UnderMinIsr, &report.under_min_isr, short, &refused),
         // This did no harm by itself, but one more failure would have.
-        section(Harm::Alone, &report.alone, ("partition|partitions", en, ko), &Rich::default()),
+        section(Harm::SingleCopy, &report.single_in_sync, ("partition|partitions", en, ko), &Rich::default()),
         away(lang, incident, report),
         controllers(lang, report),
     ]
 }
 
-fn counted(outages: &[Outage]) -> usize {
+fn count_partitions(outages: &[Outage]) -> usize {
     outages.iter().flat_map(|outage| &outage.partitions).collect::<BTreeSet<_>>().len()
 }
 
@@ -291,20 +297,20 @@ fn title(lang: Lang, count: usize, subject: &str, rest: &str, ko: &str) -> Rich 
 }
 
 /// A line that links to the start of a span.
-fn line(incident: &Incident, span: &Span) -> Line {
-    let after = span.began.map_or(incident.given, |moment| incident.batch(moment).end);
-    Line { time: span.from, after, span: Some((span.from, span.to)), ..Line::default() }
+fn line(incident: &Incident, span: &Period) -> IncidentLine {
+    let after = span.began.map_or(incident.initial_moments, |moment| incident.batch(moment).end);
+    IncidentLine { time: span.from, after, span: Some((span.from, span.to)), ..IncidentLine::default() }
 }
 
-fn lost(lang: Lang, incident: &Incident, elections: &[Election]) -> Section {
-    let (mut lines, mut lost, mut safe) = (Vec::new(), BTreeSet::<Id>::new(), BTreeSet::<Id>::new());
-    let line = |election: &Election, who: String, partitions: Vec<Id>, says: Rich| Line {
+fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> IncidentSection {
+    let (mut lines, mut lost, mut safe) = (Vec::new(), BTreeSet::<IndexedPartition>::new(), BTreeSet::<IndexedPartition>::new());
+    let line = |election: &RiskyElection, who: String, partitions: Vec<IndexedPartition>, says: Rich| IncidentLine {
         who,
         partitions,
         time: election.time,
         after: incident.batch(election.moment).end,
         span: None,
-        says,
+        text: says,
     };
     for election in elections {
         let ids = &election.partitions;
@@ -329,16 +335,16 @@ fn lost(lang: Lang, incident: &Incident, elections: &[Election]) -> Section {
         ),
         false => (Harm::Lost, lost.len(), "may have lost acknowledged records", "ack를 받은 레코드가 유실됐을 수 있는 파티션"),
     };
-    let mut section = Section::new(harm, count, title(lang, count, "partition|partitions", en, ko), lines.into_iter());
+    let mut section = IncidentSection::new(harm, count, title(lang, count, "partition|partitions", en, ko), lines.into_iter());
     if let Some(first) = elections.iter().find(|election| election.risk == Risk::Crashed).filter(|_| !safe.is_empty()) {
-        let (who, says) = others(lang, incident, &safe, is_safe);
+        let (who, says) = recovered_partitions(lang, incident, &safe, is_safe);
         section.lines.push(line(first, who, safe, says));
     }
     section
 }
 
 /// Describes which records an unclean election may have lost, and what triggered it.
-fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i64, i64), all: bool) -> Rich {
+fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to): (i64, i64), all: bool) -> Rich {
     let (from, to, leader) = (time_of_day(from), time_of_day(to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
@@ -351,9 +357,9 @@ fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i6
             "%0부터 %1까지 `acks=1`이나 `acks=0`으로 보낸 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다. `acks=all`은 ISR이 모자라 ack를 받을 수 없었습니다.",
         )
     };
-    let cause = election.partitions.first().and_then(|id| step(incident, *id, election.moment)).map(|step| step.cause);
+    let cause = election.partitions.first().and_then(|id| explain_change(incident, *id, election.moment)).map(|step| step.cause);
     let who = match cause {
-        Some(Cause::Ordered) => lang.pick(" This election was started manually.", " 수동으로 실행한 unclean 선출입니다."),
+        Some(ChangeCause::Ordered) => lang.pick(" This election was started manually.", " 수동으로 실행한 unclean 선출입니다."),
         _ => lang.pick(
             " This election was started manually, or `unclean.leader.election.enable` is on.",
             " unclean 선출을 수동으로 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
@@ -363,7 +369,7 @@ fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i6
 }
 
 /// The partitions whose last leader died and came back, and what that means for their records.
-fn others(lang: Lang, incident: &Incident, ids: &[Id], is_all: bool) -> (String, Rich) {
+fn recovered_partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition], is_all: bool) -> (String, Rich) {
     if is_all {
         let says =
             say(lang, "The last leader died, came back and leads again.", "마지막 리더가 죽었다가 돌아와 다시 리더가 되었습니다.", &[]);
@@ -381,13 +387,13 @@ fn others(lang: Lang, incident: &Incident, ids: &[Id], is_all: bool) -> (String,
 }
 
 /// The likely reason why a broker was fenced, given how it left and whether the same process came back.
-fn silent(lang: Lang, gone: Gone, same_process: Option<bool>) -> &'static str {
+fn fencing_cause(lang: Lang, gone: AbsenceReason, same_process: Option<bool>) -> &'static str {
     match (same_process, gone) {
         (Some(true), _) => lang.pick(
             "The same process came back later, so it had been paused or cut off.",
             "나중에 같은 프로세스가 돌아왔으므로, 멈춰 있었거나 네트워크가 끊겼던 것입니다.",
         ),
-        (Some(false), Gone::Fenced) => lang.pick(
+        (Some(false), AbsenceReason::Fenced) => lang.pick(
             "It led nothing, and a new process came back later: it had crashed or shut down cleanly.",
             "리더인 파티션이 없었고 나중에 새 프로세스로 돌아왔습니다. 죽었거나 정상 종료한 것입니다.",
         ),
@@ -395,7 +401,7 @@ fn silent(lang: Lang, gone: Gone, same_process: Option<bool>) -> &'static str {
             "A new process came back later, so it had crashed or been restarted.",
             "나중에 새 프로세스로 돌아왔으므로, 죽었거나 재시작된 것입니다.",
         ),
-        (None, Gone::Fenced) => lang.pick(
+        (None, AbsenceReason::Fenced) => lang.pick(
             "It led nothing: it had crashed, paused, been cut off or shut down cleanly.",
             "리더인 파티션이 없었습니다. 죽었거나, 멈췄거나, 네트워크가 끊겼거나, 정상 종료한 것입니다.",
         ),
@@ -403,45 +409,47 @@ fn silent(lang: Lang, gone: Gone, same_process: Option<bool>) -> &'static str {
     }
 }
 
-fn away(lang: Lang, incident: &Incident, report: &Report) -> Section {
+fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSection {
     let count = report.absences.iter().map(|absence| absence.broker).collect::<BTreeSet<_>>().len();
     let lines = report.absences.iter().map(|absence| {
-        let (en, ko) = match absence.gone {
-            Gone::Silent => ("It sent no heartbeats. ", "하트비트가 끊겼습니다. "),
-            Gone::Fenced => ("", ""),
-            Gone::Stopped => ("It shut down cleanly.", "정상 종료했습니다."),
-            Gone::Restarted => ("A new process started before the session expired.", "세션이 만료되기 전에 새 프로세스가 시작됐습니다."),
-            Gone::Unregistered => ("It was removed from the cluster.", "클러스터에서 제거됐습니다."),
-            Gone::Before => ("It was away when the log began.", "로그가 시작될 때 이미 없었습니다."),
+        let (en, ko) = match absence.reason {
+            AbsenceReason::Silent => ("It sent no heartbeats. ", "하트비트가 끊겼습니다. "),
+            AbsenceReason::Fenced => ("", ""),
+            AbsenceReason::Stopped => ("It shut down cleanly.", "정상 종료했습니다."),
+            AbsenceReason::Restarted => {
+                ("A new process started before the session expired.", "세션이 만료되기 전에 새 프로세스가 시작됐습니다.")
+            }
+            AbsenceReason::Unregistered => ("It was removed from the cluster.", "클러스터에서 제거됐습니다."),
+            AbsenceReason::Before => ("It was away when the log began.", "로그가 시작될 때 이미 없었습니다."),
         };
-        let cause = match absence.gone {
-            Gone::Silent | Gone::Fenced => silent(lang, absence.gone, absence.same_process),
+        let cause = match absence.reason {
+            AbsenceReason::Silent | AbsenceReason::Fenced => fencing_cause(lang, absence.reason, absence.same_process),
             _ => "",
         };
-        let still = absence.same_process.is_none() && absence.gone != Gone::Unregistered;
+        let still = absence.same_process.is_none() && absence.reason != AbsenceReason::Unregistered;
         let ending = if still { lang.pick(" It has not come back.", " 아직 돌아오지 않았습니다.") } else { "" };
         let says = Rich::plain(&(lang.pick(en, ko).to_owned() + cause + ending));
-        Line { who: format!("broker-{}", absence.broker), says, ..line(incident, &absence.span) }
+        IncidentLine { who: format!("broker-{}", absence.broker), text: says, ..line(incident, &absence.span) }
     });
     let title = title(lang, count, "broker was|brokers were", "away", "이탈한 브로커");
-    let mut section = Section::new(Harm::Away, count, title, lines);
-    section.lines.extend(report.dark.iter().take(LINES).map(|span| Line {
+    let mut section = IncidentSection::new(Harm::BrokerAway, count, title, lines);
+    section.lines.extend(report.total_outages.iter().take(MAX_SECTION_LINES).map(|span| IncidentLine {
         who: lang.pick("all brokers", "모든 브로커").to_owned(),
-        says: Rich::plain(lang.pick("No broker was left.", "남은 브로커가 없었습니다.")),
+        text: Rich::plain(lang.pick("No broker was left.", "남은 브로커가 없었습니다.")),
         ..line(incident, span)
     }));
     section
 }
 
 /// A gap this long without a controller can hide broker failures. An active controller writes every half second.
-const LONG_SILENCE: i64 = 2_000;
+const LONG_CONTROLLER_GAP_MS: i64 = 2_000;
 
-fn controllers(lang: Lang, report: &Report) -> Section {
-    let line = |handover: &Handover| {
+fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
+    let line = |handover: &ControllerFailover| {
         let (one, other) = (format!("controller-{}", handover.from), format!("controller-{}", handover.to));
         let silence = handover.silent_since.map(|from| (from, handover.time));
         let silent_for = silence.map_or(0, |(from, to)| to - from);
-        let length = lasted(silent_for, lang);
+        let length = duration_from_ms(silent_for, lang);
         let args = [Arg::Name(&one), Arg::Name(&other), Arg::Text(&length)];
         let mut says = match handover.from == handover.to {
             true => lang.pick("%0 was elected again.", "%0|이 다시 선출됐습니다."),
@@ -451,26 +459,26 @@ fn controllers(lang: Lang, report: &Report) -> Section {
         if silence.is_some() {
             says += lang.pick(" No controller made a decision for %2.", " %2 동안 컨트롤러가 아무 결정도 내리지 않았습니다.");
         }
-        if silent_for >= LONG_SILENCE {
+        if silent_for >= LONG_CONTROLLER_GAP_MS {
             says += lang.pick(" Any failure in that time was noticed only later.", " 그동안 일어난 장애는 나중에야 감지됐습니다.");
         }
         let (time, says) = (handover.silent_since.unwrap_or(handover.time), fill(&says, &args));
-        Line { who: other.clone(), partitions: Vec::new(), time, after: handover.moment + 1, span: silence, says }
+        IncidentLine { who: other.clone(), partitions: Vec::new(), time, after: handover.moment + 1, span: silence, text: says }
     };
-    let count = report.handovers.len();
+    let count = report.controller_failovers.len();
     let title = title(lang, count, "change|changes", "of the active controller", "활성 컨트롤러가 바뀐 횟수");
-    Section::new(Harm::Controller, count, title, report.handovers.iter().map(line))
+    IncidentSection::new(Harm::Controller, count, title, report.controller_failovers.iter().map(line))
 }
 
 /// Notes on the report's assumptions and on what the log can't show.
-pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
+pub fn notes(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<Rich> {
     let mut notes = Vec::new();
     for (rack, brokers) in &report.racks {
         let args = [Arg::Name(rack), Arg::Name(&broker_names(lang, brokers))];
         notes.push(say(lang, "All of rack %0 was away at once: %1.", "랙 %0 전체가 동시에 없었습니다: %1.", &args));
     }
-    if !report.brittle.is_empty() {
-        let args = [Arg::Code(&list(&report.brittle))];
+    if !report.topics_needing_all_replicas.is_empty() {
+        let args = [Arg::Code(&list(&report.topics_needing_all_replicas))];
         notes.push(say(
             lang,
             "`min.insync.replicas` equals the number of replicas: %0. If any of their brokers fails, writes with `acks=all` stop.",
@@ -478,7 +486,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
             &args,
         ));
     }
-    if report.absences.iter().any(|absence| absence.gone == Gone::Silent) {
+    if report.absences.iter().any(|absence| absence.reason == AbsenceReason::Silent) {
         notes.push(say(
             lang,
             "With `acks=1`, records that were not yet copied from a dead leader are lost whenever another broker takes over.",
@@ -525,7 +533,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
 // ---- what happened
 
 /// Short phrases that describe an event, most important first.
-pub fn event(lang: Lang, incident: &Incident, event: &Event) -> Vec<String> {
+pub fn event(lang: Lang, incident: &Incident, event: &IncidentEvent) -> Vec<String> {
     let counts = &event.counts;
     let count = |count: usize, one: &'static str, many: &'static str, ko: &'static str| {
         (count > 0).then(|| say(lang, if count == 1 { one } else { many }, ko, &[Arg::Text(&count)]).text())
@@ -579,15 +587,15 @@ pub fn event(lang: Lang, incident: &Incident, event: &Event) -> Vec<String> {
 
 /// The brokers' names, or only their number if there are many.
 fn few_brokers(lang: Lang, ids: &[i32]) -> String {
-    const FEW: usize = 4;
+    const MAX_NAMED: usize = 4;
     match ids.len() {
-        0..=FEW => broker_names(lang, ids),
+        0..=MAX_NAMED => broker_names(lang, ids),
         count => say(lang, "%0 brokers", "브로커 %0대", &[Arg::Text(&count)]).text(),
     }
 }
 
 /// An event in two or three words.
-pub fn event_title(lang: Lang, event: &Event) -> String {
+pub fn event_title(lang: Lang, event: &IncidentEvent) -> String {
     let broker = |is: BrokerEvent| event.brokers.iter().find(|(_, event, _)| *event == is).map(|(id, ..)| [Arg::Text(id)]);
     let of = |is: BrokerEvent, en: &'static str, ko: &'static str| broker(is).map(|id| say(lang, en, ko, &id).text());
     let counts = &event.counts;
@@ -606,7 +614,7 @@ pub fn event_title(lang: Lang, event: &Event) -> String {
 }
 
 /// Summarizes the cluster's health.
-pub fn standing(lang: Lang, standing: &ClusterHealth) -> Rich {
+pub fn health_summary(lang: Lang, standing: &ClusterHealth) -> Rich {
     let ClusterHealth { partitions, without_leader, under_min_isr, under_replicated, active_brokers } = *standing;
     let count = [without_leader, under_min_isr, under_replicated].into_iter().find(|count| *count > 0).unwrap_or(0);
     let args = [Arg::Text(&count), Arg::Text(&partitions)];
@@ -643,102 +651,102 @@ pub fn state(lang: Lang, state: &PartitionRegistration) -> String {
 }
 
 /// Why a partition changed. Where the log allows two causes, both are named.
-pub fn cause(lang: Lang, step: &Step) -> Rich {
+pub fn cause(lang: Lang, step: &ExplainedChange) -> Rich {
     let leader = [Arg::Broker(step.after.leader)];
     let isr_before = step.before.as_ref().map_or(&[][..], |before| &before.isr);
     let changed = |from: &[i32], to: &[i32]| Vec::from_iter(from.iter().filter(|id| !to.contains(id)).copied());
     let (out, into) = (changed(isr_before, &step.after.isr), changed(&step.after.isr, isr_before));
     let replicas = [Arg::Ids(&step.after.replicas)];
     match step.cause {
-        Cause::Created => say(lang, "The partition is created.", "파티션이 생성됩니다.", &[]),
-        Cause::Fenced(id, gone, same_process) => {
+        ChangeCause::Created => say(lang, "The partition is created.", "파티션이 생성됩니다.", &[]),
+        ChangeCause::Fenced(id, gone, same_process) => {
             let what = match gone {
-                Gone::Fenced => lang.pick("%0 is fenced. ", "%0|이 차단됩니다. "),
+                AbsenceReason::Fenced => lang.pick("%0 is fenced. ", "%0|이 차단됩니다. "),
                 _ => lang.pick("%0 is fenced: its session expired. ", "%0의 세션이 만료되어 차단됩니다. "),
             };
-            fill(&(what.to_owned() + silent(lang, gone, same_process)), &[Arg::Broker(id)])
+            fill(&(what.to_owned() + fencing_cause(lang, gone, same_process)), &[Arg::Broker(id)])
         }
-        Cause::Stopped(id) => say(lang, "%0 shuts down cleanly.", "%0|이 정상 종료합니다.", &[Arg::Broker(id)]),
-        Cause::Registered(id) => say(
+        ChangeCause::Stopped(id) => say(lang, "%0 shuts down cleanly.", "%0|이 정상 종료합니다.", &[Arg::Broker(id)]),
+        ChangeCause::Registered(id) => say(
             lang,
             "A new process of %0 registers. The old one did not shut down cleanly, so records may be missing from its disk.",
             "%0의 새 프로세스가 등록됩니다. 이전 프로세스가 정상 종료하지 않아 디스크에 없는 레코드가 있을 수 있습니다.",
             &[Arg::Broker(id)],
         ),
-        Cause::Unregistered(id) => say(lang, "%0 is removed from the cluster.", "%0|이 클러스터에서 제거됩니다.", &[Arg::Broker(id)]),
-        Cause::Directory(id) => say(lang, "A log directory of %0 fails.", "%0의 로그 디렉터리가 고장 납니다.", &[Arg::Broker(id)]),
-        Cause::Back(id) if step.after.leader == id => {
+        ChangeCause::Unregistered(id) => say(lang, "%0 is removed from the cluster.", "%0|이 클러스터에서 제거됩니다.", &[Arg::Broker(id)]),
+        ChangeCause::Directory(id) => say(lang, "A log directory of %0 fails.", "%0의 로그 디렉터리가 고장 납니다.", &[Arg::Broker(id)]),
+        ChangeCause::Back(id) if step.after.leader == id => {
             say(lang, "%0 is back, and leads.", "%0|이 돌아와 리더가 됩니다.", &[Arg::Broker(id)])
         }
-        Cause::Back(id) if step.after.isr.contains(&id) => say(lang, "%0 is back.", "%0|이 돌아옵니다.", &[Arg::Broker(id)]),
-        Cause::Back(id) => say(lang, "%0 is back, but out of sync.", "%0|이 돌아오지만 ISR에는 없습니다.", &[Arg::Broker(id)]),
-        Cause::Ordered => say(
+        ChangeCause::Back(id) if step.after.isr.contains(&id) => say(lang, "%0 is back.", "%0|이 돌아옵니다.", &[Arg::Broker(id)]),
+        ChangeCause::Back(id) => say(lang, "%0 is back, but out of sync.", "%0|이 돌아오지만 ISR에는 없습니다.", &[Arg::Broker(id)]),
+        ChangeCause::Ordered => say(
             lang,
             "**An unclean election is started manually**, and %0 leads without the latest records. No setting caused this: another partition in the same state got no leader.",
             "**unclean 선출이 수동으로 실행되어** %0|이 최신 레코드 없이 리더가 됩니다. 설정 때문은 아닙니다. 같은 처지의 다른 파티션에는 리더가 생기지 않았습니다.",
             &leader,
         ),
-        Cause::Unclean => say(
+        ChangeCause::Unclean => say(
             lang,
             "**An unclean election**: %0 leads without the latest records. It was started manually, or `unclean.leader.election.enable` is on.",
             "**unclean 선출**: %0|이 최신 레코드 없이 리더가 됩니다. 수동으로 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
             &leader,
         ),
-        Cause::Preferred => say(
+        ChangeCause::Preferred => say(
             lang,
             "%0, the preferred replica, leads again. The controller balanced the leaders, or the election was started manually.",
             "선호 리더 %0|이 다시 리더가 됩니다. 컨트롤러가 리더를 재조정했거나 선출을 수동으로 실행했습니다.",
             &leader,
         ),
-        Cause::Reassigning => say(lang, "A reassignment starts: replicas %0.", "재할당이 시작됩니다. 복제본 %0.", &replicas),
-        Cause::Reassigned => say(lang, "The reassignment is complete: replicas %0.", "재할당이 끝났습니다. 복제본 %0.", &replicas),
-        Cause::Cancelled => say(lang, "The reassignment is cancelled: replicas %0.", "재할당이 취소됩니다. 복제본 %0.", &replicas),
-        Cause::FellBehind => say(
+        ChangeCause::Reassigning => say(lang, "A reassignment starts: replicas %0.", "재할당이 시작됩니다. 복제본 %0.", &replicas),
+        ChangeCause::Reassigned => say(lang, "The reassignment is complete: replicas %0.", "재할당이 끝났습니다. 복제본 %0.", &replicas),
+        ChangeCause::Cancelled => say(lang, "The reassignment is cancelled: replicas %0.", "재할당이 취소됩니다. 복제본 %0.", &replicas),
+        ChangeCause::FellBehind => say(
             lang,
             "%0 leaves the ISR: it was behind for `replica.lag.time.max.ms`, because it was slow or cut off from the leader.",
             "%0|이 ISR에서 빠집니다. 느리거나 리더와 끊겨 `replica.lag.time.max.ms` 동안 뒤처졌습니다.",
             &[Arg::Ids(&out)],
         ),
-        Cause::CaughtUp => say(lang, "%0 has caught up and joins the ISR.", "%0|이 따라잡아 ISR에 들어옵니다.", &[Arg::Ids(&into)]),
-        Cause::Configured => say(lang, "A configuration changes, so the ELR is emptied.", "설정이 바뀌어 ELR이 비워집니다.", &[]),
-        Cause::Other => say(lang, "The controller changes the partition.", "컨트롤러가 파티션을 변경합니다.", &[]),
+        ChangeCause::CaughtUp => say(lang, "%0 has caught up and joins the ISR.", "%0|이 따라잡아 ISR에 들어옵니다.", &[Arg::Ids(&into)]),
+        ChangeCause::Configured => say(lang, "A configuration changes, so the ELR is emptied.", "설정이 바뀌어 ELR이 비워집니다.", &[]),
+        ChangeCause::Other => say(lang, "The controller changes the partition.", "컨트롤러가 파티션을 변경합니다.", &[]),
     }
 }
 
 // ---- for the post-mortem
 
 /// The maximum number of events in the Markdown report.
-const EVENTS: usize = 500;
+const MAX_MARKDOWN_EVENTS: usize = 500;
 
 /// The report and everything that happened, as Markdown.
-pub fn markdown(lang: Lang, incident: &Incident, report: &Report) -> String {
+pub fn markdown(lang: Lang, incident: &Incident, report: &IncidentReport) -> String {
     let mut text = format!("# {}\n\n", lang.pick("Incident report", "장애 보고서"));
     let sections = sections(lang, incident, report);
     if let Some((from, to)) = extent(&sections) {
-        text += &format!("{}\n", when(lang, from, to));
+        text += &format!("{}\n", period(lang, from, to));
     } else {
-        text += &format!("{}\n{}\n", quiet(lang), when(lang, incident.times.0, incident.times.1));
+        text += &format!("{}\n{}\n", quiet(lang), period(lang, incident.times.0, incident.times.1));
     }
     for section in sections.iter().filter(|section| !section.lines.is_empty()) {
         text += &format!("\n## {}\n\n", heading(lang, section));
         for line in &section.lines {
-            let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", lasted(to - from, lang)));
-            let says = line.says.markdown();
+            let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", duration_from_ms(to - from, lang)));
+            let says = line.text.markdown();
             let colon = if says.is_empty() { "" } else { ": " };
             text += &format!("- {}{length}: **{}**{colon}{says}\n", time_of_day(line.time), line.who);
         }
-        if section.left > 0 {
-            text += &format!("- {}\n", more(lang, section.left));
+        if section.omitted > 0 {
+            text += &format!("- {}\n", more(lang, section.omitted));
         }
     }
     text += &format!("\n## {}\n\n", lang.pick("What happened", "일어난 일"));
     let mut last: Option<i64> = None;
     let told = events(incident);
-    let left = told.len().saturating_sub(EVENTS);
-    for told in told.iter().take(EVENTS) {
+    let left = told.len().saturating_sub(MAX_MARKDOWN_EVENTS);
+    for told in told.iter().take(MAX_MARKDOWN_EVENTS) {
         let quiet = last.map(|last| told.times.0 - last).filter(|quiet| *quiet >= 3_600_000);
         if let Some(quiet) = quiet {
-            let length = lasted(quiet, lang);
+            let length = duration_from_ms(quiet, lang);
             text += &format!("- {}\n", say(lang, "no changes for %0", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
         }
         last = Some(told.times.1);
@@ -755,7 +763,7 @@ pub fn markdown(lang: Lang, incident: &Incident, report: &Report) -> String {
 }
 
 /// The title of a section with its count.
-pub fn heading(lang: Lang, section: &Section) -> String {
+pub fn heading(lang: Lang, section: &IncidentSection) -> String {
     match lang {
         Lang::En => format!("{} {}", section.count, section.title.markdown()),
         Lang::Ko => format!("{}: {}", section.title.markdown(), section.count),
@@ -763,7 +771,7 @@ pub fn heading(lang: Lang, section: &Section) -> String {
 }
 
 /// The period from the start of the first problem to the end of the last.
-pub fn extent(sections: &[Section]) -> Option<(i64, i64)> {
+pub fn extent(sections: &[IncidentSection]) -> Option<(i64, i64)> {
     let lines = || sections.iter().flat_map(|section| &section.lines);
     let from = lines().map(|line| line.time).min()?;
     Some((from, lines().map(|line| line.span.map_or(line.time, |(_, to)| to)).max()?))

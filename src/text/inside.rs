@@ -6,9 +6,11 @@ use super::{Lang, clock, record, span};
 use crate::kafka::clients::producer::BatchState;
 use crate::kafka::fact::ShareChange;
 use crate::kafka::record::share::RecordState;
-use crate::scene::inside::producer::{Batch, Connection, Life, Row, Timer};
-use crate::scene::inside::share::{Cell, Member, Partition, Story};
-use crate::scene::inside::transaction::{Instance, Reader, State, Transaction, TransactionInside, Writers};
+use crate::scene::inside::producer::{BatchLifecycle, BatchTimer, BatchView, ConnectionView, PartitionBatches};
+use crate::scene::inside::share::{DeliveryHistory, ShareCell, ShareMemberView, SharePartitionView};
+use crate::scene::inside::transaction::{
+    PartitionReader, ProducerInstance, TransactionInside, TransactionPhase, TransactionSpan, TransactionalIdHistory,
+};
 use crate::sim::EPOCH;
 
 /// The producer id and epoch.
@@ -52,7 +54,7 @@ pub fn other_partitions(lang: Lang, count: i64) -> String {
 }
 
 /// The accessible name of a partition's row of batches.
-pub fn batches(lang: Lang, row: &Row) -> String {
+pub fn batches(lang: Lang, row: &PartitionBatches) -> String {
     let count =
         |is: fn(BatchState) -> bool| row.batches.iter().filter(|batch| is(batch.state)).map(|batch| batch.records.len()).sum::<usize>();
     say(
@@ -84,7 +86,7 @@ pub fn batch_state(lang: Lang, state: BatchState) -> &'static str {
 }
 
 /// The accessible name of a batch.
-pub fn batch(lang: Lang, batch: &Batch) -> String {
+pub fn batch(lang: Lang, batch: &BatchView) -> String {
     let number = |at: Option<&(_, Option<i32>)>| at.and_then(|(_, number)| *number).map(i64::from);
     let state = batch_state(lang, batch.state);
     let (count, state) = (Arg::Text(&batch.records.len()), Arg::Text(&state));
@@ -95,7 +97,7 @@ pub fn batch(lang: Lang, batch: &Batch) -> String {
 }
 
 /// The accessible name of a connection, with its requests in flight.
-pub fn connection(lang: Lang, connection: &Connection, slots: usize) -> String {
+pub fn connection(lang: Lang, connection: &ConnectionView, slots: usize) -> String {
     let taken = connection.requests.len() + connection.others;
     say(
         lang,
@@ -107,7 +109,7 @@ pub fn connection(lang: Lang, connection: &Connection, slots: usize) -> String {
 }
 
 /// The accessible name of a batch's timer. `left` is its remaining time in microseconds, if it is running.
-pub fn timer(lang: Lang, timer: &Timer, left: Option<i64>) -> String {
+pub fn timer(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String {
     let args = [Arg::Text(&timer.name), Arg::Text(&span(lang, timer.length)), Arg::Text(&span(lang, left.unwrap_or(0)))];
     match left {
         Some(_) => say(lang, "%0 of %1: %2 left", "%0 %1: %2 남음", &args),
@@ -117,7 +119,7 @@ pub fn timer(lang: Lang, timer: &Timer, left: Option<i64>) -> String {
 }
 
 /// A headline and a reason that describe the state of the selected batch.
-pub fn life(lang: Lang, life: &Life) -> (Rich, Rich) {
+pub fn batch_status(lang: Lang, life: &BatchLifecycle) -> (Rich, Rich) {
     let timer = match life.state {
         BatchState::Filling => "linger.ms",
         BatchState::Retrying => "retry.backoff.ms",
@@ -169,19 +171,19 @@ pub fn life(lang: Lang, life: &Life) -> (Rich, Rich) {
 // ---- transactions
 
 /// The label on a transaction's bar.
-pub fn transaction_state(lang: Lang, state: State) -> &'static str {
+pub fn transaction_state(lang: Lang, state: TransactionPhase) -> &'static str {
     match state {
-        State::Open => lang.pick("open: may still be aborted", "진행 중: 아직 중단될 수 있음"),
-        State::Prepared { commit: true } => lang.pick("prepared to commit", "커밋 준비"),
-        State::Prepared { commit: false } => lang.pick("prepared to abort", "중단 준비"),
-        State::Committed => lang.pick("committed", "커밋됨"),
-        State::Aborted => lang.pick("aborted", "중단됨"),
+        TransactionPhase::Open => lang.pick("open: may still be aborted", "진행 중: 아직 중단될 수 있음"),
+        TransactionPhase::Prepared { commit: true } => lang.pick("prepared to commit", "커밋 준비"),
+        TransactionPhase::Prepared { commit: false } => lang.pick("prepared to abort", "중단 준비"),
+        TransactionPhase::Committed => lang.pick("committed", "커밋됨"),
+        TransactionPhase::Aborted => lang.pick("aborted", "중단됨"),
     }
 }
 
 /// The accessible name of a transactional id's row.
-pub fn transactions(lang: Lang, id: &str, transactions: &[Transaction]) -> String {
-    let one = |one: &Transaction| format!("{} {}–{}", transaction_state(lang, one.state), one.first_offset, one.last_offset);
+pub fn transactions(lang: Lang, id: &str, transactions: &[TransactionSpan]) -> String {
+    let one = |one: &TransactionSpan| format!("{} {}–{}", transaction_state(lang, one.state), one.first_offset, one.last_offset);
     format!("{id}: {}", list(transactions.iter().map(one)))
 }
 
@@ -193,9 +195,9 @@ pub fn log(lang: Lang, view: &TransactionInside) -> String {
 }
 
 /// The accessible name of a consumer's row.
-pub fn reader(lang: Lang, reader: &Reader) -> String {
+pub fn reader(lang: Lang, reader: &PartitionReader) -> String {
     let next = reader.next.map_or_else(|| "–".to_owned(), |next| next.to_string());
-    let isolation = if reader.committed { "read_committed" } else { "read_uncommitted" };
+    let isolation = if reader.reads_committed { "read_committed" } else { "read_uncommitted" };
     say(
         lang,
         "%0, %1: next offset %2, %3 offsets hidden from it",
@@ -206,9 +208,9 @@ pub fn reader(lang: Lang, reader: &Reader) -> String {
 }
 
 /// Explains what `read_committed` can't see yet, and which transaction is the cause.
-pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
+pub fn visibility_summary(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
     let partition = Arg::Code(&view.partition);
-    let Some(holds) = &view.holds else {
+    let Some(holds) = &view.blocking else {
         let (en, ko) = match view.rows.is_empty() {
             true => (["This part of %0 has no transactions.", ""], ["%0의 이 구간에는 트랜잭션이 없습니다.", ""]),
             false => (
@@ -244,7 +246,7 @@ pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
 }
 
 /// The accessible name of a producer instance's row.
-pub fn instance(lang: Lang, name: &str, instance: &Instance) -> String {
+pub fn instance(lang: Lang, name: &str, instance: &ProducerInstance) -> String {
     let epoch = Arg::Text(&instance.epochs.last().map_or(-1, |(_, epoch)| i64::from(*epoch)));
     match instance.fenced_at {
         Some(_) => say(lang, "%0: epoch %1, fenced by a newer epoch", "%0: 에포크 %1, 더 높은 에포크에 차단됨", &[Arg::Text(&name), epoch]),
@@ -254,7 +256,7 @@ pub fn instance(lang: Lang, name: &str, instance: &Instance) -> String {
 }
 
 /// The accessible name of the coordinator's row.
-pub fn transaction_coordinator(lang: Lang, writers: &Writers) -> String {
+pub fn transaction_coordinator(lang: Lang, writers: &TransactionalIdHistory) -> String {
     let state = writers.changes.last().map_or("–", |(_, state, _)| state.name());
     say(
         lang,
@@ -288,7 +290,7 @@ pub fn record_state(lang: Lang, state: Option<RecordState>) -> &'static str {
 }
 
 /// The accessible name of a record.
-pub fn shared_record(lang: Lang, cell: &Cell, limit: i32) -> String {
+pub fn shared_record(lang: Lang, cell: &ShareCell, limit: i32) -> String {
     say(
         lang,
         "%0, %1, delivered %2 of at most %3 times",
@@ -299,7 +301,7 @@ pub fn shared_record(lang: Lang, cell: &Cell, limit: i32) -> String {
 }
 
 /// The accessible name of a partition's row of records.
-pub fn shared_log(lang: Lang, partition: &Partition) -> String {
+pub fn shared_log(lang: Lang, partition: &SharePartitionView) -> String {
     let count = |state| partition.cells.iter().filter(|cell| cell.state == Some(state)).count();
     say(
         lang,
@@ -317,7 +319,7 @@ pub fn shared_log(lang: Lang, partition: &Partition) -> String {
 }
 
 /// The accessible name of a member's row.
-pub fn shared_member(lang: Lang, member: &Member) -> String {
+pub fn shared_member(lang: Lang, member: &ShareMemberView) -> String {
     let count: i64 = member.holds.iter().map(|held| held.last - held.first + 1).sum();
     let left = member.holds.iter().map(|held| held.left).min();
     match left {
@@ -374,7 +376,7 @@ pub fn deliveries(lang: Lang, member: &str, count: i64) -> String {
 }
 
 /// Describes a share group record's current state, and what happens to it next.
-pub fn shared_now(lang: Lang, story: &Story, limit: i32) -> (Rich, Rich) {
+pub fn shared_record_status(lang: Lang, story: &DeliveryHistory, limit: i32) -> (Rich, Rich) {
     let count = story.deliveries.last().map_or(0, |last| last.number);
     let ended = story.deliveries.last().and_then(|last| last.ended).map(|(_, change)| delivery_end(lang, change));
     let (last, ko_last) = match ended {

@@ -17,7 +17,7 @@ pub enum Particle {
 
 /// The last sound of a word, as far as particles depend on it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Ending {
+enum FinalSound {
     Vowel,
     Rieul,
     Consonant,
@@ -33,41 +33,41 @@ pub fn particle(word: &str, which: Particle) -> &'static str {
         Particle::To => ("으로", "로"),
     };
     match ending(word) {
-        Ending::Vowel => after_vowel,
-        Ending::Rieul if which == Particle::To => after_vowel,
+        FinalSound::Vowel => after_vowel,
+        FinalSound::Rieul if which == Particle::To => after_vowel,
         _ => after_consonant,
     }
 }
 
-fn ending(word: &str) -> Ending {
+fn ending(word: &str) -> FinalSound {
     let is_sound = |c: &char| matches!(c, '0'..='9' | 'A'..='Z' | 'a'..='z' | 'À'..='Ö' | 'Ø'..='ö' | 'ø'..='ɏ' | '가'..='힣');
     let mut sounds = word.chars().rev().filter(is_sound);
-    let Some(last) = sounds.next() else { return Ending::Vowel };
+    let Some(last) = sounds.next() else { return FinalSound::Vowel };
     match last {
         '가'..='힣' => match (last as u32 - '가' as u32) % 28 {
-            0 => Ending::Vowel,
-            8 => Ending::Rieul,
-            _ => Ending::Consonant,
+            0 => FinalSound::Vowel,
+            8 => FinalSound::Rieul,
+            _ => FinalSound::Consonant,
         },
         // 영 일 이 삼 사 오 육 칠 팔 구. Round numbers end in 십, 백 or 천: consonants, like 영.
-        '1' | '7' | '8' => Ending::Rieul,
-        '0' | '3' | '6' => Ending::Consonant,
-        '2' | '4' | '5' | '9' => Ending::Vowel,
+        '1' | '7' | '8' => FinalSound::Rieul,
+        '0' | '3' | '6' => FinalSound::Consonant,
+        '2' | '4' | '5' | '9' => FinalSound::Vowel,
         _ => latin(last, sounds.next()),
     }
 }
 
 /// The final sound of a Latin name as it is read aloud: abbreviations letter by letter (ISR, 아이에스알), anything else as a loanword (topic,
 /// 토픽).
-fn latin(last: char, before: Option<char>) -> Ending {
+fn latin(last: char, before: Option<char>) -> FinalSound {
     let spelled = last.is_ascii_uppercase() || !before.is_some_and(|c| c.is_ascii_alphabetic());
     match last.to_ascii_lowercase() {
-        'l' => Ending::Rieul,
-        'r' if spelled => Ending::Rieul,
-        'm' | 'n' => Ending::Consonant,
-        'p' | 't' | 'k' | 'c' | 'b' if !spelled && before.is_some_and(|c| "aeiou".contains(c)) => Ending::Consonant,
-        'k' if !spelled && before == Some('c') => Ending::Consonant,
-        'g' if !spelled && before == Some('n') => Ending::Consonant,
-        _ => Ending::Vowel,
+        'l' => FinalSound::Rieul,
+        'r' if spelled => FinalSound::Rieul,
+        'm' | 'n' => FinalSound::Consonant,
+        'p' | 't' | 'k' | 'c' | 'b' if !spelled && before.is_some_and(|c| "aeiou".contains(c)) => FinalSound::Consonant,
+        'k' if !spelled && before == Some('c') => FinalSound::Consonant,
+        'g' if !spelled && before == Some('n') => FinalSound::Consonant,
+        _ => FinalSound::Vowel,
     }
 }

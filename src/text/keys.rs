@@ -2,10 +2,10 @@
 
 use super::say::say;
 use super::{Arg, Lang, Rich};
-use crate::scene::inside::keys::{KeyClient, KeyRow, Keys, Moved, Placed};
+use crate::scene::inside::keys::{KeyClient, KeyCounts, KeyMovement, KeyPlacement, KeyRow};
 
 /// How many keys two clients send to different partitions.
-pub fn differ(lang: Lang, placed: &Placed) -> Rich {
+pub fn differ(lang: Lang, placed: &KeyPlacement) -> Rich {
     let args = [Arg::Name(&placed.differ), Arg::Name(&placed.places.len())];
     match placed.differ {
         0 => say(lang, "**Both clients agree** on all %1 key|s.", "**두 클라이언트가** 키 %1개를 모두 같은 파티션으로 보냅니다.", &args),
@@ -19,7 +19,7 @@ pub fn differ(lang: Lang, placed: &Placed) -> Rich {
 }
 
 /// The number of records and keys, as in `262 records, 40 keys`, and how many lines were left out.
-pub fn counted(lang: Lang, keys: &Keys) -> String {
+pub fn counted(lang: Lang, keys: &KeyCounts) -> String {
     let args = [Arg::Text(&keys.records), Arg::Text(&keys.rows.len()), Arg::Text(&keys.left_out)];
     match keys.left_out {
         0 => say(lang, "%0 record|s, %1 key|s", "레코드 %0개, 키 %1개", &args),
@@ -56,7 +56,7 @@ pub fn row(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2],
 }
 
 /// What happens to the keys when partitions are added.
-pub fn moved(lang: Lang, moved: &Moved) -> Rich {
+pub fn moved(lang: Lang, moved: &KeyMovement) -> Rich {
     let all: usize = moved.flows.iter().map(|(.., count)| count).sum();
     let args = [Arg::Name(&moved.moved), Arg::Name(&all)];
     match moved.moved {
@@ -84,7 +84,7 @@ pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
 }
 
 /// How to make librdkafka's clients agree with Java's.
-pub fn cure(lang: Lang) -> Rich {
+pub fn partitioner_fix(lang: Lang) -> Rich {
     say(
         lang,
         "Set `partitioner=murmur2_random` in every librdkafka client. This affects new records; old ones stay where they are.",

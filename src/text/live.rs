@@ -19,7 +19,7 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
 }
 
 /// Says that a simulated branch doesn't affect the live cluster.
-pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
+pub fn live_unaffected(lang: Lang, address: &str) -> Rich {
     say(
         lang,
         "Nothing here reaches your applications. Their cluster keeps running at %0.",
@@ -29,12 +29,12 @@ pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
 }
 
 /// The headline for when the server has stopped or is unreachable.
-pub fn not_heard(lang: Lang, address: &str) -> String {
+pub fn server_unreachable(lang: Lang, address: &str) -> String {
     say(lang, "The cluster at %0 is not responding.", "%0 클러스터가 응답하지 않습니다.", &[Arg::Text(&address)]).text()
 }
 
 /// Says which instant the page shows while the server is unreachable.
-pub fn heard_until(lang: Lang, clock: &str) -> Rich {
+pub fn last_received_at(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
         "You see it as it was at %0. If it has stopped, start it again; this page reconnects automatically.",
@@ -70,7 +70,7 @@ pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
 }
 
 /// Explains how to inject faults that affect an application.
-pub fn break_under_application(lang: Lang) -> Rich {
+pub fn fault_injection_hint(lang: Lang) -> Rich {
     say(
         lang,
         "Click a power button or a link. To affect only one client, name it: %0",
@@ -80,7 +80,7 @@ pub fn break_under_application(lang: Lang) -> Rich {
 }
 
 /// Explains where to get the program that runs a cluster for applications.
-pub fn where_the_program_is(lang: Lang) -> Rich {
+pub fn download_hint(lang: Lang) -> Rich {
     say(
         lang,
         "Download the program from the project's releases, or build and start it from source with %0.",

@@ -6,9 +6,9 @@ use super::time::clock;
 use super::{Arg, Lang, Rich};
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
-use crate::scene::inside::members::{Glance, LATELY, MembersInside, Tile};
+use crate::scene::inside::members::{LAG_WINDOW_DURATION, MemberCategory, MemberTile, MembersInside};
 use crate::sim::{EPOCH, NodeId, SECOND};
-use crate::world::account::Again;
+use crate::world::account::Reread;
 use std::rc::Rc;
 
 /// The group's size: `members: 198 · partitions: 200 · topics: 3`.
@@ -19,7 +19,7 @@ pub fn size(lang: Lang, view: &MembersInside) -> String {
 }
 
 /// The accessible name of a member's tile.
-pub fn tile(lang: Lang, tile: &Tile) -> String {
+pub fn tile(lang: Lang, tile: &MemberTile) -> String {
     let args = [Arg::Text(&tile.name), Arg::Text(&tile.reads.len()), Arg::Text(&tile.lag())];
     match tile {
         tile if !tile.up => say(lang, "%0 has stopped", "%0 종료됨", &args),
@@ -31,12 +31,12 @@ pub fn tile(lang: Lang, tile: &Tile) -> String {
 }
 
 /// The label of a member category.
-pub fn glance(lang: Lang, glance: Glance) -> String {
+pub fn category_label(lang: Lang, glance: MemberCategory) -> String {
     match glance {
-        Glance::Partitions(0) => lang.pick("idle: no partition", "유휴: 파티션 없음").to_owned(),
-        Glance::Partitions(1) => lang.pick("with one partition", "파티션 1개").to_owned(),
-        Glance::Partitions(count) => say(lang, "with %0 partition|s", "파티션 %0개", &[Arg::Text(&count)]).text(),
-        Glance::Grows => lang.pick("lag grows", "랙이 늘어남").to_owned(),
+        MemberCategory::Partitions(0) => lang.pick("idle: no partition", "유휴: 파티션 없음").to_owned(),
+        MemberCategory::Partitions(1) => lang.pick("with one partition", "파티션 1개").to_owned(),
+        MemberCategory::Partitions(count) => say(lang, "with %0 partition|s", "파티션 %0개", &[Arg::Text(&count)]).text(),
+        MemberCategory::LagGrowing => lang.pick("lag grows", "랙이 늘어남").to_owned(),
     }
 }
 
@@ -52,19 +52,19 @@ pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> S
 }
 
 /// Compares the rate at which a member reads with the rate at which records arrive.
-pub fn keeps_up(lang: Lang, tile: &Tile) -> Rich {
-    let seconds = LATELY / SECOND;
+pub fn keeps_up(lang: Lang, tile: &MemberTile) -> Rich {
+    let seconds = LAG_WINDOW_DURATION / SECOND;
     let args = [Arg::Name(&tile.name), Arg::Text(&(tile.read / seconds)), Arg::Text(&(tile.arrived / seconds))];
     say(lang, "%0 reads %1 record|s a second, while %2 arrive.", "초당 레코드 %2개가 들어오고, %0|은 %1개를 읽습니다.", &args)
 }
 
 /// Describes records that were read twice, and why. `name` returns the name of a client.
-pub fn again(lang: Lang, again: &Again, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
+pub fn read_twice(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
     let records = records(&again.partition, again.first, again.last);
-    let (before_at, at) = (clock(again.before_at - EPOCH), clock(again.at - EPOCH));
-    let (before, by) = (name(again.before), name(again.by));
+    let (before_at, at) = (clock(again.previous_read_at - EPOCH), clock(again.at - EPOCH));
+    let (before, by) = (name(again.previous_reader), name(again.reader));
     let args = [Arg::Name(&before), Arg::Code(&records), Arg::Text(&before_at), Arg::Name(&by), Arg::Text(&at)];
-    if again.before == again.by {
+    if again.previous_reader == again.reader {
         return say(
             lang,
             "%0 read %1 at %2 and again at %4. The offset was not committed in between.",
@@ -91,11 +91,11 @@ pub fn again(lang: Lang, again: &Again, name: impl Fn(NodeId) -> Rc<str>) -> Ric
 /// The most notable finding about a group, and its reason.
 pub fn summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
-    let count = |wanted: Glance| view.glances.iter().find(|(glance, _)| *glance == wanted).map_or(0, |(_, count)| *count);
-    let (idle, grows) = (count(Glance::Partitions(0)), count(Glance::Grows));
+    let count = |wanted: MemberCategory| view.category_counts.iter().find(|(glance, _)| *glance == wanted).map_or(0, |(_, count)| *count);
+    let (idle, grows) = (count(MemberCategory::Partitions(0)), count(MemberCategory::LagGrowing));
     let most = view.tiles.iter().map(|tile| tile.reads.len()).max().unwrap_or(0);
     let args = [Arg::Name(&idle), Arg::Name(&members), Arg::Name(&grows), Arg::Name(&view.partitions), Arg::Name(&most)];
-    let own = view.dealt.first().and_then(|dealt| dealt.protocols.first());
+    let own = view.assignments.first().and_then(|dealt| dealt.protocols.first());
     let (en, ko) = match (idle, grows) {
         (0, 0) => (["**Every consumer has work, and keeps up.**", ""], ["**모든 컨슈머가 일하고 있고, 밀리지 않습니다.**", ""]),
         (0, _) => (

@@ -33,28 +33,32 @@ mod what_if;
 mod why;
 mod words;
 
-pub use account::{Impact, NOTICED, Noted, client_lines, losses, since, why_they_waited};
+pub use account::{Impact, MIN_REPORTED_WAIT_DURATION, ReportLine, client_lines, losses, since, wait_explanations};
 pub use caption::{caption, caption_time, reading_time, reason};
-pub use configs::{Effect, config_effect};
+pub use configs::{ConfigEffect, config_effect};
 pub use errors::{line_error, link_error};
 use facts::record;
-pub use facts::{Sentence, Voice, new_facts, tell};
+pub use facts::{Sentence, SubjectRole, describe_fact, new_facts};
 pub use help::help;
 pub use josa::{Particle, particle};
 pub use live::{
-    ago, break_under_application, differs_since, goes_on_live, heard_until, live_is_at, not_heard, reload_to_follow, waits_for_application,
-    where_the_program_is,
+    ago, differs_since, download_hint, fault_injection_hint, last_received_at, live_is_at, live_unaffected, reload_to_follow,
+    server_unreachable, waits_for_application,
 };
-pub use questions::{answered_of, happens, leader_asked, leader_elected, leader_hint, question_decided, question_of, square_name};
-pub use rich::{Arg, Kind, Piece, Rich, fill, ids, list};
+pub use questions::{
+    answered_of, describe_command, leader_elected, leader_hint, next_leader_question, question_decided, question_of, variant_name,
+};
+pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill, ids, list};
 pub use runs::{branch_name, branched_at, copied, from_incident, run_refused, shared_run, simulated};
 pub use say::*;
 pub use state::*;
 pub use terms::Term;
-pub use time::{clock, clock_short, date, lasted, local_time, second_of_day, span, speed, time_of_day};
+pub use time::{clock, clock_short, date, duration_from_ms, local_time, second_of_day, span, speed, time_of_day};
 pub use waiting::waiting;
-pub use what_if::{assumed_traffic, do_failure, failure_lasts, impact, measured_for, rows_counted, what_if, what_if_at, who_fails};
-pub use why::moment;
+pub use what_if::{
+    assumed_traffic, failure_lasts, impact, inject_failure_label, measured_for, rows_counted, what_if, what_if_at, who_fails,
+};
+pub use why::describe_cause_step;
 pub use words::Word;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -3,14 +3,14 @@
 use super::say::say;
 use super::search::number;
 use super::{Arg, Lang, Rich, Word, clock};
-use crate::search::odds::{Event, FORKS, Plan};
+use crate::search::odds::{Disruption, FORKS_PER_INSTANT, OddsPlan};
 use crate::sim::Micros;
 
 /// The name of the event that every run simulates.
-pub fn event(lang: Lang, event: &Event) -> String {
+pub fn event(lang: Lang, event: &Disruption) -> String {
     match event {
-        Event::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
-        Event::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 2분간 장애", &[Arg::Text(rack)]).text(),
+        Disruption::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
+        Disruption::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 2분간 장애", &[Arg::Text(rack)]).text(),
     }
 }
 
@@ -23,7 +23,7 @@ pub fn sends(lang: Lang, rate: Option<u32>) -> String {
 }
 
 /// What happens in every run: the event, from when on, and the traffic.
-pub fn conditions(lang: Lang, plan: &Plan, senders: &str, clock: &str) -> Rich {
+pub fn conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Rich {
     let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&event(lang, &plan.event)), Arg::Text(&clock)]);
     let traffic = match plan.rate {
         _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
@@ -62,7 +62,7 @@ pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
 }
 
 /// The outcome phrase that follows a count of runs, in singular or plural.
-pub fn came(lang: Lang, loses: bool, runs: usize) -> &'static str {
+pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
     match (loses, runs) {
         (true, 1) => lang.pick("loses an acknowledged record", "ack를 받은 레코드 유실"),
         (true, _) => lang.pick("lose an acknowledged record", "ack를 받은 레코드 유실"),
@@ -82,7 +82,7 @@ pub fn result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
 }
 
 /// The name of a run that was opened.
-pub fn run_name(lang: Lang, of: &Event, number: u64) -> String {
+pub fn run_name(lang: Lang, of: &Disruption, number: u64) -> String {
     format!("{} {}", event(lang, of), number + 1)
 }
 
@@ -100,13 +100,13 @@ pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
     let Some(at) = at else {
         return Rich::plain(lang.pick("Looking for the point of no return…", "유실을 피할 수 없게 된 시점을 찾는 중…"));
     };
-    let args = [Arg::Text(&clock(at)), Arg::Text(&FORKS)];
+    let args = [Arg::Text(&clock(at)), Arg::Text(&FORKS_PER_INSTANT)];
     say(lang, "From %0 on, the record was lost in all %1 reruns.", "%0부터는 %1번을 다시 실행해도 매번 유실됐습니다.", &args)
 }
 
 /// The timeline label for the instant from which every rerun lost the record.
 pub fn decided_here(lang: Lang) -> String {
-    say(lang, "From here on, %0 of %0 reruns lost it", "여기부터는 재실행 %0번 모두 유실", &[Arg::Text(&FORKS)]).text()
+    say(lang, "From here on, %0 of %0 reruns lost it", "여기부터는 재실행 %0번 모두 유실", &[Arg::Text(&FORKS_PER_INSTANT)]).text()
 }
 
 /// The caption for the instant from which every rerun lost the record.
@@ -117,7 +117,7 @@ pub fn decided_now(lang: Lang) -> (Rich, Rich) {
         lang,
         "The run was repeated from here %0 times with slightly different timing. The record was lost every time.",
         "여기서부터 타이밍을 조금씩 바꿔 %0번 다시 실행했고, 매번 레코드가 유실됐습니다.",
-        &[Arg::Text(&FORKS)],
+        &[Arg::Text(&FORKS_PER_INSTANT)],
     );
     (headline, because)
 }

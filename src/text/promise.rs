@@ -1,15 +1,15 @@
 //! Describes a run's promises, whether they were kept, and the errors and waits that its clients saw.
 
-use super::account::noticed;
+use super::account::significant_wait;
 use super::facts::record;
-use super::members::again;
+use super::members::read_twice;
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, span};
 use crate::lab::review::Review;
 use crate::sim::{EPOCH, NodeId};
-use crate::world::account::{Case, Client, Seen, Wait};
+use crate::world::account::{ClientErrorCount, ClientWait, ReportedClient, WorstCase};
 use crate::world::command::Promise;
-use crate::world::promise::Verdict;
+use crate::world::promise::PromiseVerdict;
 use std::rc::Rc;
 
 /// States a promise as a sentence.
@@ -32,13 +32,13 @@ pub fn promise(lang: Lang, promise: &Promise) -> Rich {
 }
 
 /// The evidence that a promise was broken or kept. `name` returns the name of a client.
-pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
-    let at = |case: &Case| if case.offset < 0 { case.partition.to_string() } else { record(&case.partition, case.offset) };
+pub fn proof(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
+    let at = |case: &WorstCase| if case.offset < 0 { case.partition.to_string() } else { record(&case.partition, case.offset) };
     let first = verdict.worst.as_ref().map(at).unwrap_or_default();
-    let lasts = span(lang, verdict.worst.as_ref().map_or(0, Case::lasts));
+    let lasts = span(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
     let reader = match verdict.worst.as_ref().and_then(|case| case.reader.as_ref()) {
-        Some(Client::Group(group)) => group.clone(),
-        Some(Client::Consumer(node) | Client::Producer(node)) => name(*node),
+        Some(ReportedClient::Group(group)) => group.clone(),
+        Some(ReportedClient::Consumer(node) | ReportedClient::Producer(node)) => name(*node),
         None => "".into(),
     };
     let args = [Arg::Text(&verdict.records), Arg::Code(&first), Arg::Text(&lasts), Arg::Name(&reader)];
@@ -81,7 +81,7 @@ pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) ->
         }
         (Promise::OnlineWithin(_), true) => say("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),
         (Promise::ReadOnce, false) => {
-            let most = verdict.again.as_ref().map(|most| again(lang, most, name)).unwrap_or_default();
+            let most = verdict.again.as_ref().map(|most| read_twice(lang, most, name)).unwrap_or_default();
             Rich::sentences([say("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."), most])
         }
         (Promise::ReadOnce, true) if verdict.records == 0 => say("No group has read anything.", "읽은 그룹이 없습니다."),
@@ -117,41 +117,41 @@ pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> 
         lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "위반")));
         lines.extend(proof.lines().map(|line| format!("          {line}")));
     }
-    if !review.in_vain.is_empty() {
+    if !review.never_fired.is_empty() {
         lines.push(Word::NeverSetOff.of(lang).to_owned() + ":");
-        lines.extend(review.in_vain.iter().map(|line| format!("  {line}")));
+        lines.extend(review.never_fired.iter().map(|line| format!("  {line}")));
     }
     let errors = &review.report.errors;
     if !errors.is_empty() {
         lines.push(Word::ErrorsSeen.of(lang).to_owned() + ":");
-        lines.extend(errors.iter().map(|error| format!("  {}", seen(lang, error).text())));
+        lines.extend(errors.iter().map(|error| format!("  {}", client_error(lang, error).text())));
     }
     lines.extend([true, false].into_iter().filter_map(|is_ack| Some(longest(lang, review, is_ack)?.text())));
     lines.join("\n") + "\n"
 }
 
 /// Describes a period without an ack, or without a read although records were available.
-pub fn stall(lang: Lang, wait: &Wait, is_ack: bool) -> String {
-    let args = [Arg::Text(&span(lang, wait.lasts()))];
+pub fn stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
+    let args = [Arg::Text(&span(lang, wait.duration()))];
     let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
     say(lang, en, ko, &args).text()
 }
 
 /// An error that a client received, and how often.
-pub fn seen(lang: Lang, seen: &Seen) -> Rich {
+pub fn client_error(lang: Lang, seen: &ClientErrorCount) -> Rich {
     say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
 }
 
 /// The longest period in which a client got no ack, or read nothing although records were available; `None` if it is too short to report.
 fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
     let waits = review.report.independent().filter_map(|client| {
-        let is_producer = matches!(client.client, Client::Producer(_));
-        let wait = noticed(if is_ack { client.tally.unanswered.as_ref() } else { client.tally.unread.as_ref() });
+        let is_producer = matches!(client.client, ReportedClient::Producer(_));
+        let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
         wait.filter(|_| is_producer == is_ack).map(|wait| (client, wait))
     });
-    let (client, wait) = waits.max_by_key(|(_, wait)| wait.lasts())?;
+    let (client, wait) = waits.max_by_key(|(_, wait)| wait.duration())?;
     let place = wait.partition.as_ref().map(|partition| format!(", {partition}")).unwrap_or_default();
-    let args = [Arg::Text(&span(lang, wait.lasts())), Arg::Name(&client.name), Arg::Text(&place)];
+    let args = [Arg::Text(&span(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
     Some(match is_ack {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
         false => say(

@@ -1,6 +1,6 @@
 //! The page's texts around questions. Each question's own wording is in its folder.
 
-use super::facts::{Sentence, Voice};
+use super::facts::{Sentence, SubjectRole};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
 use super::say::say;
 use super::{Lang, Rich, span};
@@ -11,7 +11,7 @@ use crate::world::command::{Command, NodeName};
 
 /// Describes a command of a question's scenario as something that happens, without attributing it to the user. `acks` is the producer's
 /// setting.
-pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
+pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
     let say = |en: &'static str, ko: &'static str, args: &[super::Arg]| say(lang, en, ko, args);
     let node = |name: &NodeName| match name {
         NodeName::Node(id) => world.name(NodeId(*id)),
@@ -36,7 +36,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
         Command::PowerLoss { node: name, .. } => (node(name), say("loses power", "전원 꺼짐", &[])),
         Command::LoseDisk { node: name } => (node(name), say("loses its disk", "디스크 유실", &[])),
         Command::After { delay, command } => {
-            let Sentence { who, said, .. } = happens(lang, world, command, acks);
+            let Sentence { who, said, .. } = describe_command(lang, world, command, acks);
             (who.as_str().into(), said.and(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
         }
         Command::Start { node: NodeName::Node(id), .. } => (world.name(NodeId(*id)), say("starts again", "다시 시작", &[])),
@@ -75,7 +75,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
         Command::Partitions { topic, count } => (topic.clone(), say("grows to %0 partitions", "파티션을 %0개로 늘림", &[Text(count)])),
         other => ("".into(), say("%0", "%0", &[Code(other)])),
     };
-    Sentence { voice: Voice::You, who: who.to_string(), said }
+    Sentence { voice: SubjectRole::You, who: who.to_string(), said }
 }
 
 /// The position of the open question, as in "Question 2 of 10".
@@ -102,12 +102,12 @@ pub fn question_decided(lang: Lang, guess: Option<String>, outcome: &str, why: &
 }
 
 /// The accessible name of a cell in the "Try it" grid; `ending` is `None` while its run is in progress.
-pub fn square_name(lang: Lang, values: &str, ending: Option<&str>) -> String {
+pub fn variant_name(lang: Lang, values: &str, ending: Option<&str>) -> String {
     format!("{values}: {}", ending.unwrap_or(super::Word::Running.of(lang)))
 }
 
 /// Asks who will lead next, after a partition's leader has just failed in the user's own run.
-pub fn leader_asked(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) -> Rich {
+pub fn next_leader_question(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) -> Rich {
     say(
         lang,
         "%0 is down, and the controller does not know it yet. The list of replicas of %1 is %2. **Who will lead next?** Click a replica.",

@@ -5,13 +5,13 @@ use super::twin::not_repeated;
 use super::{Arg, Lang, Rich, list, span};
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
-use crate::lab::twin::Stopped;
-use crate::scene::inside::rebalance::{Bar, Figures, Lived, MemberRow, Newcomer, Waits};
-use crate::world::account::Wait;
+use crate::lab::twin::TwinStopReason;
+use crate::scene::inside::rebalance::{MemberRow, Newcomer, ProtocolRebalance, RebalanceStats, SegmentKind, UnreadReason};
+use crate::world::account::ClientWait;
 use std::rc::Rc;
 
 /// The common name of a rebalance protocol.
-pub fn way(protocol: GroupProtocol) -> &'static str {
+pub fn protocol_name(protocol: GroupProtocol) -> &'static str {
     match protocol {
         GroupProtocol::Classic(Assignor::CooperativeSticky) => "Cooperative",
         GroupProtocol::Classic(_) => "Eager",
@@ -20,7 +20,7 @@ pub fn way(protocol: GroupProtocol) -> &'static str {
 }
 
 /// A short form of the configurations that select a protocol: `group.protocol=classic · RangeAssignor`.
-pub fn way_configs(protocol: GroupProtocol) -> String {
+pub fn protocol_configs(protocol: GroupProtocol) -> String {
     match protocol {
         GroupProtocol::Classic(assignor) => format!("group.protocol=classic · {}", assignor.class()),
         GroupProtocol::Consumer(assignor) => format!("group.protocol=consumer · {}", assignor.name()),
@@ -28,27 +28,27 @@ pub fn way_configs(protocol: GroupProtocol) -> String {
 }
 
 /// The label in an unread partition's bar that says what it is waiting for.
-pub fn waits(lang: Lang, waits: &Waits) -> String {
+pub fn waits(lang: Lang, waits: &UnreadReason) -> String {
     match waits {
-        Waits::Poll(name) => say(lang, "until %0 polls", "%0|이 poll()할 때까지", &[Arg::Text(name)]),
-        Waits::Session(name) => say(lang, "until %0's session expires", "%0의 세션이 만료될 때까지", &[Arg::Text(name)]),
-        Waits::Joins => say(lang, "until all have joined", "모두 다시 합류할 때까지", &[]),
-        Waits::Heartbeat(None) => say(lang, "until its new owner's heartbeat", "새로 맡을 멤버의 하트비트까지", &[]),
-        Waits::Heartbeat(Some(name)) => say(lang, "until %0's next heartbeat", "%0의 다음 하트비트까지", &[Arg::Text(name)]),
+        UnreadReason::Poll(name) => say(lang, "until %0 polls", "%0|이 poll()할 때까지", &[Arg::Text(name)]),
+        UnreadReason::Session(name) => say(lang, "until %0's session expires", "%0의 세션이 만료될 때까지", &[Arg::Text(name)]),
+        UnreadReason::Joins => say(lang, "until all have joined", "모두 다시 합류할 때까지", &[]),
+        UnreadReason::Heartbeat(None) => say(lang, "until its new owner's heartbeat", "새로 맡을 멤버의 하트비트까지", &[]),
+        UnreadReason::Heartbeat(Some(name)) => say(lang, "until %0's next heartbeat", "%0의 다음 하트비트까지", &[Arg::Text(name)]),
     }
     .text()
 }
 
 /// The accessible name of a bar.
-pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &Bar, lasts: i64) -> String {
+pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, lasts: i64) -> String {
     let lasts = span(lang, lasts);
     match bar {
-        Bar::Stays => say(lang, "%0 has %1", "%0의 담당: %1", &[Arg::Text(&member), Arg::Text(&partitions)]).text(),
-        Bar::Moves => {
+        SegmentKind::Stays => say(lang, "%0 has %1", "%0의 담당: %1", &[Arg::Text(&member), Arg::Text(&partitions)]).text(),
+        SegmentKind::Moves => {
             let args = [Arg::Text(&member), Arg::Text(&partitions), Arg::Text(&lasts)];
             say(lang, "%0 has %1 for %2; then it moves", "%0|이 %1|을 %2 동안 담당. 그 뒤 담당이 바뀜", &args).text()
         }
-        Bar::Unread(why) => {
+        SegmentKind::Unread(why) => {
             let args = [Arg::Text(&partitions), Arg::Text(&lasts)];
             let unread = say(lang, "no member reads %0 for %1", "%1 동안 %0|을 읽는 멤버가 없음", &args).text();
             format!("{unread}, {}", waits(lang, why))
@@ -78,12 +78,12 @@ pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
 }
 
 /// Members that had to stop: `c1 for 7.1 s, c2 for 18 ms`.
-pub fn stopped(lang: Lang, figures: &Figures) -> String {
-    const NAMED: usize = 2;
+pub fn stopped(lang: Lang, figures: &RebalanceStats) -> String {
+    const MAX_NAMED: usize = 2;
     let one = |(name, lasts): &(Rc<str>, i64)| say(lang, "%0 for %1", "%0 %1", &[Arg::Text(name), Arg::Text(&span(lang, *lasts))]).text();
     match figures.stopped.as_slice() {
         [] => lang.pick("none", "없음").to_owned(),
-        few if few.len() <= NAMED => list(few.iter().map(one)),
+        few if few.len() <= MAX_NAMED => list(few.iter().map(one)),
         [(_, longest), ..] => {
             let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&span(lang, *longest))];
             say(lang, "%0, up to %1", "%0개, 최대 %1", &args).text()
@@ -92,7 +92,7 @@ pub fn stopped(lang: Lang, figures: &Figures) -> String {
 }
 
 /// The partitions that had no reader for a while: `3 of 6, up to 7.1 s`.
-pub fn unread(lang: Lang, figures: &Figures) -> String {
+pub fn unread(lang: Lang, figures: &RebalanceStats) -> String {
     if figures.unread == 0 {
         return lang.pick("none", "없음").to_owned();
     }
@@ -102,7 +102,7 @@ pub fn unread(lang: Lang, figures: &Figures) -> String {
 }
 
 /// The label and value of the last statistic: when a new member starts reading, or when all partitions are read again.
-pub fn reads_after(lang: Lang, figures: &Figures) -> (String, String) {
+pub fn reads_after(lang: Lang, figures: &RebalanceStats) -> (String, String) {
     let not_yet = || lang.pick("not yet", "아직").to_owned();
     match figures.newcomers.as_slice() {
         [Newcomer { name, reads }] => {
@@ -118,7 +118,7 @@ pub fn reads_after(lang: Lang, figures: &Figures) -> (String, String) {
         }
         _ => {
             let label = lang.pick("all read after", "모두 읽기까지").to_owned();
-            let value = match figures.over {
+            let value = match figures.duration {
                 None => not_yet(),
                 Some(0) => lang.pick("at once", "바로").to_owned(),
                 Some(over) => span(lang, over),
@@ -129,7 +129,7 @@ pub fn reads_after(lang: Lang, figures: &Figures) -> (String, String) {
 }
 
 /// A short summary for a protocol's header, where there is no room for the statistics.
-pub fn verdict(lang: Lang, figures: &Figures) -> String {
+pub fn verdict(lang: Lang, figures: &RebalanceStats) -> String {
     match (figures.stopped.as_slice(), figures.unread) {
         ([], 0) => lang.pick("nothing stops", "멈춤 없음").to_owned(),
         ([], count) => {
@@ -150,7 +150,7 @@ pub fn other_members(lang: Lang, count: usize) -> String {
 }
 
 /// Explains why a protocol has no statistics. `progress` is in percent.
-pub fn not_measured(lang: Lang, stopped: Option<&Stopped>, progress: u8) -> Rich {
+pub fn not_measured(lang: Lang, stopped: Option<&TwinStopReason>, progress: u8) -> Rich {
     match stopped {
         None => {
             let args = [Arg::Text(&progress)];
@@ -161,11 +161,11 @@ pub fn not_measured(lang: Lang, stopped: Option<&Stopped>, progress: u8) -> Rich
 }
 
 /// Summarizes the comparison: the whole run's impact on the group with its own protocol, and with the others.
-pub fn compared(lang: Lang, lived: &[Lived]) -> (Rich, Rich) {
+pub fn compared(lang: Lang, lived: &[ProtocolRebalance]) -> (Rich, Rich) {
     let Some(own) = lived.iter().find(|one| one.is_this_run) else { return Default::default() };
-    let unread = |one: &Lived| span(lang, one.tally.unread.as_ref().map_or(0, Wait::lasts));
-    let twice = |one: &Lived| one.tally.read_twice as i64;
-    let args = [Arg::Name(&way(own.protocol)), Arg::Text(&unread(own)), Arg::Text(&twice(own))];
+    let unread = |one: &ProtocolRebalance| span(lang, one.tally.unread.as_ref().map_or(0, ClientWait::duration));
+    let twice = |one: &ProtocolRebalance| one.tally.read_twice as i64;
+    let args = [Arg::Name(&protocol_name(own.protocol)), Arg::Text(&unread(own)), Arg::Text(&twice(own))];
     let headline = say(
         lang,
         "%0: records waited unread for up to %1, and %2 were read twice.",
@@ -176,7 +176,7 @@ pub fn compared(lang: Lang, lived: &[Lived]) -> (Rich, Rich) {
         .iter()
         .filter(|one| !one.is_this_run && one.progress == 100 && one.stopped.is_none())
         .map(|one| {
-            let args = [Arg::Text(&way(one.protocol)), Arg::Text(&unread(one)), Arg::Text(&twice(one))];
+            let args = [Arg::Text(&protocol_name(one.protocol)), Arg::Text(&unread(one)), Arg::Text(&twice(one))];
             say(lang, "with %0, %1 and %2", "%0 %1, %2개", &args).text()
         })
         .collect();

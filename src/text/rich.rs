@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 /// How a piece of a sentence is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum PieceStyle {
     Plain,
     /// A name, in bold.
     Name,
@@ -17,19 +17,19 @@ pub enum Kind {
 
 /// A piece of a sentence. `tail`, a particle or punctuation, stays on the same line as the name or code before it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Piece {
-    pub kind: Kind,
+pub struct RichPiece {
+    pub kind: PieceStyle,
     pub text: String,
     pub tail: String,
 }
 
 /// Formatted text, as a sequence of pieces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rich(pub Vec<Piece>);
+pub struct Rich(pub Vec<RichPiece>);
 
 impl Rich {
     pub fn plain(text: &str) -> Rich {
-        Rich(vec![piece(Kind::Plain, text.to_owned())])
+        Rich(vec![piece(PieceStyle::Plain, text.to_owned())])
     }
 
     /// Appends `next` without a separator.
@@ -46,10 +46,10 @@ impl Rich {
 
     /// The text with its formatting, as Markdown.
     pub fn markdown(&self) -> String {
-        let piece = |piece: &Piece| match piece.kind {
-            Kind::Plain => format!("{}{}", piece.text, piece.tail),
-            Kind::Name | Kind::Strong => format!("**{}**{}", piece.text, piece.tail),
-            Kind::Code => format!("`{}`{}", piece.text, piece.tail),
+        let piece = |piece: &RichPiece| match piece.kind {
+            PieceStyle::Plain => format!("{}{}", piece.text, piece.tail),
+            PieceStyle::Name | PieceStyle::Strong => format!("**{}**{}", piece.text, piece.tail),
+            PieceStyle::Code => format!("`{}`{}", piece.text, piece.tail),
         };
         self.0.iter().map(piece).collect()
     }
@@ -64,8 +64,8 @@ impl Rich {
     }
 }
 
-fn piece(kind: Kind, text: String) -> Piece {
-    Piece { kind, text, tail: String::new() }
+fn piece(kind: PieceStyle, text: String) -> RichPiece {
+    RichPiece { kind, text, tail: String::new() }
 }
 
 /// A value to fill into a template, and how it is formatted.
@@ -83,13 +83,13 @@ pub enum Arg<'a> {
 }
 
 impl Arg<'_> {
-    fn piece(&self) -> Piece {
+    fn piece(&self) -> RichPiece {
         match *self {
-            Arg::Name(name) => piece(Kind::Name, name.to_string()),
-            Arg::Broker(id) => piece(Kind::Name, format!("broker-{id}")),
-            Arg::Code(code) => piece(Kind::Code, code.to_string()),
-            Arg::Text(text) => piece(Kind::Plain, text.to_string()),
-            Arg::Ids(list) => piece(Kind::Plain, ids(list)),
+            Arg::Name(name) => piece(PieceStyle::Name, name.to_string()),
+            Arg::Broker(id) => piece(PieceStyle::Name, format!("broker-{id}")),
+            Arg::Code(code) => piece(PieceStyle::Code, code.to_string()),
+            Arg::Text(text) => piece(PieceStyle::Plain, text.to_string()),
+            Arg::Ids(list) => piece(PieceStyle::Plain, ids(list)),
         }
     }
 }
@@ -123,15 +123,15 @@ fn particle_named(first: char) -> Option<Particle> {
 /// `%0 record|s` is `1 record` or `2 records`. Text in backticks is code, and text between `**` is in bold. Hangul and punctuation after an
 /// argument stay on its line.
 pub fn fill(template: &str, args: &[Arg]) -> Rich {
-    let mut pieces: Vec<Piece> = Vec::new();
+    let mut pieces: Vec<RichPiece> = Vec::new();
     let mut chars = template.chars().peekable();
-    let mut text_kind = Kind::Plain;
+    let mut text_kind = PieceStyle::Plain;
     let mut is_one = false;
     while let Some(c) = chars.next() {
         let mut next = match c {
             '%' if chars.peek().is_some_and(char::is_ascii_digit) => {
                 let index = chars.next().and_then(|digit| digit.to_digit(10)).unwrap_or(0) as usize;
-                let argument = args.get(index).map_or_else(|| piece(Kind::Plain, String::new()), Arg::piece);
+                let argument = args.get(index).map_or_else(|| piece(PieceStyle::Plain, String::new()), Arg::piece);
                 is_one = argument.text == "1";
                 argument
             }
@@ -142,12 +142,12 @@ pub fn fill(template: &str, args: &[Arg]) -> Rich {
                 }
                 None => continue,
             },
-            '`' => piece(Kind::Code, chars.by_ref().take_while(|&c| c != '`').collect()),
+            '`' => piece(PieceStyle::Code, chars.by_ref().take_while(|&c| c != '`').collect()),
             '*' if chars.next_if_eq(&'*').is_some() => {
-                text_kind = if text_kind == Kind::Plain { Kind::Strong } else { Kind::Plain };
-                match pieces.pop_if(|last| text_kind == Kind::Plain && last.kind == Kind::Strong) {
+                text_kind = if text_kind == PieceStyle::Plain { PieceStyle::Strong } else { PieceStyle::Plain };
+                match pieces.pop_if(|last| text_kind == PieceStyle::Plain && last.kind == PieceStyle::Strong) {
                     Some(last) if last.text.contains(' ') => last,
-                    Some(word) => Piece { kind: Kind::Name, ..word },
+                    Some(word) => RichPiece { kind: PieceStyle::Name, ..word },
                     None => continue,
                 }
             }
@@ -172,7 +172,7 @@ pub fn fill(template: &str, args: &[Arg]) -> Rich {
             next.tail.push(c);
             chars.next();
         }
-        if text_kind == Kind::Strong && next.kind == Kind::Name {
+        if text_kind == PieceStyle::Strong && next.kind == PieceStyle::Name {
             // Within bold words the particle is bold as well.
             next.text.push_str(&std::mem::take(&mut next.tail));
         }

@@ -3,10 +3,10 @@
 use super::rich::{Arg, Rich, fill, list};
 use super::{Lang, Word, span};
 use crate::kafka::clients::producer::partitioner::KeyHash;
-use crate::kafka::record::Closed;
+use crate::kafka::record::RecordsUnavailable;
 use crate::kafka::record::compression::Compression;
 use crate::scene::metrics::Metric;
-use crate::world::fate::Verdict;
+use crate::world::fate::RecordVerdict;
 
 pub(super) fn say(lang: Lang, en: &'static str, ko: &'static str, args: &[Arg]) -> Rich {
     fill(lang.pick(en, ko), args)
@@ -37,7 +37,7 @@ pub fn topic_shape(lang: Lang, partitions: i64, replicas: i64) -> String {
 }
 
 /// Formats "`part` of `all`", for places where a bare number could be mistaken for an id.
-pub fn so_many_of(lang: Lang, part: usize, all: usize) -> String {
+pub fn count_of_total(lang: Lang, part: usize, all: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Arg::Text(&part), Arg::Text(&all)]).text()
 }
 
@@ -92,7 +92,7 @@ pub fn zookeeper_line(lang: Lang, controller: i32, zxid: i64) -> String {
 
 /// How a key chose its partition: `murmur2(apple) = … mod 4 = 1`.
 pub fn key_choice(by: KeyHash, key: &str, partitions: u32) -> String {
-    let (hash, partition) = (by.positive(key.as_bytes()), by.partition(key.as_bytes(), partitions));
+    let (hash, partition) = (by.positive_hash(key.as_bytes()), by.partition(key.as_bytes(), partitions));
     format!("{}({key}) = {hash} mod {partitions} = {partition}", by.name())
 }
 
@@ -165,15 +165,15 @@ pub fn acked_safe(lang: Lang, record: &str) -> String {
     say(lang, "%0 acked, safe", "%0 ack 받음, 안전", &[Arg::Code(&record)]).text()
 }
 
-pub fn verdict(lang: Lang, verdict: Verdict) -> &'static str {
+pub fn verdict(lang: Lang, verdict: RecordVerdict) -> &'static str {
     match verdict {
-        Verdict::Safe => lang.pick("Committed and safe", "커밋됨, 안전"),
-        Verdict::Pending => lang.pick("Not yet committed", "아직 커밋되지 않음"),
-        Verdict::LostAfterAck => lang.pick("Lost after acknowledgement", "ack 후 유실"),
-        Verdict::Vanished => lang.pick("Read, then lost", "읽힌 뒤 유실"),
-        Verdict::Lost => lang.pick("Lost, never acknowledged", "ack 없이 유실"),
-        Verdict::Aborted => lang.pick("Aborted with its transaction", "트랜잭션과 함께 중단됨"),
-        Verdict::Failed => lang.pick("Stored, but never acknowledged", "저장됐지만 ack를 받지 못함"),
+        RecordVerdict::Safe => lang.pick("Committed and safe", "커밋됨, 안전"),
+        RecordVerdict::Pending => lang.pick("Not yet committed", "아직 커밋되지 않음"),
+        RecordVerdict::LostAfterAck => lang.pick("Lost after acknowledgement", "ack 후 유실"),
+        RecordVerdict::Vanished => lang.pick("Read, then lost", "읽힌 뒤 유실"),
+        RecordVerdict::Lost => lang.pick("Lost, never acknowledged", "ack 없이 유실"),
+        RecordVerdict::Aborted => lang.pick("Aborted with its transaction", "트랜잭션과 함께 중단됨"),
+        RecordVerdict::Failed => lang.pick("Stored, but never acknowledged", "저장됐지만 ack를 받지 못함"),
     }
 }
 
@@ -188,11 +188,11 @@ pub fn stored_twice(lang: Lang) -> Rich {
 }
 
 /// Explains why a record's content can't be shown.
-pub fn closed(lang: Lang, why: Closed) -> String {
+pub fn unreadable_content(lang: Lang, why: RecordsUnavailable) -> String {
     match why {
-        Closed::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
-        Closed::Unreadable(Compression::None) => lang.pick("damaged", "손상됨").to_owned(),
-        Closed::Unreadable(codec) => say(lang, "compressed with %0", "%0|으로 압축됨", &[Arg::Name(&codec.name())]).text(),
+        RecordsUnavailable::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
+        RecordsUnavailable::Unreadable(Compression::None) => lang.pick("damaged", "손상됨").to_owned(),
+        RecordsUnavailable::Unreadable(codec) => say(lang, "compressed with %0", "%0|으로 압축됨", &[Arg::Name(&codec.name())]).text(),
     }
 }
 
@@ -323,7 +323,7 @@ pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str
 }
 
 /// The caption for a command that the user issued while playback was paused.
-pub fn asked(lang: Lang, line: &str) -> (Rich, Rich) {
+pub fn queued_command(lang: Lang, line: &str) -> (Rich, Rich) {
     explain(
         lang,
         ["You asked for %0.", "Time is paused. Press Play to see what happens."],

@@ -6,35 +6,35 @@ use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
 use crate::search::SearchError;
-use crate::search::fault::{Kind, Role};
-use crate::search::inquiry::Tried;
-use crate::search::report::{Level, Square, Tally};
-use crate::search::schedule::Step;
+use crate::search::fault::{FaultKind, NodeClass};
+use crate::search::inquiry::RemedyResult;
+use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel};
+use crate::search::schedule::FaultStep;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
 
 /// A kind of fault.
-pub fn kind(lang: Lang, kind: Kind) -> &'static str {
+pub fn kind(lang: Lang, kind: FaultKind) -> &'static str {
     match kind {
-        Kind::Slow => lang.pick("slow link", "느린 링크"),
-        Kind::Stop => lang.pick("planned restart", "계획된 재시작"),
-        Kind::Pause => lang.pick("long pause", "긴 일시 정지"),
-        Kind::CutOneWay => lang.pick("link cut one way", "한 방향 단절"),
-        Kind::Cut => lang.pick("cut link", "링크 단절"),
-        Kind::Kill => lang.pick("crash", "프로세스 종료"),
-        Kind::PowerLoss => lang.pick("power loss", "전원 꺼짐"),
-        Kind::LoseDisk => lang.pick("lost disk", "디스크 유실"),
+        FaultKind::Slow => lang.pick("slow link", "느린 링크"),
+        FaultKind::Stop => lang.pick("planned restart", "계획된 재시작"),
+        FaultKind::Pause => lang.pick("long pause", "긴 일시 정지"),
+        FaultKind::CutOneWay => lang.pick("link cut one way", "한 방향 단절"),
+        FaultKind::Cut => lang.pick("cut link", "링크 단절"),
+        FaultKind::Kill => lang.pick("crash", "프로세스 종료"),
+        FaultKind::PowerLoss => lang.pick("power loss", "전원 꺼짐"),
+        FaultKind::LoseDisk => lang.pick("lost disk", "디스크 유실"),
     }
 }
 
 /// The kinds of nodes that can fail.
-pub fn role(lang: Lang, role: Role) -> &'static str {
+pub fn role(lang: Lang, role: NodeClass) -> &'static str {
     match role {
-        Role::Brokers => lang.pick("brokers", "브로커"),
-        Role::Controllers => lang.pick("controllers", "컨트롤러"),
-        Role::Clients => lang.pick("clients", "클라이언트"),
+        NodeClass::Brokers => lang.pick("brokers", "브로커"),
+        NodeClass::Controllers => lang.pick("controllers", "컨트롤러"),
+        NodeClass::Clients => lang.pick("clients", "클라이언트"),
     }
 }
 
@@ -81,7 +81,7 @@ pub fn cases(lang: Lang, count: u64) -> String {
 }
 
 /// The number of cases, rounded down to millions if it is large.
-pub fn about(lang: Lang, count: u64) -> String {
+pub fn approximate_cases(lang: Lang, count: u64) -> String {
     let millions = number(count / 1_000_000);
     let tens_of_thousands = number(count / 10_000);
     match count {
@@ -110,7 +110,7 @@ fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
 }
 
 /// The progress or result of one search level, which covers all runs with a given number of faults.
-pub fn level(lang: Lang, promised: &Promise, level: &Level) -> String {
+pub fn level(lang: Lang, promised: &Promise, level: &SearchLevel) -> String {
     let tried = level.tally.tried();
     if level.is_done || level.tally.broken > 0 {
         return outcome(lang, promised, tried, level.tally.broken);
@@ -120,17 +120,17 @@ pub fn level(lang: Lang, promised: &Promise, level: &Level) -> String {
 }
 
 /// A finished level, for screen readers.
-pub fn level_is_done(lang: Lang, promised: &Promise, of: &Level) -> String {
+pub fn level_is_done(lang: Lang, promised: &Promise, of: &SearchLevel) -> String {
     format!("{}: {}", faults(lang, of.faults), level(lang, promised, of))
 }
 
 /// The result of the random runs so far.
-pub fn at_random(lang: Lang, promised: &Promise, tally: &Tally) -> String {
+pub fn at_random(lang: Lang, promised: &Promise, tally: &CaseTally) -> String {
     outcome(lang, promised, tally.run, tally.broken)
 }
 
 /// The estimated remaining time, in whole seconds.
-pub fn left(lang: Lang, left: Micros) -> String {
+pub fn time_left(lang: Lang, left: Micros) -> String {
     say(lang, "About %0 left", "약 %0 남음", &[Arg::Text(&span(lang, left.max(1_000_000) / 1_000_000 * 1_000_000))]).text()
 }
 
@@ -158,20 +158,20 @@ pub fn found_in_copy(lang: Lang, clock: &str) -> String {
 }
 
 /// Says that the promise can be broken, and which faults are enough.
-pub fn found(lang: Lang, promised: &Promise, kinds: &[Kind]) -> String {
+pub fn found(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -> String {
     let yes = match promised {
         Promise::NothingLost => lang.pick("Yes.", "네, 잃을 수 있습니다."),
         _ => lang.pick("The promise can be broken.", "조건이 깨질 수 있습니다."),
     };
     let enough = match kinds {
         [] => lang.pick("It happens without any fault.", "장애가 없어도 발생합니다.").to_owned(),
-        [Kind::Slow] => lang.pick("A slow link is enough.", "링크 하나만 느려져도 발생합니다.").to_owned(),
-        [Kind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번으로도 발생합니다.").to_owned(),
-        [Kind::Pause] => lang.pick("A long pause is enough.", "긴 일시 정지 한 번으로도 발생합니다.").to_owned(),
-        [Kind::CutOneWay | Kind::Cut] => lang.pick("A cut link is enough.", "링크 하나만 끊겨도 발생합니다.").to_owned(),
-        [Kind::Kill] => lang.pick("A crash is enough.", "프로세스 하나만 죽어도 발생합니다.").to_owned(),
-        [Kind::PowerLoss] => lang.pick("A power loss is enough.", "전원이 한 번만 꺼져도 발생합니다.").to_owned(),
-        [Kind::LoseDisk] => lang.pick("A lost disk is enough.", "디스크 하나만 잃어도 발생합니다.").to_owned(),
+        [FaultKind::Slow] => lang.pick("A slow link is enough.", "링크 하나만 느려져도 발생합니다.").to_owned(),
+        [FaultKind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번으로도 발생합니다.").to_owned(),
+        [FaultKind::Pause] => lang.pick("A long pause is enough.", "긴 일시 정지 한 번으로도 발생합니다.").to_owned(),
+        [FaultKind::CutOneWay | FaultKind::Cut] => lang.pick("A cut link is enough.", "링크 하나만 끊겨도 발생합니다.").to_owned(),
+        [FaultKind::Kill] => lang.pick("A crash is enough.", "프로세스 하나만 죽어도 발생합니다.").to_owned(),
+        [FaultKind::PowerLoss] => lang.pick("A power loss is enough.", "전원이 한 번만 꺼져도 발생합니다.").to_owned(),
+        [FaultKind::LoseDisk] => lang.pick("A lost disk is enough.", "디스크 하나만 잃어도 발생합니다.").to_owned(),
         kinds => say(lang, "%0 faults are enough.", "장애 %0번이면 발생합니다.", &[Arg::Text(&kinds.len())]).text(),
     };
     format!("{yes} {enough}")
@@ -188,7 +188,7 @@ pub fn proven(lang: Lang, promised: &Promise, review: &Review, world: &World) ->
 }
 
 /// Names the run that was found after its faults.
-pub fn run_name(lang: Lang, steps: &[Step]) -> String {
+pub fn run_name(lang: Lang, steps: &[FaultStep]) -> String {
     let steps = list(steps.iter().map(|step| &step.line));
     let found = lang.pick("Found", "찾은 실행");
     if steps.is_empty() { found.to_owned() } else { format!("{found}: {steps}") }
@@ -215,7 +215,7 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
 }
 
 /// The result of repeating the search with one setting changed.
-pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
+pub fn outcome_of(lang: Lang, tried: &RemedyResult) -> String {
     let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
     let (en, ko) = match (is_kept, tried.goes_on) {
         (true, true) => ("prevents it with %1 (%0); trying more faults", "%1까지 방지(%0). 더 많은 장애를 시험하는 중"),
@@ -227,13 +227,13 @@ pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.
-pub fn nobody_wrote(lang: Lang, topics: &[String]) -> Rich {
+pub fn untested_topics(lang: Lang, topics: &[String]) -> Rich {
     let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
     say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
 /// The accessible name of a grid cell: a fault at an instant, and its result.
-pub fn square(lang: Lang, promised: &Promise, fault: &str, of: &Square) -> String {
+pub fn case_name(lang: Lang, promised: &Promise, fault: &str, of: &FirstFaultCase) -> String {
     let outcome = match of.tally {
         Some(tally) => outcome(lang, promised, tally.tried(), tally.broken),
         None => Word::NotYetTried.of(lang).to_owned(),
@@ -243,13 +243,13 @@ pub fn square(lang: Lang, promised: &Promise, fault: &str, of: &Square) -> Strin
 }
 
 /// Says how many cases the verdict is based on.
-pub fn rests_on(lang: Lang, tried: u64) -> String {
+pub fn cases_tried(lang: Lang, tried: u64) -> String {
     let tried = cases(lang, tried);
     say(lang, "Tried the %0 below.", "아래 %0 경우를 시험했습니다.", &[Arg::Text(&tried)]).text()
 }
 
 /// The kinds of faults that were tried, and how long each lasted.
-pub fn tried_faults(lang: Lang, kinds: &[Kind], lasts: Micros) -> String {
+pub fn tried_faults(lang: Lang, kinds: &[FaultKind], lasts: Micros) -> String {
     let kinds = list(kinds.iter().map(|of| kind(lang, *of)));
     let args = [Arg::Text(&kinds), Arg::Text(&span(lang, lasts))];
     say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
@@ -268,7 +268,7 @@ pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
 }
 
 /// Explains why the search can't start.
-pub fn wrong(lang: Lang, wrong: &SearchError) -> Rich {
+pub fn search_error(lang: Lang, wrong: &SearchError) -> Rich {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => {
             say(lang, "Line %0 of this run: ", "이 실행의 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, why))

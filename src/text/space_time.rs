@@ -8,20 +8,20 @@ use super::{Arg, Lang, Rich, Word};
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::TopicPartition;
-use crate::lab::messages::Way;
-use crate::lab::why::{CauseStep, What};
+use crate::lab::messages::DeliveryStatus;
+use crate::lab::why::{CauseKind, CauseStep};
 use crate::scene::flight::RecordSpan;
-use crate::scene::space_time::{Ignored, Line, TooLate};
+use crate::scene::space_time::{IgnoreReason, LateRecord, MessageLine};
 use crate::world::World;
 use crate::world::command::Command;
 
 /// The short label beside a step of the causal chain. It omits the subject, which the lane shows.
-pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
+pub fn step_label(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     use Arg::{Broker, Text};
     let entry = match &moment.what {
-        What::Command(command) => return act(lang, command),
-        What::Fact(entry) => entry,
-        What::Outside(..) | What::Timer(..) => return None,
+        CauseKind::Command(command) => return command_label(lang, command),
+        CauseKind::Fact(entry) => entry,
+        CauseKind::Outside(..) | CauseKind::Timer(..) => return None,
     };
     // The `@` keeps an offset from being mistaken for a step number.
     let offsets = |first: i64, last: i64| if last > first { format!("@{first}–{last}") } else { format!("@{first}") };
@@ -47,7 +47,7 @@ pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
 }
 
 /// A short label for a command. The full command line would overlap the messages.
-fn act(lang: Lang, command: &Command) -> Option<Rich> {
+fn command_label(lang: Lang, command: &Command) -> Option<Rich> {
     let (en, ko) = match command {
         Command::Send { .. } | Command::Produce { .. } => ("sends", "전송"),
         Command::Kill { .. } => ("is killed", "강제 종료"),
@@ -68,34 +68,34 @@ pub fn leads(lang: Lang, epoch: i32) -> String {
 }
 
 /// Explains why the broker `by` ignored the records that it had fetched.
-pub fn ignored(lang: Lang, why: Ignored, by: &str) -> String {
+pub fn ignored(lang: Lang, why: IgnoreReason, by: &str) -> String {
     let (en, ko) = match why {
-        Ignored::Leads => ("ignored: %0 leads now", "무시됨: 이미 %0|이 리더"),
-        Ignored::Outdated => ("ignored: it answers an outdated fetch", "무시됨: 이미 지난 fetch의 응답"),
+        IgnoreReason::Leads => ("ignored: %0 leads now", "무시됨: 이미 %0|이 리더"),
+        IgnoreReason::Outdated => ("ignored: it answers an outdated fetch", "무시됨: 이미 지난 fetch의 응답"),
     };
     say(lang, en, ko, &[Arg::Name(&by)]).text()
 }
 
 /// Describes a message: its type, sender and receiver, its records, and its outcome.
-pub fn message(lang: Lang, line: &Line, [from, to]: [&str; 2]) -> String {
+pub fn message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -> String {
     let response = if line.is_response { lang.pick(" response", " 응답") } else { "" };
     let carried = |load: &RecordSpan| match (load.offset, &load.partition) {
         (Some(first), partition) => records(partition, first, first + load.records - 1),
         (None, partition) => partition.to_string(),
     };
     let fate = match line.way {
-        Way::Flying => Word::Underway.of(lang).to_owned(),
-        Way::Arrived => line.ignored.map_or_else(|| fine_span(lang, line.seen_at - line.sent_at), |why| ignored(lang, why, to)),
-        Way::Unread => Word::ArrivedUnread.of(lang).to_owned(),
-        Way::Lost => Word::LostOnItsWay.of(lang).to_owned(),
+        DeliveryStatus::Flying => Word::Underway.of(lang).to_owned(),
+        DeliveryStatus::Arrived => line.ignored.map_or_else(|| fine_span(lang, line.seen_at - line.sent_at), |why| ignored(lang, why, to)),
+        DeliveryStatus::Unread => Word::ArrivedUnread.of(lang).to_owned(),
+        DeliveryStatus::Lost => Word::LostOnItsWay.of(lang).to_owned(),
     };
     let head = format!("{}{response} {from} → {to}", line.api);
-    std::iter::once(head).chain(line.loads.iter().map(carried)).chain([fate]).collect::<Vec<_>>().join(", ")
+    std::iter::once(head).chain(line.records.iter().map(carried)).chain([fate]).collect::<Vec<_>>().join(", ")
 }
 
 /// The caption for a record that reached a broker after that broker had become the leader.
-pub fn too_late(lang: Lang, world: &World, late: &TooLate) -> (Rich, Rich) {
-    let TooLate { partition, offset, leader, by, acknowledged, .. } = late;
+pub fn too_late(lang: Lang, world: &World, late: &LateRecord) -> (Rich, Rich) {
+    let LateRecord { partition, offset, leader, late_by: by, acknowledged, .. } = late;
     let args = [Arg::Name(&world.name(*leader)), Arg::Text(&fine_span(lang, *by)), Arg::Code(&record(partition, *offset))];
     let headline = say(lang, "%0 became the leader %1 before %2 reached it.", "%2|이 도착하기 %1 전에 %0|이 리더가 되었습니다.", &args);
     let because = match acknowledged {

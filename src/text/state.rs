@@ -4,17 +4,17 @@ use super::say::say;
 use super::{Arg, Lang, Word};
 use crate::kafka::controller::quorum::QuorumRole;
 use crate::kafka::group::state::GroupState;
-use crate::scene::view::{BrokerState, ControllerView, ReplicaHealth};
+use crate::scene::view::{BrokerStatus, ControllerView, ReplicaListing};
 
 /// A broker's state.
-pub fn broker_state(state: BrokerState) -> Word {
+pub fn broker_state(state: BrokerStatus) -> Word {
     match state {
-        BrokerState::Alive => Word::Alive,
-        BrokerState::Starting => Word::Starting,
-        BrokerState::Fenced => Word::Fenced,
-        BrokerState::Paused => Word::Paused,
-        BrokerState::Stopping => Word::Stopping,
-        BrokerState::Down => Word::Down,
+        BrokerStatus::Alive => Word::Alive,
+        BrokerStatus::Starting => Word::Starting,
+        BrokerStatus::Fenced => Word::Fenced,
+        BrokerStatus::Paused => Word::Paused,
+        BrokerStatus::Stopping => Word::Stopping,
+        BrokerStatus::Down => Word::Down,
     }
 }
 
@@ -54,12 +54,12 @@ pub fn replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
 }
 
 /// The label for a replica's ISR or ELR membership.
-pub fn standing(standing: ReplicaHealth) -> Word {
+pub fn replica_listing(standing: ReplicaListing) -> Word {
     match standing {
-        ReplicaHealth::InIsr => Word::InIsr,
-        ReplicaHealth::InElr => Word::InElr,
-        ReplicaHealth::LastKnown => Word::LastKnown,
-        ReplicaHealth::Adding => Word::Adding,
-        ReplicaHealth::Out => Word::NotInIsr,
+        ReplicaListing::InIsr => Word::InIsr,
+        ReplicaListing::InElr => Word::InElr,
+        ReplicaListing::LastKnown => Word::LastKnown,
+        ReplicaListing::Adding => Word::Adding,
+        ReplicaListing::Out => Word::NotInIsr,
     }
 }

@@ -3,7 +3,7 @@
 use super::Lang;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Label {
+pub enum StoryLabel {
     Producer,
     Consumer,
     Controller,
@@ -51,66 +51,66 @@ pub enum Label {
     Transcript,
 }
 
-impl Label {
+impl StoryLabel {
     pub fn of(self, lang: Lang) -> &'static str {
         let (en, ko) = match self {
-            Label::Producer => ("Producer", "프로듀서"),
-            Label::Consumer => ("Consumer", "컨슈머"),
-            Label::Controller => ("Controller", "컨트롤러"),
-            Label::Broker => ("Broker", "브로커"),
-            Label::Leader => ("leader", "리더"),
-            Label::Follower => ("follower", "팔로워"),
-            Label::Topic => ("Topic", "토픽"),
-            Label::Group => ("Group", "그룹"),
-            Label::Key => ("Key", "키"),
-            Label::NoKey => ("no key", "키 없음"),
-            Label::Empty => ("empty", "비어 있음"),
-            Label::Bookmark => ("bookmark", "책갈피"),
-            Label::Off => ("off", "꺼짐"),
-            Label::Starting => ("starting", "시작 중"),
-            Label::Waiting => ("waiting", "대기 중"),
-            Label::Stored => ("stored", "저장 완료"),
-            Label::Failed => ("failed", "실패"),
-            Label::Lost => ("lost", "유실"),
-            Label::Uncommitted => ("not committed", "커밋 전"),
-            Label::HasRead => ("has read", "읽은 레코드"),
-            Label::DividedBy => ("divided by", "나누기"),
-            Label::Remainder => ("remainder", "나머지"),
-            Label::NoPartitions => ("no partitions", "파티션 없음"),
-            Label::NextFetch => ("next?", "다음은?"),
-            Label::Pause => ("Pause", "일시정지"),
-            Label::Resume => ("Continue", "계속"),
-            Label::Skip => ("Skip the wait", "건너뛰기"),
-            Label::Next => ("Next", "다음"),
-            Label::Back => ("Back", "이전"),
-            Label::StartOver => ("Start over", "처음부터"),
-            Label::Setting => ("Setting", "설정"),
-            Label::YourGuess => ("your guess", "내 예상"),
-            Label::RightAnswer => ("right answer", "정답"),
-            Label::Lab => ("Lab", "실험실"),
-            Label::OpenInLab => ("Open this in the lab", "실험실에서 열기"),
-            Label::Embed => ("Embed", "퍼가기"),
-            Label::EmbedCode => ("Paste this HTML into your post", "이 HTML을 글에 붙여 넣으세요"),
-            Label::DarkTheme => ("Dark theme", "어두운 테마"),
-            Label::Loading => ("Loading", "불러오는 중"),
-            Label::OnItsWay => (
+            StoryLabel::Producer => ("Producer", "프로듀서"),
+            StoryLabel::Consumer => ("Consumer", "컨슈머"),
+            StoryLabel::Controller => ("Controller", "컨트롤러"),
+            StoryLabel::Broker => ("Broker", "브로커"),
+            StoryLabel::Leader => ("leader", "리더"),
+            StoryLabel::Follower => ("follower", "팔로워"),
+            StoryLabel::Topic => ("Topic", "토픽"),
+            StoryLabel::Group => ("Group", "그룹"),
+            StoryLabel::Key => ("Key", "키"),
+            StoryLabel::NoKey => ("no key", "키 없음"),
+            StoryLabel::Empty => ("empty", "비어 있음"),
+            StoryLabel::Bookmark => ("bookmark", "책갈피"),
+            StoryLabel::Off => ("off", "꺼짐"),
+            StoryLabel::Starting => ("starting", "시작 중"),
+            StoryLabel::Waiting => ("waiting", "대기 중"),
+            StoryLabel::Stored => ("stored", "저장 완료"),
+            StoryLabel::Failed => ("failed", "실패"),
+            StoryLabel::Lost => ("lost", "유실"),
+            StoryLabel::Uncommitted => ("not committed", "커밋 전"),
+            StoryLabel::HasRead => ("has read", "읽은 레코드"),
+            StoryLabel::DividedBy => ("divided by", "나누기"),
+            StoryLabel::Remainder => ("remainder", "나머지"),
+            StoryLabel::NoPartitions => ("no partitions", "파티션 없음"),
+            StoryLabel::NextFetch => ("next?", "다음은?"),
+            StoryLabel::Pause => ("Pause", "일시정지"),
+            StoryLabel::Resume => ("Continue", "계속"),
+            StoryLabel::Skip => ("Skip the wait", "건너뛰기"),
+            StoryLabel::Next => ("Next", "다음"),
+            StoryLabel::Back => ("Back", "이전"),
+            StoryLabel::StartOver => ("Start over", "처음부터"),
+            StoryLabel::Setting => ("Setting", "설정"),
+            StoryLabel::YourGuess => ("your guess", "내 예상"),
+            StoryLabel::RightAnswer => ("right answer", "정답"),
+            StoryLabel::Lab => ("Lab", "실험실"),
+            StoryLabel::OpenInLab => ("Open this in the lab", "실험실에서 열기"),
+            StoryLabel::Embed => ("Embed", "퍼가기"),
+            StoryLabel::EmbedCode => ("Paste this HTML into your post", "이 HTML을 글에 붙여 넣으세요"),
+            StoryLabel::DarkTheme => ("Dark theme", "어두운 테마"),
+            StoryLabel::Loading => ("Loading", "불러오는 중"),
+            StoryLabel::OnItsWay => (
                 "The simulation is on its way. Meanwhile, the story is ready to read.",
                 "시뮬레이션을 불러오고 있습니다. 그동안 글을 먼저 읽어 보세요.",
             ),
-            Label::NotLoaded => (
+            StoryLabel::NotLoaded => (
                 "The simulation could not be loaded. Check your connection, and try again.",
                 "시뮬레이션을 불러오지 못했습니다. 네트워크 연결을 확인한 뒤 다시 시도하세요.",
             ),
-            Label::TooOld => (
+            StoryLabel::TooOld => (
                 "This browser is too old for the simulation. It needs a browser of 2024 or later.",
                 "이 브라우저에서는 시뮬레이션을 실행할 수 없습니다. 2024년 이후의 브라우저가 필요합니다.",
             ),
-            Label::Stopped => (
+            StoryLabel::Stopped => (
                 "The simulation stopped because of an error of its own. Please try again.",
                 "시뮬레이션이 내부 오류로 멈췄습니다. 다시 시도해 주세요.",
             ),
-            Label::TryAgain => ("Try again", "다시 시도"),
-            Label::Transcript => ("With JavaScript, this figure plays:", "JavaScript를 켜면 이 그림은 이렇게 진행됩니다."),
+            StoryLabel::TryAgain => ("Try again", "다시 시도"),
+            StoryLabel::Transcript => ("With JavaScript, this figure plays:", "JavaScript를 켜면 이 그림은 이렇게 진행됩니다."),
         };
         lang.pick(en, ko)
     }
@@ -131,7 +131,7 @@ pub fn partition(lang: Lang, number: i32) -> String {
 pub fn partitions(lang: Lang, numbers: &[i32]) -> String {
     let noun = lang.pick(if numbers.len() == 1 { "partition" } else { "partitions" }, "파티션");
     match numbers {
-        [] => Label::NoPartitions.of(lang).to_owned(),
+        [] => StoryLabel::NoPartitions.of(lang).to_owned(),
         [first, _, .., last] if (last - first) as usize == numbers.len() - 1 => format!("{noun} {first}–{last}"),
         _ => format!("{noun} {}", super::list(numbers)),
     }

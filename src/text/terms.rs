@@ -143,12 +143,12 @@ impl Term {
     }
 
     /// Splits a text into pieces, pairing each piece that needs an explanation with its term. Each term is marked only once.
-    pub fn marked(text: &str) -> Vec<(&str, Option<Term>)> {
+    pub fn split_marked(text: &str) -> Vec<(&str, Option<Term>)> {
         // ASCII lowercasing preserves byte offsets.
         let lower = text.to_ascii_lowercase();
         let mut found: Vec<(usize, usize, Term)> = Vec::new();
         for term in Term::ALL {
-            let places = term.words().iter().filter_map(|word| Some((place(&lower, &word.to_ascii_lowercase())?, word.len())));
+            let places = term.words().iter().filter_map(|word| Some((find_word(&lower, &word.to_ascii_lowercase())?, word.len())));
             // Prefer the longer match, such as "leader epoch" over "epoch".
             found.extend(places.min_by_key(|(at, length)| (*at, usize::MAX - length)).map(|(at, length)| (at, at + length, *term)));
         }
@@ -169,7 +169,7 @@ impl Term {
 }
 
 /// The byte offset of the first whole-word match of `word`. A Korean particle may follow the word without a space.
-fn place(text: &str, word: &str) -> Option<usize> {
+fn find_word(text: &str, word: &str) -> Option<usize> {
     let is_letter = |c: Option<char>| c.is_some_and(|c| c.is_ascii_alphanumeric() || c == '-' || c == '.');
     let is_word = |at: &usize| {
         !is_letter(text[..*at].chars().next_back()) && !text[at + word.len()..].starts_with(|c: char| c.is_ascii_alphanumeric())

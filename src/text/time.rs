@@ -91,7 +91,7 @@ pub fn date(ms: i64) -> String {
 }
 
 /// Formats a duration given in milliseconds: `320 ms`, `44.6 s`, `3 min 5 s`, `9 h 12 min`.
-pub fn lasted(ms: i64, lang: Lang) -> String {
+pub fn duration_from_ms(ms: i64, lang: Lang) -> String {
     let (hours, minutes, seconds) = (lang.pick(" h", "시간"), lang.pick(" min", "분"), lang.pick(" s", "초"));
     let two = |first: i64, unit: &str, second: i64, smaller: &str| {
         if second == 0 { format!("{first}{unit}") } else { format!("{first}{unit} {second}{smaller}") }

@@ -1,22 +1,24 @@
 //! The sentences that compare two runs, such as a run and its twin: their outcomes, and the events that occur in only one of them.
 
-use super::facts::{Sentence, record, tell};
+use super::facts::{Sentence, describe_fact, record};
 use super::say::say;
-use super::{Arg, Kind, Lang, Rich, clock, list, moment, span};
+use super::{Arg, Lang, PieceStyle, Rich, clock, describe_cause_step, list, span};
 use crate::kafka::fact::Fact;
-use crate::lab::alternatives::{Row, Sort};
+use crate::lab::alternatives::{Alternative, ChangeKind};
 use crate::lab::change::Change;
-use crate::lab::comparison::{Comparison, Contrast, Difference, NothingInCommon, Outcome, SentAgain, Side, differ};
-use crate::lab::twin::Stopped;
-use crate::lab::why::{Question, What, why};
-use crate::lab::{Lab, Recorded};
+use crate::lab::comparison::{
+    Comparison, DifferenceKind, NothingInCommon, ResentRecord, RunDifference, RunMetrics, Side, differ_significantly,
+};
+use crate::lab::twin::TwinStopReason;
+use crate::lab::why::{CauseKind, WhyTarget, why};
+use crate::lab::{Lab, RecordedCommand};
 use crate::sim::{EPOCH, Micros};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// One statistic, with its value in both runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Figure {
+pub struct ComparedStat {
     pub label: &'static str,
     pub values: [String; 2],
     pub differs: bool,
@@ -25,22 +27,22 @@ pub struct Figure {
 }
 
 /// The statistics of both runs.
-pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
-    let count = |en, ko, of: fn(&Outcome) -> u64| Figure {
+pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> [ComparedStat; 6] {
+    let count = |en, ko, of: fn(&RunMetrics) -> u64| ComparedStat {
         label: lang.pick(en, ko),
         values: [a, b].map(|outcome| of(outcome).to_string()),
         differs: of(a) != of(b),
         is_loss: [false; 2],
     };
-    let time = |en, ko, of: fn(&Outcome) -> i64| Figure {
+    let time = |en, ko, of: fn(&RunMetrics) -> i64| ComparedStat {
         label: lang.pick(en, ko),
         values: [a, b].map(|outcome| if of(outcome) > 0 { span(lang, of(outcome)) } else { "–".to_owned() }),
-        differs: differ(of(a), of(b)),
+        differs: differ_significantly(of(a), of(b)),
         is_loss: [false; 2],
     };
     [
         count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged),
-        Figure { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) },
+        ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) },
         count("stored twice", "중복 저장", |outcome| outcome.stored_twice),
         count("read twice", "중복 읽기", |outcome| outcome.read_twice),
         time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless),
@@ -49,28 +51,28 @@ pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
 }
 
 /// Summarizes a run in one line. Duplicates and leaderless time are omitted if they are zero; losses are always shown.
-pub fn outcome(lang: Lang, outcome: &Outcome) -> String {
-    let [acknowledged, lost, others @ .., slowest] = figures(lang, [outcome; 2]);
+pub fn outcome(lang: Lang, outcome: &RunMetrics) -> String {
+    let [acknowledged, lost, others @ .., slowest] = compared_stats(lang, [outcome; 2]);
     let others = others.into_iter().filter(|figure| !matches!(figure.values[0].as_str(), "0" | "–"));
     let all = [acknowledged, lost].into_iter().chain(others).chain([slowest]);
-    all.map(|Figure { label, values: [value, _], .. }| format!("{label} {value}")).collect::<Vec<_>>().join(", ")
+    all.map(|ComparedStat { label, values: [value, _], .. }| format!("{label} {value}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Summarizes in a few words how a change would have affected the run.
 pub fn result(lang: Lang, comparison: &Comparison) -> String {
-    let [a, b] = &comparison.outcomes;
-    if comparison.differences.is_empty() && a.is_like(b) && !comparison.is_change_recent {
+    let [a, b] = &comparison.metrics;
+    if comparison.differences.is_empty() && a.is_similar_to(b) && !comparison.is_change_recent {
         return lang.pick("no difference so far", "아직 차이 없음").to_owned();
     }
-    let figures = figures(lang, [a, b]).into_iter().filter(|figure| figure.differs);
-    let changed: Vec<String> = figures.map(|Figure { label, values: [_, b], .. }| format!("{label} {b}")).collect();
+    let figures = compared_stats(lang, [a, b]).into_iter().filter(|figure| figure.differs);
+    let changed: Vec<String> = figures.map(|ComparedStat { label, values: [_, b], .. }| format!("{label} {b}")).collect();
     if changed.is_empty() { lang.pick("same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
 }
 
 /// Changes of the same kind that have the same result.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Alike {
-    pub sort: Sort,
+pub struct ChangeGroup {
+    pub sort: ChangeKind,
     /// The first change of the group.
     pub change: Change,
     /// The labels of all changes in the group, joined by commas.
@@ -80,16 +82,19 @@ pub struct Alike {
 }
 
 /// The alternative changes with their results. Adjacent versions or seeds with the same result are grouped.
-pub fn alternatives(lang: Lang, rows: &[Row]) -> Vec<Alike> {
-    let mut all: Vec<Alike> = Vec::new();
-    for Row { sort, change, result: tried } in rows {
+pub fn alternatives(lang: Lang, rows: &[Alternative]) -> Vec<ChangeGroup> {
+    let mut all: Vec<ChangeGroup> = Vec::new();
+    for Alternative { sort, change, result: tried } in rows {
         let result = tried.as_ref().map(|tried| match tried {
             Ok(comparison) => result(lang, comparison),
             Err(stopped) => not_repeated(lang, stopped).text(),
         });
-        match all.last_mut().filter(|last| last.sort == *sort && last.result == result && matches!(sort, Sort::Version | Sort::Chance)) {
+        match all
+            .last_mut()
+            .filter(|last| last.sort == *sort && last.result == result && matches!(sort, ChangeKind::Version | ChangeKind::Chance))
+        {
             Some(last) => last.label += &format!(", {change}"),
-            None => all.push(Alike { sort: *sort, change: change.clone(), label: label(lang, change), result }),
+            None => all.push(ChangeGroup { sort: *sort, change: change.clone(), label: label(lang, change), result }),
         }
     }
     all
@@ -105,30 +110,30 @@ fn label(lang: Lang, change: &Change) -> String {
 }
 
 /// Describes an event that occurs in only one of two runs, and its cause.
-pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich, Rich) {
-    let Difference { side, number, entry, contrast, instead } = difference;
+pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (Rich, Rich) {
+    let RunDifference { side, number, entry, kind: contrast, instead } = difference;
     let run = runs[*side as usize];
-    let said = |side: Side, entry: &Entry| {
+    let said = |side: Side, entry: &TraceEntry| {
         let name = |node| runs[side as usize].world().name(node).to_string();
-        let Sentence { who, said, .. } = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
-        stated(lang, &who, said)
+        let Sentence { who, said, .. } = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
+        with_subject(lang, &who, said)
     };
     let letter = letter_of(*side);
     let here = Arg::Text(&letter);
     match contrast {
-        Contrast::Order { producer, offset, is_sent_so } => {
+        DifferenceKind::Order { producer, offset, is_send_order_different: is_sent_so } => {
             let Some(partition) = entry.fact.partition() else { return Default::default() };
             return in_another_order(lang, &run.world().name(*producer), &record(partition, *offset), *is_sent_so);
         }
-        Contrast::SentAgain(again) => return sent_again(lang, runs, (*side, entry), again),
-        Contrast::Acks(acks) => {
+        DifferenceKind::SentAgain(again) => return sent_again(lang, runs, (*side, entry), again),
+        DifferenceKind::Acks(acks) => {
             let acks = if *acks < 0 { "acks=all".to_owned() } else { format!("acks={acks}") };
             let args = [here, Arg::Name(&run.world().name(entry.node)), Arg::Code(&acks)];
             return (say(lang, "Only in %0 does %1 write with %2.", "%0에서만 %1|이 %2 설정으로 씁니다.", &args), Rich::default());
         }
-        Contrast::OnlyHere | Contrast::EarlyAck => {}
+        DifferenceKind::OnlyHere | DifferenceKind::EarlyAck => {}
     }
-    let chain = why(run, &Question::Fact(*number));
+    let chain = why(run, &WhyTarget::Fact(*number));
     let (acked, acks) = match &entry.fact {
         Fact::RecordAcknowledged { partition, offset: Some(offset), .. }
         | Fact::BatchAcknowledged { partition, last_offset: offset, .. } => {
@@ -136,7 +141,7 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
         }
         _ => Default::default(),
     };
-    if *contrast == Contrast::EarlyAck {
+    if *contrast == DifferenceKind::EarlyAck {
         let args = [here, Arg::Name(&run.world().name(entry.node)), Arg::Code(&acked)];
         let headline = say(
             lang,
@@ -157,10 +162,10 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
         }
         None => say(lang, "Only in %0: ", "%0에서만 발생: ", &[here]).and(said(*side, entry)),
     };
-    let is_it = |what: &What| matches!(what, What::Fact(fact) if fact == entry);
+    let is_it = |what: &CauseKind| matches!(what, CauseKind::Fact(fact) if fact == entry);
     let reason = chain.iter().rev().find(|moment| !is_it(&moment.what)).map(|cause| {
-        let told = moment(lang, run.world(), cause);
-        say(lang, "Cause: ", "원인: ", &[]).and(stated(lang, &told.who, told.said)).and(Rich::plain("."))
+        let told = describe_cause_step(lang, run.world(), cause);
+        say(lang, "Cause: ", "원인: ", &[]).and(with_subject(lang, &told.who, told.said)).and(Rich::plain("."))
     });
     (headline.and(Rich::plain(".")), reason.unwrap_or_default())
 }
@@ -178,8 +183,8 @@ fn in_another_order(lang: Lang, producer: &str, record: &str, is_sent_so: bool) 
 }
 
 /// Explains why a record is in one run but not in the other.
-fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &Entry), again: &SentAgain) -> (Rich, Rich) {
-    let SentAgain { partition, offset, producer, successor } = again;
+fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &TraceEntry), again: &ResentRecord) -> (Rich, Rich) {
+    let ResentRecord { partition, offset, producer, successor } = again;
     let [here, there] = [side, side.other()].map(|side| runs[side as usize].world());
     let [own, other] = [side, side.other()].map(letter_of);
     let (lost, producer) = (record(partition, *offset), here.name(*producer));
@@ -201,8 +206,8 @@ fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &Entry), again:
 }
 
 /// Prefixes a statement with its subject, adding a colon if the statement starts with another name.
-fn stated(lang: Lang, who: &str, said: Rich) -> Rich {
-    let is_about_another = said.0.first().is_some_and(|first| matches!(first.kind, Kind::Name | Kind::Code));
+fn with_subject(lang: Lang, who: &str, said: Rich) -> Rich {
+    let is_about_another = said.0.first().is_some_and(|first| matches!(first.kind, PieceStyle::Name | PieceStyle::Code));
     let who = [Arg::Name(&who)];
     if is_about_another { say(lang, "%0: ", "%0: ", &who) } else { say(lang, "%0 ", "%0 ", &who) }.and(said)
 }
@@ -220,8 +225,8 @@ pub fn see_beside(lang: Lang, change: &Change) -> Rich {
 }
 
 /// The headings of a run and its twin when they are shown side by side.
-pub fn sides(lang: Lang, change: &Change, run: &[Recorded]) -> [Rich; 2] {
-    let own = match change.before(run) {
+pub fn sides(lang: Lang, change: &Change, run: &[RecordedCommand]) -> [Rich; 2] {
+    let own = match change.original_setting(run) {
         Some(own) => say(lang, "this run, %0", "이 실행, %0", &[Arg::Code(&own)]),
         None => say(lang, "this run", "이 실행", &[]),
     };
@@ -259,18 +264,18 @@ pub fn differences_passed(lang: Lang, passed: usize, count: usize) -> String {
 /// A whole comparison as lines of text: the statistics of both runs, the first difference with its cause, and up to `more` later
 /// differences.
 pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: usize) -> Vec<String> {
-    let [a, b] = &comparison.outcomes;
-    let figures = figures(lang, [a, b]);
+    let [a, b] = &comparison.metrics;
+    let figures = compared_stats(lang, [a, b]);
     let wide = figures.iter().map(|figure| figure.label.chars().count()).max().unwrap_or(0);
     let line = |label: &str, [a, b]: [&str; 2]| format!("{label:wide$}  {a:>8}  {b:>8}");
     let mut lines = vec![line("", ["A", "B"])];
-    lines.extend(figures.iter().map(|Figure { label, values: [a, b], .. }| line(label, [a, b])));
+    lines.extend(figures.iter().map(|ComparedStat { label, values: [a, b], .. }| line(label, [a, b])));
     lines.push(String::new());
     let Some((first, rest)) = comparison.differences.split_first() else {
         lines.push(lang.pick("No difference, apart from timing.", "타이밍 외에는 차이가 없습니다.").to_owned());
         return lines;
     };
-    let told = |one: &Difference| {
+    let told = |one: &RunDifference| {
         let (headline, because) = difference(lang, runs, one);
         (format!("{}  {}", clock(one.entry.at - EPOCH), headline.text()), because.text())
     };
@@ -297,24 +302,24 @@ pub fn nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) 
 }
 
 /// Why a run can't be repeated with something changed.
-pub fn not_repeated(lang: Lang, stopped: &Stopped) -> Rich {
+pub fn not_repeated(lang: Lang, stopped: &TwinStopReason) -> Rich {
     match stopped {
-        Stopped::Unknown => {
+        TwinStopReason::Unknown => {
             say(lang, "Brokers of this version don't support this protocol.", "이 버전의 브로커는 이 프로토콜을 지원하지 않습니다.", &[])
         }
-        Stopped::Refused(command) => say(
+        TwinStopReason::Refused(command) => say(
             lang,
             "The run can't be repeated with this change: %0 is refused.",
             "이렇게 바꾸면 %0 명령이 거부되어 같은 실행을 반복할 수 없습니다.",
             &[Arg::Code(command)],
         ),
-        Stopped::Outside => say(
+        TwinStopReason::Outside => say(
             lang,
             "External clients took part in this run, and the simulation can't tell what they would have done.",
             "외부 클라이언트가 참여한 실행이라, 그 클라이언트가 어떻게 동작했을지 알 수 없습니다.",
             &[],
         ),
-        Stopped::TooLong => say(
+        TwinStopReason::TooLong => say(
             lang,
             "This run is too long to repeat here. Start a new run to compare.",
             "실행이 너무 길어 여기서 반복할 수 없습니다. 비교하려면 새 실행을 시작하세요.",

@@ -1,12 +1,12 @@
 //! The sentences of "What if": which brokers could fail, and how that affected the clients in a fork of the run.
 
-use super::account::{Impact, noticed, partition_line};
+use super::account::{Impact, partition_line, significant_wait};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, clock, fill, list, span};
 use crate::kafka::record::TopicPartition;
-use crate::lab::what_if::{Failure, FailureMode, Outcome, Row};
+use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
-use crate::world::account::{ClientReport, Report, Tally, Wait};
+use crate::world::account::{AccountReport, ClientReport, ClientStats, ClientWait};
 
 /// The instant that the table is about.
 pub fn what_if_at(lang: Lang, clock: &str) -> String {
@@ -14,7 +14,7 @@ pub fn what_if_at(lang: Lang, clock: &str) -> String {
 }
 
 /// The brokers of a row: `rack a`, `broker-1`, `1, 2`.
-pub fn who_fails(lang: Lang, row: &Row) -> String {
+pub fn who_fails(lang: Lang, row: &WhatIfRow) -> String {
     match (&row.rack, row.brokers.as_slice()) {
         (Some(rack), _) => format!("{} {rack}", Word::Rack.of(lang)),
         (None, [id]) => format!("broker-{id}"),
@@ -23,7 +23,7 @@ pub fn who_fails(lang: Lang, row: &Row) -> String {
 }
 
 /// The accessible name of the button that injects a row's failure into the run.
-pub fn do_failure(lang: Lang, row: &Row) -> String {
+pub fn inject_failure_label(lang: Lang, row: &WhatIfRow) -> String {
     lang.pick("Make it happen: ", "실행하기: ").to_owned() + &who_fails(lang, row)
 }
 
@@ -33,7 +33,7 @@ pub fn failure_lasts(lang: Lang, lasts: Option<Micros>) -> String {
 }
 
 /// Says for how long a row was measured.
-pub fn measured_for(lang: Lang, outcome: &Outcome) -> Rich {
+pub fn measured_for(lang: Lang, outcome: &FailureImpact) -> Rich {
     let args = [Arg::Text(&span(lang, outcome.report.until - outcome.report.since))];
     if outcome.healed {
         say(
@@ -68,19 +68,19 @@ pub fn assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
 }
 
 /// The impact that the failure would have on a partition.
-pub fn impact(lang: Lang, report: &Report, partition: &TopicPartition) -> Impact {
-    let nothing = Tally::default();
+pub fn impact(lang: Lang, report: &AccountReport, partition: &TopicPartition) -> Impact {
+    let nothing = ClientStats::default();
     partition_line(lang, report.partition(partition).unwrap_or(&nothing), report.offline.contains(partition))
 }
 
 /// The client that waited longest, if the wait is long enough to report.
-fn longest(outcome: &Outcome, of: fn(&Tally) -> Option<&Wait>) -> Option<(&ClientReport, &Wait)> {
-    let waits = outcome.report.independent().filter_map(|client| Some((client, noticed(of(&client.tally))?)));
-    waits.max_by_key(|(_, wait)| wait.lasts())
+fn longest(outcome: &FailureImpact, of: fn(&ClientStats) -> Option<&ClientWait>) -> Option<(&ClientReport, &ClientWait)> {
+    let waits = outcome.report.independent().filter_map(|client| Some((client, significant_wait(of(&client.tally))?)));
+    waits.max_by_key(|(_, wait)| wait.duration())
 }
 
 /// The caption for a row: how its failure would affect the clients. `None` until the fork has run.
-pub fn what_if(lang: Lang, failure: Failure, row: &Row) -> Option<(Rich, Rich)> {
+pub fn what_if(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(Rich, Rich)> {
     let outcome = row.outcome.as_ref()?;
     let who = if row.rack.is_some() { who_fails(lang, row) } else { broker_names(lang, &row.brokers) };
     let fails = match failure.mode {
@@ -89,9 +89,9 @@ pub fn what_if(lang: Lang, failure: Failure, row: &Row) -> Option<(Rich, Rich)> 
         FailureMode::DiskLoss => lang.pick("If %0 had a disk failure at %4", "%4에 %0의 디스크가 유실되면"),
         FailureMode::CutOff => lang.pick("If %0 lost network access at %4", "%4에 %0의 네트워크가 끊기면"),
     };
-    let (write, read) = (longest(outcome, |tally| tally.unanswered.as_ref()), longest(outcome, |tally| tally.unread.as_ref()));
+    let (write, read) = (longest(outcome, |tally| tally.longest_ack_wait.as_ref()), longest(outcome, |tally| tally.unread.as_ref()));
     let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.read > 0);
-    let lasts = [write, read].map(|wait| wait.map(|(_, wait)| span(lang, wait.lasts())).unwrap_or_default());
+    let lasts = [write, read].map(|wait| wait.map(|(_, wait)| span(lang, wait.duration())).unwrap_or_default());
     let names = [write, read].map(|wait| wait.map(|(client, _)| client.name.to_string()).unwrap_or_default());
     let (lost, at) = (outcome.report.lost(), clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {

@@ -1,39 +1,41 @@
 //! Describes the steps of the causal chain that answers "Why?".
 
-use super::facts::{Sentence, Voice, tell};
+use super::facts::{Sentence, SubjectRole, describe_fact};
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::timer::{BrokerTimer, ControllerTimer, GroupTimer, Timer, ZkTimer, ZooKeeperTimer};
-use crate::lab::why::{CauseStep, What};
+use crate::lab::why::{CauseKind, CauseStep};
 use crate::sim::NodeId;
 use crate::world::command::{Command, Outside, Send};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use crate::world::{ClientNode, World};
 
 /// Describes one step of a causal chain.
-pub fn moment(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
+pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
     let name = |node: NodeId| world.name(node).to_string();
     match &moment.what {
-        What::Command(command) => {
-            Sentence { voice: Voice::You, who: lang.pick("You", "나").to_owned(), said: act(lang, command, moment.acks.as_deref()) }
-        }
-        What::Outside(client, input) => {
+        CauseKind::Command(command) => Sentence {
+            voice: SubjectRole::You,
+            who: lang.pick("You", "나").to_owned(),
+            said: user_command(lang, command, moment.acks.as_deref()),
+        },
+        CauseKind::Outside(client, input) => {
             let args = [Arg::Code(&request_name(input))];
             let said = match input {
                 Outside::Connect { .. } => say(lang, "connects", "연결함", &[]),
                 Outside::Request { .. } => say(lang, "sends %0", "%0 요청을 보냄", &args),
                 Outside::Close { .. } => say(lang, "closes its connection", "연결을 닫음", &[]),
             };
-            Sentence { voice: Voice::Producer, who: client.to_string(), said }
+            Sentence { voice: SubjectRole::Producer, who: client.to_string(), said }
         }
-        What::Timer(node, timer) => {
+        CauseKind::Timer(node, timer) => {
             Sentence { voice: voice_of(world, *node), who: name(*node), said: Rich::plain(timer_words(lang, *timer)) }
         }
-        What::Fact(entry) => {
-            let told = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
-            let said = match more(lang, world, &entry.fact, moment).or_else(|| in_its_log(lang, world, entry)) {
+        CauseKind::Fact(entry) => {
+            let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
+            let said = match extra_context(lang, world, &entry.fact, moment).or_else(|| client_log_note(lang, world, entry)) {
                 Some(more) => told.said.and(more),
                 None => told.said,
             };
@@ -47,7 +49,7 @@ fn request_name(input: &Outside) -> &'static str {
 }
 
 /// Describes a command that the user issued.
-fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
+fn user_command(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
     if let Command::Send { send: Send { key: Some(key), .. }, .. } | Command::Produce { send: Send { key: Some(key), .. }, .. } = command
         && let Some(acks) = acks
     {
@@ -61,7 +63,7 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
 }
 
 /// Extra context that the causal chain adds to a fact's sentence.
-fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Rich> {
+fn extra_context(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Rich> {
     match fact {
         Fact::LeaderElected { .. } if !moment.passed_over.is_empty() => Some(say(
             lang,
@@ -70,7 +72,7 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Ri
             &[Arg::Name(&broker_names(lang, &moment.passed_over))],
         )),
         Fact::LeaderElected { partition, from: from @ 0.., to: to @ 0.., leader_epoch, unclean: false } if from != to => {
-            let has_all = world.ledger.failover(partition, *leader_epoch)?.kept.is_some() && world.ledger.lost_of(partition) == 0;
+            let has_all = world.ledger.failover(partition, *leader_epoch)?.kept.is_some() && world.ledger.lost_count(partition) == 0;
             has_all.then(|| {
                 say(
                     lang,
@@ -88,18 +90,18 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Ri
 }
 
 /// The error that an external client's own log shows for a broken connection.
-fn in_its_log(lang: Lang, world: &World, entry: &Entry) -> Option<Rich> {
+fn client_log_note(lang: Lang, world: &World, entry: &TraceEntry) -> Option<Rich> {
     let Fact::RequestFailed { error: Some(ErrorCode::NetworkException), .. } = entry.fact else { return None };
-    let name = world.outside_client(entry.node)?.library.as_ref()?.broken_connection()?;
+    let name = world.outside_client(entry.node)?.library.as_ref()?.disconnect_error_name()?;
     Some(say(lang, ": its own log shows %0", ": 로그에는 %0|로 남음", &[Arg::Code(&name)]))
 }
 
-fn voice_of(world: &World, node: NodeId) -> Voice {
+fn voice_of(world: &World, node: NodeId) -> SubjectRole {
     match world.clients.get(&node) {
-        Some(ClientNode::Producer(_) | ClientNode::Outside(_)) => Voice::Producer,
-        Some(ClientNode::Consumer(_) | ClientNode::Share(_)) => Voice::Consumer,
-        None if world.brokers.contains_key(&node.0) => Voice::Leader,
-        None => Voice::Controller,
+        Some(ClientNode::Producer(_) | ClientNode::Outside(_)) => SubjectRole::Producer,
+        Some(ClientNode::Consumer(_) | ClientNode::Share(_)) => SubjectRole::Consumer,
+        None if world.brokers.contains_key(&node.0) => SubjectRole::Leader,
+        None => SubjectRole::Controller,
     }
 }
 

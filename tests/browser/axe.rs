@@ -1,45 +1,45 @@
 //! Checks the page against WCAG 2.2 AA with axe, visiting its views by keyboard only.
 
-use super::compare::LOST;
+use super::compare::LOST_RECORD_SCENARIO;
 use super::driver::{Browser, Options, key};
-use super::{Outcome, ensure, open};
+use super::{TestResult, ensure, open};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::text::{Lang, Word};
 use std::path::Path;
 
 /// A script that returns each violated rule with the first element that violates it.
-const CHECK: &str = "const { violations } = await axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'], resultTypes: ['violations'] });
+const AXE_SCRIPT: &str = "const { violations } = await axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'], resultTypes: ['violations'] });
     return violations.map(({ id, nodes }) => `${id}, ${nodes.length} times: ${nodes[0].html} ${nodes[0].failureSummary}`)";
 
 /// Injects axe into the open page.
-pub(crate) fn load(browser: &Browser) -> Outcome {
+pub(crate) fn load(browser: &Browser) -> TestResult {
     let axe = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/axe/node_modules/axe-core/axe.min.js");
     browser.js(&std::fs::read_to_string(&axe).map_err(|e| format!("{}: {e}; run: cargo xtask test", axe.display()))?).map(|_| ())
 }
 
 pub(crate) fn violations(browser: &Browser) -> Result<Vec<String>, String> {
-    Ok(browser.js(CHECK)?.as_array().into_iter().flatten().map(|rule| rule.to_string()).collect())
+    Ok(browser.js(AXE_SCRIPT)?.as_array().into_iter().flatten().map(|rule| rule.to_string()).collect())
 }
 
 /// Waits for a button, and presses it.
-fn press(browser: &Browser, name: &str) -> Outcome {
+fn press(browser: &Browser, name: &str) -> TestResult {
     browser.wait_for(&format!("const button = one('button', {name:?}); button?.focus(); return document.activeElement === button"))?;
     browser.press(&[key::ENTER])
 }
 
-fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
+fn ensure_no_violations(lang: Lang, options: &Options) -> TestResult {
     let (browser, site) = open(options)?;
     load(&browser)?;
     let mut broken = Vec::new();
-    let mut check = |view: &str, is_there: &str| -> Outcome {
+    let mut check = |view: &str, is_there: &str| -> TestResult {
         browser.wait_for(&format!("return !!({is_there})"))?;
         broken.extend(violations(&browser)?.iter().map(|rule| format!("{view}: {rule}")));
         Ok(())
     };
     check("the opening scene", "caption()")?;
 
-    let player = Player::open(LOST).map_err(|error| format!("{error}"))?;
+    let player = Player::open(LOST_RECORD_SCENARIO).map_err(|error| format!("{error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1")?;
     press(&browser, Word::Menu.of(lang))?;
@@ -72,13 +72,13 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
 }
 
 #[test]
-fn finds_nothing_in_english_by_day() -> Outcome {
+fn no_violations_in_english_with_the_light_theme() -> TestResult {
     // Why: a sighted mouse user does not notice a button without an accessible name, or text with too little contrast.
-    finds_nothing(Lang::En, &Options { still: true, ..Options::default() })
+    ensure_no_violations(Lang::En, &Options { reduced_motion: true, ..Options::default() })
 }
 
 #[test]
-fn finds_nothing_in_korean_by_night() -> Outcome {
+fn no_violations_in_korean_with_the_dark_theme() -> TestResult {
     // Why: this language and theme have entirely different labels and colours.
-    finds_nothing(Lang::Ko, &Options { language: "ko-KR", dark: true, still: true, ..Options::default() })
+    ensure_no_violations(Lang::Ko, &Options { language: "ko-KR", dark: true, reduced_motion: true, ..Options::default() })
 }

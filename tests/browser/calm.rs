@@ -1,15 +1,15 @@
 //! The lab's first screen is simple: few elements are visible, time is stopped, and everything else opens on request.
 
 use super::driver::{Browser, Options, Site};
-use super::{Outcome, STANDS, ensure, facts, number, open, open_paused, pass, state, time, unfold};
+use super::{IS_READY_SCRIPT, TestResult, advance_seconds, ensure, facts, number, open, open_paused, state, time, unfold};
 use kafka_playground::lab::link;
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A script that counts the focusable controls and the words inside the viewport. Offsets and other bare numbers do not count as words.
-const IN_VIEW: &str = r"
+const COUNT_VISIBLE_SCRIPT: &str = r"
     const isInView = (element) => {
         const { top, bottom, width, height } = element.getBoundingClientRect();
         return element.checkVisibility({ visibilityProperty: true }) && width > 1 && height > 1 && bottom > 0 && top < innerHeight;
@@ -23,11 +23,11 @@ const IN_VIEW: &str = r"
     return { controls: controls.length, words: words.length, text: words.join(' ') }";
 
 fn words_in_view(browser: &Browser) -> Result<String, String> {
-    Ok(browser.js(IN_VIEW)?["text"].as_str().unwrap_or_default().to_lowercase())
+    Ok(browser.js(COUNT_VISIBLE_SCRIPT)?["text"].as_str().unwrap_or_default().to_lowercase())
 }
 
 #[test]
-fn little_is_in_view_at_first() -> Outcome {
+fn the_first_screen_has_few_controls_and_words() -> TestResult {
     // Why: the lab once opened with every control visible, and beginners left within seconds. The first screen must still name the parts of
     // Kafka.
     const MAX_CONTROLS: i64 = 40;
@@ -38,7 +38,7 @@ fn little_is_in_view_at_first() -> Outcome {
         for size in [(1440, 900), (768, 1024), (390, 664)] {
             let (browser, _site) = open(&Options { language, size, ..Options::default() })?;
             browser.wait_for("return !!caption()?.textContent")?;
-            let (seen, text) = (browser.js(IN_VIEW)?, words_in_view(&browser)?);
+            let (seen, text) = (browser.js(COUNT_VISIBLE_SCRIPT)?, words_in_view(&browser)?);
             let (controls, words) = (number(&seen, "/controls"), number(&seen, "/words"));
             println!("{language} {size:?}: {controls} controls, {words} words");
             ensure(controls <= MAX_CONTROLS && words <= MAX_WORDS, || format!("{language} {size:?}: {seen}"))?;
@@ -56,7 +56,7 @@ fn little_is_in_view_at_first() -> Outcome {
 }
 
 #[test]
-fn time_stands_until_the_first_act() -> Outcome {
+fn time_is_stopped_until_the_first_command() -> TestResult {
     // Why: without traffic, simulated minutes pass in seconds. The controller used to move the leaders of a pasted cluster before the user
     // saw them.
     let (browser, _site) = open(&Options::default())?;
@@ -80,10 +80,10 @@ fn time_stands_until_the_first_act() -> Outcome {
 }
 
 #[test]
-fn what_is_unfolded_is_remembered() -> Outcome {
+fn expanded_panels_survive_a_reload() -> TestResult {
     // Why: an operator wants the details on every visit, without having to expand them again.
     let (browser, _site) = open_paused()?;
-    let watermarks = |count: usize| -> Outcome {
+    let watermarks = |count: usize| -> TestResult {
         let seen = words_in_view(&browser)?.split(' ').filter(|word| *word == "hw").count();
         ensure(seen == count, || format!("{seen} high watermarks are in view, not {count}"))
     };
@@ -96,7 +96,7 @@ fn what_is_unfolded_is_remembered() -> Outcome {
         unfold(&browser, part)?;
     }
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     browser.wait_for(
         "return !!one('region', 'Events') && !!one('textbox') && !!one('button', 'Auto speed') && !!one('button', 'Step back')",
     )?;
@@ -104,7 +104,7 @@ fn what_is_unfolded_is_remembered() -> Outcome {
 }
 
 #[test]
-fn without_a_key_both_partitioners_can_be_seen() -> Outcome {
+fn without_a_key_both_partitioners_can_be_seen() -> TestResult {
     // Why: blog posts promise round robin, so four records in one partition look like a bug.
     let (browser, _site) = open_paused()?;
     browser.js("const key = one('combobox', 'key'); key.value = ''; key.dispatchEvent(new Event('change', { bubbles: true }))")?;
@@ -113,7 +113,7 @@ fn without_a_key_both_partitioners_can_be_seen() -> Outcome {
         let before = facts(&browser)?.len();
         for _ in 0..4 {
             browser.click("one('button', 'Send')")?;
-            pass(&browser, 1)?;
+            advance_seconds(&browser, 1)?;
         }
         let said = facts(&browser)?;
         let acknowledged = said[before..].iter().filter(|fact| fact.contains(" RecordAcknowledged "));
@@ -121,13 +121,13 @@ fn without_a_key_both_partitioners_can_be_seen() -> Outcome {
     };
     ensure(partitions_of_four()? == 1, || "the sticky partitioner doesn't stick".into())?;
     browser.click("one('button', 'round robin')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.wait_for("return one('button', 'round robin').ariaPressed === 'true'")?;
     ensure(partitions_of_four()? == 4, || "round robin does not use every partition".into())
 }
 
 #[test]
-fn the_tools_open_while_a_question_waits_on_a_phone() -> Outcome {
+fn the_tools_open_while_a_question_waits_on_a_phone() -> TestResult {
     // Why: the menu stayed hidden until the question was answered, and then covered the result.
     let (browser, _site) = open(&Options { size: (390, 800), ..Options::default() })?;
     browser.click("hit('power/2')")?;
@@ -137,12 +137,12 @@ fn the_tools_open_while_a_question_waits_on_a_phone() -> Outcome {
 }
 
 #[test]
-fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
+fn the_front_page_links_to_a_language_a_panel_and_a_run() -> TestResult {
     // Why: the story ends with links into the lab, and "Open this in the lab" opens a figure's run there.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
-    let mut player = Player::open(OPENING).map_err(|error| format!("{error}"))?;
-    player.line("kill 2").map_err(|error| error.to_string())?;
+    let mut player = Player::open(DEFAULT_SCENARIO).map_err(|error| format!("{error}"))?;
+    player.execute_line("kill 2").map_err(|error| error.to_string())?;
     let run = link::link(&player.lab, "", "");
     for (query, is_open, home) in [
         ("lang=ko&open=questions".to_owned(), "document.querySelector('[data-folder]')", "ko/"),
@@ -150,7 +150,7 @@ fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
         (format!("lang=en&open=search#{run}"), "section('Can this lose my data?')", "./"),
     ] {
         browser.go(&format!("{}?{query}", site.lab()))?;
-        browser.wait_for(STANDS)?;
+        browser.wait_for(IS_READY_SCRIPT)?;
         browser.wait_for(&format!("return !!{is_open}"))?;
         let found = browser.js("return [document.querySelector('h1 a').getAttribute('href'), location.href]")?;
         ensure(found == json!([home, site.lab()]), || format!("{query}: the link home and the address are {found}"))?;
@@ -160,7 +160,7 @@ fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
 }
 
 #[test]
-fn says_that_it_is_loading() -> Outcome {
+fn shows_a_loading_message() -> TestResult {
     // Why: on a slow connection, the empty drawing looked broken for many seconds.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// How long to wait for anything before the test fails.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The settings of a browser.
 #[derive(Clone, Debug)]
@@ -25,12 +25,12 @@ pub(crate) struct Options {
     /// `prefers-color-scheme: dark`.
     pub(crate) dark: bool,
     /// `prefers-reduced-motion`.
-    pub(crate) still: bool,
+    pub(crate) reduced_motion: bool,
 }
 
 impl Default for Options {
     fn default() -> Options {
-        Options { size: (1440, 900), language: "en-US", dark: false, still: false }
+        Options { size: (1440, 900), language: "en-US", dark: false, reduced_motion: false }
     }
 }
 
@@ -49,7 +49,7 @@ const SHELL: &str = "chromedriver --port=$0 >/dev/null 2>&1 & cat; kill $!; wait
 /// JavaScript helpers, available in every script, that find elements by ARIA role and name. `all` takes a role, a name prefix and a root
 /// element; `one` returns the first match. `section` returns the section under a heading. `hit` and `hits` find scene elements by
 /// `data-hit`. `lost` returns the top bar's count of records lost after their ack.
-const FIND: &str = "
+const SCRIPT_PRELUDE: &str = "
     const TAGS = {
         button: 'button, summary', checkbox: 'input[type=checkbox]', columnheader: 'th[scope=col]', combobox: 'select', complementary: 'aside',
         definition: 'dd', heading: 'h1, h2, h3', list: 'ol, ul', listitem: 'li', region: 'section', row: 'tr', term: 'dt', textbox: 'input, textarea',
@@ -65,7 +65,7 @@ const FIND: &str = "
     const caption = () => [...document.querySelectorAll('[data-caption]')].find((sentence) => sentence.checkVisibility());";
 
 /// A pool of idle browsers. They are reused because starting one and compiling the wasm in it takes longer than most tests.
-static IDLE: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
+static IDLE_DRIVERS: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
 
 /// A new tab that is the only one in its browser. Earlier tests may have used the browser, but with other origins.
 pub(crate) struct Browser {
@@ -91,7 +91,7 @@ impl Driver {
         let mut driver = Driver { port, session: String::new(), language, _input: input };
         let began = Instant::now();
         while driver.call("GET", "/status", None).is_err() {
-            if began.elapsed() > PATIENCE {
+            if began.elapsed() > WAIT_TIMEOUT {
                 return Err("chromedriver does not answer; cargo xtask test installs it, or says how".into());
             }
             std::thread::sleep(Duration::from_millis(30));
@@ -127,7 +127,7 @@ impl Driver {
     fn call(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, String> {
         let broken = |e: std::io::Error| format!("chromedriver {method} {path}: {e}");
         let mut stream = TcpStream::connect(("127.0.0.1", self.port)).map_err(broken)?;
-        stream.set_read_timeout(Some(PATIENCE * 2)).map_err(broken)?;
+        stream.set_read_timeout(Some(WAIT_TIMEOUT * 2)).map_err(broken)?;
         let body = body.map(Value::to_string).unwrap_or_default();
         let head = format!(
             "{method} {path} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\nContent-Type: application/json\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
@@ -164,7 +164,7 @@ impl Driver {
     }
 
     /// Opens a new tab and closes all others.
-    fn renew(&self) -> Result<(), String> {
+    fn reset_tabs(&self) -> Result<(), String> {
         let old = self.get("/window/handles")?;
         let new = self.post("/window/new", &json!({"type": "tab"}))?;
         for tab in old.as_array().into_iter().flatten() {
@@ -178,7 +178,7 @@ impl Driver {
 impl Browser {
     /// Opens a tab in an idle browser, or in a new one.
     pub(crate) fn start(options: &Options) -> Result<Browser, String> {
-        let idle = IDLE.lock().ok().and_then(|mut idle| {
+        let idle = IDLE_DRIVERS.lock().ok().and_then(|mut idle| {
             let at = idle.iter().position(|driver| driver.language == options.language)?;
             Some(idle.swap_remove(at))
         });
@@ -187,7 +187,7 @@ impl Browser {
         // chromedriver opens tabs in the background, where elements get no focus and timers are late.
         browser.cdp("Page.bringToFront", &json!({}))?;
         browser.resize(options.size.0, options.size.1)?;
-        browser.prefer(options.dark, options.still)?;
+        browser.prefer(options.dark, options.reduced_motion)?;
         // Discard console messages from an earlier test.
         browser.console()?;
         Ok(browser)
@@ -219,7 +219,7 @@ impl Browser {
 
     /// Like `js`, with `arguments`.
     pub(crate) fn js_with(&self, body: &str, arguments: &[Value]) -> Result<Value, String> {
-        let script = format!("{FIND} {{ {body} }}");
+        let script = format!("{SCRIPT_PRELUDE} {{ {body} }}");
         self.post("/execute/sync", &json!({"script": script, "args": arguments})).map_err(|e| format!("{e}\n  in: {body}"))
     }
 
@@ -231,7 +231,7 @@ impl Browser {
             if !matches!(value, Value::Null | Value::Bool(false)) && value != json!(0) && value != json!("") {
                 return Ok(value);
             }
-            if began.elapsed() > PATIENCE {
+            if began.elapsed() > WAIT_TIMEOUT {
                 return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.console()));
             }
             std::thread::sleep(Duration::from_millis(40));
@@ -317,8 +317,8 @@ fn id(element: &Value) -> Option<&str> {
 impl Drop for Browser {
     fn drop(&mut self) {
         // A browser that cannot open a new tab is broken, so it is not returned to the pool.
-        if self.driver.renew().is_ok()
-            && let Ok(mut idle) = IDLE.lock()
+        if self.driver.reset_tabs().is_ok()
+            && let Ok(mut idle) = IDLE_DRIVERS.lock()
         {
             idle.push(self.driver.clone());
         }
@@ -326,7 +326,7 @@ impl Drop for Browser {
 }
 
 /// The site is served under a subpath, as on GitHub Pages, to catch URLs that only work at the root.
-const BASE: &str = "/some/path/";
+const BASE_PATH: &str = "/some/path/";
 
 /// Serves a folder on a loopback port until it is dropped.
 pub(crate) struct Site {
@@ -349,10 +349,10 @@ impl Site {
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten().filter(|_| answers.load(Ordering::SeqCst)) {
                 let folder = folder.clone();
-                std::thread::spawn(move || super::server::answer(stream, BASE, &folder));
+                std::thread::spawn(move || super::server::handle_request(stream, BASE_PATH, &folder));
             }
         });
-        Ok(Site { address: format!("http://127.0.0.1:{port}{BASE}"), is_open })
+        Ok(Site { address: format!("http://127.0.0.1:{port}{BASE_PATH}"), is_open })
     }
 
     /// The lab's address.

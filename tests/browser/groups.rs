@@ -1,10 +1,10 @@
 //! Tests of the group views and the Keys view, using only the page's controls.
 
-use super::{Outcome, ensure, open_paused, pass, tool};
+use super::{TestResult, advance_seconds, click_tool, ensure, open_paused};
 use serde_json::json;
 
 #[test]
-fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
+fn a_rebalance_is_shown_under_three_protocols() -> TestResult {
     // Why: a user must be able to learn why a group stops consuming just by adding a consumer and watching.
     let (browser, _site) = open_paused()?;
     browser.click("one('button', 'group g')")?;
@@ -12,7 +12,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
     let shown = "return all('region', '', section('group g')).length === 3 && all('term', 'members stopped').length === 3";
     browser.wait_for(shown)?;
     browser.click("one('button', 'consumer', section('group g'))")?;
-    pass(&browser, 20)?;
+    advance_seconds(&browser, 20)?;
     browser.wait_for("return all('term', 'c4 reads').length === 3")?;
     let stopped = browser.js("return all('term', 'members stopped').map((term) => term.nextElementSibling.textContent)")?;
     let all = |at: usize| stopped[at].as_str().unwrap_or("").to_owned();
@@ -30,16 +30,16 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
     // The consumer is closed again, and the others take over.
     browser.js("one('button', 'c4', section('group g')).dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.click("one('button', 'Close', section('group g'))")?;
-    pass(&browser, 8)?;
+    advance_seconds(&browser, 8)?;
     browser.wait_for("return all('term', 'all read after').length === 3")?;
     ensure(browser.js("return playground.state().consumers.c4?.running ?? false")? == json!(false), || "c4 still runs".into())
 }
 
 #[test]
-fn pasted_keys_are_placed_by_two_clients() -> Outcome {
+fn pasted_keys_are_placed_by_two_clients() -> TestResult {
     // Why: otherwise, users only find out in production that two clients put the same key in different partitions.
     let (browser, _site) = open_paused()?;
-    tool(&browser, "Keys")?;
+    click_tool(&browser, "Keys")?;
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length > 10")?;
     let paste = |keys: &str| {
         let script = "const field = document.getElementById('keys'); field.value = arguments[0]; \
@@ -65,7 +65,7 @@ fn pasted_keys_are_placed_by_two_clients() -> Outcome {
     paste(&(0..10_000).map(|number| format!("user-{number}\n")).collect::<String>())?;
     browser.wait_for("return /10000 keys/.test(section('Where do my keys go?').querySelector('footer').textContent)")?;
     browser.click("one('button', 'Apply to the cluster')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.wait_for("return playground.state().topics.orders.length === 6")?;
     browser.wait_for("return section('More partitions').querySelector('b').textContent === '6'").map(|_| ())
 }

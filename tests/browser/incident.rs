@@ -1,7 +1,7 @@
 //! Tests of importing a real cluster's metadata log: the report, "Why?", and continuing as a simulation.
 
 use super::driver::{Browser, Options};
-use super::{Outcome, ensure, open, open_paused};
+use super::{TestResult, ensure, open, open_paused};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ fn folder(path: &Path) -> Result<Value, String> {
 }
 
 /// Drops the files of a log on the page.
-fn drop_log(browser: &Browser, name: &str) -> Outcome {
+fn drop_log(browser: &Browser, name: &str) -> TestResult {
     let script = "const dropped = new DataTransfer();
         for (const [name, text] of arguments[0]) dropped.items.add(new File([Uint8Array.from(atob(text), (c) => c.charCodeAt(0))], name));
         window.dispatchEvent(new DragEvent('drop', { dataTransfer: dropped, bubbles: true, cancelable: true }))";
@@ -37,7 +37,7 @@ fn text(browser: &Browser, heading: &str) -> Result<String, String> {
 }
 
 #[test]
-fn an_outage_is_told_explained_and_gone_on_from() -> Outcome {
+fn an_outage_is_reported_explained_and_simulated() -> TestResult {
     // Why: an engineer has minutes to say why `orders` was offline, and whether anything was lost.
     let (browser, _site) = open_paused()?;
     drop_log(&browser, "lost-orders")?;
@@ -59,7 +59,7 @@ fn an_outage_is_told_explained_and_gone_on_from() -> Outcome {
 }
 
 #[test]
-fn a_past_in_korean_on_a_telephone() -> Outcome {
+fn the_incident_report_fits_a_phone_in_korean() -> TestResult {
     // Why: an on-call engineer reads the report on a phone.
     let (browser, _site) = open(&Options { size: (360, 780), language: "ko-KR", ..Options::default() })?;
     drop_log(&browser, "lost-orders")?;
@@ -70,7 +70,7 @@ fn a_past_in_korean_on_a_telephone() -> Outcome {
 }
 
 #[test]
-fn wasm_reads_the_same_states() -> Outcome {
+fn wasm_reads_the_same_states() -> TestResult {
     // Why: the page and the command line must derive the same states from a log.
     let (browser, _site) = open_paused()?;
     let read =

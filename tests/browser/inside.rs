@@ -1,12 +1,12 @@
 //! Tests of the inside views of transactions and share groups, using only the page's controls.
 
 use super::driver::Browser;
-use super::{Outcome, ensure, open_paused, pass, tool};
+use super::{TestResult, advance_seconds, click_tool, ensure, open_paused};
 use serde_json::json;
 
 /// Fills in and submits the form with this heading.
-fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> Outcome {
-    tool(browser, "Add")?;
+fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> TestResult {
+    click_tool(browser, "Add")?;
     let script = "const form = one('heading', arguments[0]).closest('form'); \
                   for (const [name, value] of arguments[1]) form.elements[name].value = value; form.querySelector('button').click()";
     browser.wait_for(&format!("return !!one('heading', '{heading}')"))?;
@@ -14,17 +14,17 @@ fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> Outcome {
 }
 
 #[test]
-fn one_transaction_is_committed_and_one_aborted() -> Outcome {
+fn one_transaction_is_committed_and_one_aborted() -> TestResult {
     // Why: people learn what read_committed hides by ending transactions themselves, and seeing the markers take offsets.
     let (browser, _site) = open_paused()?;
     fill(&browser, "Add a producer", &[("name", "pay"), ("transactional.id", "pay")])?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     for end in ["Commit", "Abort"] {
         browser.click("one('button', 'pay')")?;
         browser.wait_for("return !!one('button', 'Begin')")?;
         browser.js("one('button', 'Begin').click()")?;
         browser.js("one('button', 'Send', hits('producer')[1]).click()")?;
-        pass(&browser, 1)?;
+        advance_seconds(&browser, 1)?;
         // The card's key belongs to orders-1.
         browser.js("hit('p/orders/1').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
         browser.wait_for("return !!one('button', 'Open', one('region', 'Selected'))")?;
@@ -37,7 +37,7 @@ fn one_transaction_is_committed_and_one_aborted() -> Outcome {
         browser.js("one('button', 'pay', section('partition orders-1')).click()")?;
         browser.wait_for("return !!one('button', 'Commit')")?;
         browser.js(&format!("one('button', '{end}').click()"))?;
-        pass(&browser, 1)?;
+        advance_seconds(&browser, 1)?;
         browser.wait_for("return !section('partition orders-1').querySelector('[title^=open]')")?;
         browser.click("one('button', 'Cluster', section('partition orders-1'))")?;
         browser.wait_for("return !section('partition orders-1')")?;
@@ -60,28 +60,28 @@ fn records(state: &str, rest: &str) -> String {
 }
 
 #[test]
-fn a_shared_record_is_delivered_twice() -> Outcome {
+fn a_shared_record_is_delivered_twice() -> TestResult {
     // Why: users ask why their group got a record again. The view shows which member held it, for how long, and how each delivery ended.
     let (browser, _site) = open_paused()?;
     fill(&browser, "Add a consumer", &[("name", "s1"), ("group", "mailers"), ("group.protocol", "share")])?;
-    pass(&browser, 20)?;
+    advance_seconds(&browser, 20)?;
     browser.js("one('button', 'group mailers').click()")?;
     browser.wait_for("return !!one('button', 'Open', one('region', 'Selected'))")?;
     browser.click("one('button', 'Open', one('region', 'Selected'))")?;
     browser.wait_for("return !!one('button', 'Answer by hand')")?;
     browser.click("one('button', 'Answer by hand')")?;
     // The consumer leaves and rejoins. Records sent while the group is empty are never delivered.
-    pass(&browser, 1)?;
-    pass(&browser, 20)?;
+    advance_seconds(&browser, 1)?;
+    advance_seconds(&browser, 20)?;
     browser.wait_for("return !one('button', 'Answer by hand')")?;
     // The Send button is only in the cluster view.
     browser.click("one('button', 'Cluster', section('group mailers'))")?;
     browser.click("one('button', 'Send')")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.click("one('button', 'Open', one('region', 'Selected'))")?;
     browser.wait_for(&records("acquired", ".length > 0"))?;
     browser.js("one('button', 'Release', one('group', 's1')).click()")?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.wait_for("return /delivery 2 of at most 5/.test(caption().textContent)")?;
     let words = "return all('columnheader', '', section('group mailers')).map((step) => step.innerText.split('\\n')[0])";
     let ends = browser.js(words)?;
@@ -89,7 +89,7 @@ fn a_shared_record_is_delivered_twice() -> Outcome {
     // The keyboard shortcuts have the same effect as the buttons.
     browser.js(&records("acquired", "[0].click()"))?;
     browser.press(&["a"])?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     browser.wait_for(&records("accepted", ".length > 0"))?;
     browser.wait_for(&records("acquired", ".length === 0")).map(|_| ())
 }

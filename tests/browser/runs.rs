@@ -1,7 +1,7 @@
 //! Tests that reloads, undo, links and files restore saved runs, and that the page works in an iframe.
 
 use super::driver::{Browser, Options, Site};
-use super::{Outcome, SECOND, STANDS, ensure, is_as_natively, open_paused, pass, state, tool};
+use super::{IS_READY_SCRIPT, SECOND, TestResult, advance_seconds, click_tool, ensure, ensure_matches_native, open_paused, state};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::sim::EPOCH;
@@ -14,32 +14,32 @@ fn end(browser: &Browser) -> Result<Value, String> {
 }
 
 /// A script that returns the names in the list of runs.
-const NAMES: &str = "return all('listitem', '', section('Runs')).map((run) => run.querySelector('button').title)";
+const RUN_NAMES_SCRIPT: &str = "return all('listitem', '', section('Runs')).map((run) => run.querySelector('button').title)";
 
 /// Sends a record, kills a broker and goes back a little. Returns the state there.
 fn go_into_the_past(browser: &Browser) -> Result<Value, String> {
     browser.click("one('button', 'Send')")?;
-    pass(browser, 2)?;
+    advance_seconds(browser, 2)?;
     browser.js("playground.apply('kill 2')")?;
-    pass(browser, 12)?;
+    advance_seconds(browser, 12)?;
     browser.js("playground.seek(playground.state().time - 5_000_000)")?;
     state(browser)
 }
 
-fn open_list(browser: &Browser) -> Outcome {
+fn open_list(browser: &Browser) -> TestResult {
     browser.js("if (!section('Runs')) one('button', 'Runs:').click()")?;
     browser.wait_for("return !!one('listitem', '', section('Runs'))").map(|_| ())
 }
 
 #[test]
-fn a_reload_goes_on_with_the_run() -> Outcome {
+fn a_reload_restores_the_run() -> TestResult {
     // Why: closing the tab by mistake must not lose the user's run, playhead or selection.
     let (browser, _site) = open_paused()?;
     let before = go_into_the_past(&browser)?;
     browser.press(&["b", "b"])?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let after = state(&browser)?;
     ensure(before == after, || format!("a reload changed\n{before}\nto\n{after}"))?;
@@ -48,12 +48,12 @@ fn a_reload_goes_on_with_the_run() -> Outcome {
 }
 
 #[test]
-fn three_undos_lose_nothing() -> Outcome {
+fn three_undos_lose_nothing() -> TestResult {
     // Why: people only try something else if they can get everything back.
     let (browser, _site) = open_paused()?;
     for line in ["send p1 orders key=apple value=1", "kill 2", "send p1 orders key=apple value=2"] {
         browser.js_with("playground.apply(arguments[0])", &[json!(line)])?;
-        pass(&browser, 3)?;
+        advance_seconds(&browser, 3)?;
     }
     let before = state(&browser)?;
     for _ in 0..3 {
@@ -61,7 +61,7 @@ fn three_undos_lose_nothing() -> Outcome {
     }
     browser.wait_for("return playground.state().brokers['2'].running")?;
     open_list(&browser)?;
-    let names = browser.js(NAMES)?;
+    let names = browser.js(RUN_NAMES_SCRIPT)?;
     let names: Vec<&str> = names.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     ensure(names.len() == 2 && names[1].starts_with("send p1 orders key=apple value=2 at 0:"), || format!("the runs are {names:?}"))?;
     browser.js("all('listitem', '', section('Runs'))[1].querySelector('button').click()")?;
@@ -71,10 +71,10 @@ fn three_undos_lose_nothing() -> Outcome {
 }
 
 #[test]
-fn acting_in_the_past_starts_a_branch() -> Outcome {
+fn acting_in_the_past_starts_a_branch() -> TestResult {
     // Why: people compare two continuations of a run, so both are kept, under different names.
     let (browser, _site) = open_paused()?;
-    pass(&browser, 10)?;
+    advance_seconds(&browser, 10)?;
     let later = state(&browser)?;
     browser.js("playground.seek(playground.state().time - 8_000_000); playground.apply('kill 1')")?;
     open_list(&browser)?;
@@ -85,9 +85,9 @@ fn acting_in_the_past_starts_a_branch() -> Outcome {
     browser.press(&["M", "i", "n", "e", super::key::ENTER])?;
     browser.wait_for("return !!one('button', 'Runs: Mine')")?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     open_list(&browser)?;
-    ensure(browser.js(NAMES)? == json!(["Opening scene", "Mine"]), || "the names are gone".into())?;
+    ensure(browser.js(RUN_NAMES_SCRIPT)? == json!(["Opening scene", "Mine"]), || "the names are gone".into())?;
     // The other run is unchanged.
     browser.js("all('listitem', '', section('Runs'))[0].querySelector('button').click()")?;
     browser.wait_for("return playground.state().brokers['1'].running")?;
@@ -99,10 +99,10 @@ fn acting_in_the_past_starts_a_branch() -> Outcome {
 }
 
 #[test]
-fn the_browser_s_back_leads_to_the_run_before() -> Outcome {
+fn browser_back_returns_to_the_previous_run() -> TestResult {
     // Why: users press Back when they end up somewhere unexpected.
     let (browser, _site) = open_paused()?;
-    pass(&browser, 10)?;
+    advance_seconds(&browser, 10)?;
     browser.js("playground.seek(playground.state().time - 8_000_000); playground.apply('kill 1')")?;
     browser.wait_for("return !playground.state().brokers['1'].running")?;
     for (step, runs) in [("back", "true"), ("forward", "false"), ("back", "true")] {
@@ -113,7 +113,7 @@ fn the_browser_s_back_leads_to_the_run_before() -> Outcome {
 }
 
 #[test]
-fn two_tabs_keep_their_own_runs() -> Outcome {
+fn two_tabs_keep_their_own_runs() -> TestResult {
     // Why: users compare runs in two tabs, and the tab that saved last must not overwrite the other tab's run.
     let (browser, site) = open_paused()?;
     let running = "return ['1', '2'].map((id) => playground.state().brokers[id].running)";
@@ -121,23 +121,23 @@ fn two_tabs_keep_their_own_runs() -> Outcome {
     browser.wait_for("return Object.keys(localStorage).some((key) => localStorage[key].includes('kill 1'))")?;
     let first = browser.new_tab()?;
     browser.go(&site.lab())?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     ensure(browser.js(running)? == json!([false, true]), || "a new tab did not restore the last run".into())?;
     browser.js("playground.apply('kill 2')")?;
     browser.wait_for("return Object.keys(localStorage).some((key) => localStorage[key].includes('kill 2'))")?;
     browser.go_to_tab(&first)?;
     browser.js("playground.apply('start 1')")?;
-    pass(&browser, 1)?;
+    advance_seconds(&browser, 1)?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     ensure(browser.js(running)? == json!([true, true]), || "the other tab changed this one's run".into())?;
     open_list(&browser)?;
-    let names = browser.js(NAMES)?;
+    let names = browser.js(RUN_NAMES_SCRIPT)?;
     ensure(names.as_array().is_some_and(|names| names.len() == 2), || format!("the runs are {names}"))
 }
 
 #[test]
-fn a_full_storage_is_said_once() -> Outcome {
+fn full_storage_is_reported_once() -> TestResult {
     // Why: private windows and full disks store nothing, and the page must work without storage.
     let (browser, _site) = open_paused()?;
     browser.js("Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError') }")?;
@@ -145,20 +145,20 @@ fn a_full_storage_is_said_once() -> Outcome {
     browser.wait_for("return section('Runs')?.textContent.includes('This browser refuses to store runs')")?;
     browser.js("one('button', 'Close', section('Runs')).click()")?;
     browser.js("playground.apply('kill 2')")?;
-    pass(&browser, 3)?;
+    advance_seconds(&browser, 3)?;
     browser.wait_for("return all('switch').filter((power) => power.ariaChecked === 'false').length === 2 && !section('Runs')").map(|_| ())
 }
 
 #[test]
-fn a_run_that_broke_the_program_waits_in_the_list() -> Outcome {
+fn a_run_that_panicked_is_listed_but_not_reopened() -> TestResult {
     // Why: if a run that makes the program panic were restored at every load, the page could never be used again.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('kill 2')")?;
-    pass(&browser, 1)?;
-    browser.js(super::BREAK)?;
+    advance_seconds(&browser, 1)?;
+    browser.js(super::PANIC_SCRIPT)?;
     browser.wait_for("return !document.getElementById('trouble').hidden")?;
     browser.reload()?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     ensure(state(&browser)?["brokers"]["2"]["running"] == json!(true), || "the run that broke the program is open again".into())?;
     browser
         .wait_for("return section('Runs')?.textContent.includes('The last run crashed the program') && all('listitem', '', section('Runs')).length === 2")?;
@@ -166,7 +166,7 @@ fn a_run_that_broke_the_program_waits_in_the_list() -> Outcome {
 }
 
 /// Opens a scenario as a file with this name.
-pub(super) fn open_file(browser: &Browser, name: &str, scenario: &str) -> Outcome {
+pub(super) fn open_file(browser: &Browser, name: &str, scenario: &str) -> TestResult {
     open_list(browser)?;
     let choose = "const files = new DataTransfer(), field = section('Runs').querySelector('input[type=file]'); \
                   files.items.add(new File([arguments[1]], arguments[0] + '.txt')); field.files = files.files; \
@@ -176,7 +176,7 @@ pub(super) fn open_file(browser: &Browser, name: &str, scenario: &str) -> Outcom
 }
 
 #[test]
-fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome {
+fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> TestResult {
     // Why: the user's own application has stalled. Its card must show the same error as its log, and explain the cause.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "A broker is killed", include_str!("../clients/killed.txt"))?;
@@ -186,7 +186,7 @@ fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome 
     ensure(browser.js("return !!one('button', 'Send')")? == json!(false), || "a real client's card has a Send button".into())?;
     browser.click("one('button', 'checkout-service')")?;
     browser.wait_for("return !!one('heading', 'Why does no ack come?', one('region', 'Selected'))")?;
-    let chain = browser.js(super::CHAIN)?.to_string();
+    let chain = browser.js(super::CHAIN_STEPS_SCRIPT)?.to_string();
     for reason in ["You kill 1", "its own log shows NETWORK_EXCEPTION"] {
         ensure(chain.contains(reason), || format!("{reason:?} is missing in {chain}"))?;
     }
@@ -198,7 +198,7 @@ fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome 
 }
 
 #[test]
-fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
+fn a_recorded_run_of_a_stock_client_is_explained() -> TestResult {
     // Why: the user's own application has lost records, and the page must replay the same run as the server that recorded it.
     let (browser, _site) = open_paused()?;
     let recording = include_str!("../clients/cut-off.txt");
@@ -208,13 +208,13 @@ fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
     for at in [last, 2 * SECOND, 7 * SECOND, SECOND, last] {
         browser.js_with("playground.seek(arguments[0])", &[json!(at)])?;
         ensure(super::time(&browser)? == at, || format!("seeking to {at} ended elsewhere"))?;
-        is_as_natively(&browser, &mut native)?;
+        ensure_matches_native(&browser, &mut native)?;
     }
     browser.wait_for("return !!one('button', '3 lost after ack')")?;
     browser.click("one('button', '3 lost after ack')")?;
     browser.click("one('button', 'orders-0@3', one('complementary', 'Details'))")?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('Lost after acknowledgement')")?;
-    let chain = browser.js(super::CHAIN)?.to_string();
+    let chain = browser.js(super::CHAIN_STEPS_SCRIPT)?.to_string();
     for reason in ["You cut 1 2", "checkout sends Produce", "acks=1 does not wait for followers", "broker-1 truncates orders-0"] {
         ensure(chain.contains(reason), || format!("{reason:?} is missing in {chain}"))?;
     }
@@ -222,7 +222,7 @@ fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
 }
 
 #[test]
-fn a_finished_run_opens_with_its_broken_promises() -> Outcome {
+fn a_finished_run_opens_with_its_broken_promises() -> TestResult {
     // Why: after a failed build, its author opens the recorded run to see what went wrong first.
     let scenario =
         "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3\npromise stored-once\npromise nothing-lost
@@ -239,7 +239,7 @@ producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsen
 }
 
 #[test]
-fn a_link_opens_the_same_state_elsewhere() -> Outcome {
+fn a_link_opens_the_same_state_elsewhere() -> TestResult {
     // Why: users share their findings with colleagues, who use a different browser.
     let (browser, _site) = open_paused()?;
     let before = go_into_the_past(&browser)?;
@@ -249,7 +249,7 @@ fn a_link_opens_the_same_state_elsewhere() -> Outcome {
     let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
     other.go(link)?;
-    other.wait_for(STANDS)?;
+    other.wait_for(IS_READY_SCRIPT)?;
     other.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let there = state(&other)?;
     ensure(before == there, || format!("the link changed\n{before}\nto\n{there}"))?;
@@ -260,10 +260,10 @@ fn a_link_opens_the_same_state_elsewhere() -> Outcome {
 }
 
 #[test]
-fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
+fn a_link_shows_its_title_and_adds_only_one_run() -> TestResult {
     // Why: a user who opens a paused run must see what it is, and opening the link again must not fill the list of runs with copies.
     let (browser, _site) = open_paused()?;
-    pass(&browser, 2)?;
+    advance_seconds(&browser, 2)?;
     open_list(&browser)?;
     browser.js("one('button', 'Rename', section('Runs').querySelector('[aria-current]').parentElement).click()")?;
     browser.wait_for("return document.activeElement.name === 'name'")?;
@@ -273,7 +273,7 @@ fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
     let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
     other.go(link)?;
-    other.wait_for(STANDS)?;
+    other.wait_for(IS_READY_SCRIPT)?;
     for _ in 0..2 {
         other.wait_for("return !!one('alert', 'Mine, paused at 0:')")?;
         other.click("one('button', 'Play', one('alert'))")?;
@@ -282,26 +282,26 @@ fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
     }
     other.wait_for("return !!one('alert')")?;
     open_list(&other)?;
-    ensure(other.js(NAMES)? == json!(["Mine", "Opening scene"]), || "the same link made several runs".into())
+    ensure(other.js(RUN_NAMES_SCRIPT)? == json!(["Mine", "Opening scene"]), || "the same link made several runs".into())
 }
 
 #[test]
-fn a_cluster_is_another_run_wherever_it_is_typed() -> Outcome {
+fn a_cluster_command_from_the_api_starts_a_new_run() -> TestResult {
     // Why: the JavaScript API uses the same language as the console, so it must accept the same lines.
     let (browser, _site) = open_paused()?;
     browser.js("return playground.apply('cluster brokers=1\\ntopic small partitions=1')")?;
     browser.wait_for("return hits('b').length === 1 && !!playground.state().topics.small")?;
     open_list(&browser)?;
-    ensure(browser.js(NAMES)? == json!(["New cluster", "Opening scene"]), || "the previous run is gone".into())
+    ensure(browser.js(RUN_NAMES_SCRIPT)? == json!(["New cluster", "Opening scene"]), || "the previous run is gone".into())
 }
 
 #[test]
-fn a_frame_shrinks_its_scene() -> Outcome {
+fn an_embedded_page_shrinks_its_scene_to_fit() -> TestResult {
     // Why: a teacher embeds the page in a slide, where the Play button cannot be scrolled into view.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
     browser.go(&format!("{}?embed", site.lab()))?;
-    browser.wait_for(super::STANDS)?;
+    browser.wait_for(super::IS_READY_SCRIPT)?;
     for (width, height) in [(1280, 720), (1200, 560), (800, 450), (720, 780)] {
         browser.resize(width, height)?;
         browser.wait_for(
@@ -314,7 +314,7 @@ fn a_frame_shrinks_its_scene() -> Outcome {
 }
 
 #[test]
-fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
+fn an_embedded_page_is_controlled_by_its_parent() -> TestResult {
     // Why: blogs and courses embed runs in their text, and the page's content security policy must allow that.
     let site = Site::serve(&super::site())?;
     let busy = Player::open(include_str!("../busy.txt")).map_err(|error| format!("{error}"))?;
@@ -347,10 +347,10 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
 }
 
 #[test]
-fn a_name_that_no_link_could_hold_is_refused() -> Outcome {
+fn a_client_name_that_links_cannot_encode_is_rejected() -> TestResult {
     // Why: such a client used to be accepted, after which the run could be neither shared nor restored.
     let (browser, _site) = open_paused()?;
-    tool(&browser, "Add")?;
+    click_tool(&browser, "Add")?;
     browser.wait_for("return !!one('heading', 'Add a producer')")?;
     browser.js(
         "const form = one('heading', 'Add a producer').closest('form'); form.elements.name.value = 'old service'; form.requestSubmit()",

@@ -1,14 +1,14 @@
 //! Tests of the search "Can this lose my data?" on the page: by pointer and keyboard, in both languages, and stopped, resumed, replayed and
 //! shared.
 
-use super::compare::LOST;
+use super::compare::LOST_RECORD_SCENARIO;
 use super::runs::open_file;
-use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state, time, tool};
+use super::{IS_READY_SCRIPT, TestResult, advance_seconds, click_tool, ensure, number, open, open_paused, state, time};
 use crate::driver::{Browser, Options, Site, key};
 use serde_json::json;
 
 /// Starts a small cluster with short timeouts, so that a search takes only seconds.
-fn begin(browser: &Browser, topic: &str, acks: &str) -> Outcome {
+fn start_small_cluster(browser: &Browser, topic: &str, acks: &str) -> TestResult {
     let scenario = format!(
         "cluster brokers=2 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500\ntopic t replicas=1,2 {topic}\n\
          producer p acks={acks} linger.ms=0\nproduce p t value=x\nwait 2s"
@@ -17,13 +17,13 @@ fn begin(browser: &Browser, topic: &str, acks: &str) -> Outcome {
     browser.wait_for("return !!playground.state().topics.t && hits('b').length === 2").map(|_| ())
 }
 
-fn open_search(browser: &Browser) -> Outcome {
+fn open_search(browser: &Browser) -> TestResult {
     browser.click("one('button', 'What if')")?;
     browser.click("one('button', 'Can this lose my data?')")?;
     browser.wait_for("return !!section('Can this lose my data?')").map(|_| ())
 }
 
-fn open_form(browser: &Browser) -> Outcome {
+fn open_form(browser: &Browser) -> TestResult {
     open_search(browser)?;
     browser.click("one('button', 'Change the options')")?;
     browser.wait_for("return !!document.querySelector('input[name=promise]')").map(|_| ())
@@ -43,7 +43,7 @@ fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
 }
 
 #[test]
-fn leads_from_the_opening_scene_to_a_loss_and_back() -> Outcome {
+fn leads_from_the_opening_scene_to_a_loss_and_back() -> TestResult {
     // Why: this is the path that a newcomer takes. It needs no form, the scene stays at the instant that the result refers to, and closing
     // the comparison returns to the result and to the searched run.
     let (browser, _site) = open_paused()?;
@@ -69,7 +69,7 @@ fn leads_from_the_opening_scene_to_a_loss_and_back() -> Outcome {
 }
 
 #[test]
-fn time_stands_while_the_form_is_open() -> Outcome {
+fn playback_pauses_while_the_form_is_open() -> TestResult {
     // Why: the form once announced 119 cases on one partition while the result had 141 on another, because the run had advanced in between.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('rate p1 orders 2/s key=a,b,c,d'); playground.play()")?;
@@ -86,10 +86,10 @@ fn time_stands_while_the_form_is_open() -> Outcome {
 }
 
 #[test]
-fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
+fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> TestResult {
     // Why: an engineer wants to watch the loss, show it to others, and know which setting to change.
     let (browser, _site) = open_paused()?;
-    begin(&browser, "", "1")?;
+    start_small_cluster(&browser, "", "1")?;
     open_form(&browser)?;
     // Each option shows its estimated number of cases and duration.
     browser.wait_for(
@@ -112,13 +112,13 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
     browser.wait_for("return !!one('button', 'Runs: Found: stop 1')")?;
     browser.wait_for("return one('group', 'Cluster').querySelectorAll('[data-step]').length > 0")?;
     browser.js("playground.pause()")?;
-    pass(&browser, 8)?;
+    advance_seconds(&browser, 8)?;
     browser.wait_for("return !!one('button', '1 lost after ack')")?;
 
     browser.js("navigator.clipboard.writeText = async (text) => { window.copied = text }")?;
     browser.click("one('button', 'Copy link', section('Can this lose my data?'))")?;
     let link = browser.wait_for("return window.copied")?;
-    tool(&browser, "Start over")?;
+    click_tool(&browser, "Start over")?;
     browser.wait_for("return !!playground.state().topics.orders")?;
     browser.js_with("location.hash = new URL(arguments[0]).hash", &[link])?;
     browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
@@ -131,16 +131,16 @@ fn bar(setting: &str, loses: bool) -> String {
 }
 
 /// The number of runs with this setting that did or did not lose a record.
-fn came(browser: &Browser, setting: &str, loses: bool) -> Result<i64, String> {
+fn run_count(browser: &Browser, setting: &str, loses: bool) -> Result<i64, String> {
     Ok(number(&browser.js(&format!("return parseInt({}?.textContent ?? 0)", bar(setting, loses)))?, ""))
 }
 
 #[test]
-fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
+fn counts_how_often_a_rolling_restart_loses_a_record() -> TestResult {
     // Why: "it went well last time" is not an answer. A user who plans a restart sees how often it loses data, which setting helps, and why
     // a particular run failed.
     let (browser, _site) = open_paused()?;
-    begin(&browser, "", "1")?;
+    start_small_cluster(&browser, "", "1")?;
     open_form(&browser)?;
     browser.click("one('button', 'How likely is it?')")?;
     browser.click("one('input', '100 records a second')")?;
@@ -149,8 +149,8 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
     browser.wait_for(&format!("return !!{}", bar("acks=1", true)))?;
     browser.click("one('button', 'Stop', section('How likely is it?'))")?;
     browser.wait_for("return !!one('button', 'Continue', section('How likely is it?'))")?;
-    let (lost, kept) = (came(&browser, "acks=1", true)?, came(&browser, "acks=1", false)?);
-    let (lost_by_all, kept_by_all) = (came(&browser, "acks=all", true)?, came(&browser, "acks=all", false)?);
+    let (lost, kept) = (run_count(&browser, "acks=1", true)?, run_count(&browser, "acks=1", false)?);
+    let (lost_by_all, kept_by_all) = (run_count(&browser, "acks=all", true)?, run_count(&browser, "acks=all", false)?);
     let is_fair = lost > 0 && lost_by_all == 0 && (kept_by_all - lost - kept).abs() <= 1;
     ensure(is_fair, || format!("acks=1: {lost} lose, {kept} don't; acks=all: {lost_by_all} and {kept_by_all}"))?;
 
@@ -163,12 +163,12 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
     browser.click("one('button', 'From 0:', section('How likely is it?'))")?;
     browser.wait_for("return caption().textContent.includes('as good as lost')")?;
     ensure(browser.js("return lost() === 0")? == json!(true), || "the record is already lost".into())?;
-    pass(&browser, 5)?;
+    advance_seconds(&browser, 5)?;
     browser.wait_for("return lost() > 0").map(|_| ())
 }
 
 #[test]
-fn says_in_korean_that_no_run_lost_anything() -> Outcome {
+fn says_in_korean_that_no_run_lost_anything() -> TestResult {
     // Why: "nothing was lost" is a result too, and must claim no more than was counted. The test uses only the keyboard.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
     browser.js("playground.pause()")?;
@@ -192,10 +192,10 @@ fn says_in_korean_that_no_run_lost_anything() -> Outcome {
 }
 
 #[test]
-fn who_is_left_out_is_named_and_searched_next() -> Outcome {
+fn excluded_nodes_are_listed_and_can_be_searched_next() -> TestResult {
     // Why: without the leader's faults nothing is lost, and the user must not mistake that for a complete result.
     let (browser, _site) = open_paused()?;
-    begin(&browser, "", "1")?;
+    start_small_cluster(&browser, "", "1")?;
     open_form(&browser)?;
     browser.click("document.querySelector('[data-ring=broker-1]')")?;
     browser.click("one('button', 'Exclude nodes')")?;
@@ -210,10 +210,10 @@ fn who_is_left_out_is_named_and_searched_next() -> Outcome {
 }
 
 #[test]
-fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
+fn explains_the_loss_that_it_found_and_not_an_earlier_one() -> TestResult {
     // Why: users search right after losing a record, and used to get that record's explanation under the new verdict.
     let (browser, _site) = open_paused()?;
-    open_file(&browser, "lost", LOST)?;
+    open_file(&browser, "lost", LOST_RECORD_SCENARIO)?;
     open_search(&browser)?;
     verdict(&browser, "found")?;
     let story = browser.js("return one('list', 'How it happens').textContent")?.to_string();
@@ -221,10 +221,10 @@ fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
 }
 
 #[test]
-fn a_square_opens_its_run() -> Outcome {
+fn a_case_in_the_grid_opens_its_run() -> TestResult {
     // Why: the grid shows how many cases lose data, and the user can watch each of its runs.
     let (browser, _site) = open_paused()?;
-    begin(&browser, "", "1")?;
+    start_small_cluster(&browser, "", "1")?;
     open_search(&browser)?;
     verdict(&browser, "found")?;
     let broken = browser.js("return document.querySelectorAll('td [data-outcome=broken]').length")?;
@@ -236,7 +236,7 @@ fn a_square_opens_its_run() -> Outcome {
 }
 
 #[test]
-fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
+fn runs_in_the_background_and_can_be_stopped_and_resumed() -> TestResult {
     // Why: a search can take minutes. The user should not have to wait for it, or lose its progress.
     const KEPT: &str = "document.querySelectorAll('td [data-outcome=kept]').length";
     let (browser, _site) = open_paused()?;
@@ -271,11 +271,11 @@ fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
 }
 
 #[test]
-fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
+fn an_invalid_promise_is_rejected() -> TestResult {
     // Why: a user who writes a custom promise must learn what is wrong with it, and where. The test uses Korean and only the keyboard.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
-    browser.wait_for(STANDS)?;
-    begin(&browser, "", "1")?;
+    browser.wait_for(IS_READY_SCRIPT)?;
+    start_small_cluster(&browser, "", "1")?;
     browser.js("one('button', '장애 영향').focus()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const way = one('button', '데이터를 잃을 수 있을까요?'); way?.focus(); return !!way")?;

@@ -1,6 +1,6 @@
 //! Tests of the page as `kafka-playground serve` serves it, in a browser that also has other sites open.
 
-use super::{Outcome, STANDS, ensure};
+use super::{IS_READY_SCRIPT, TestResult, ensure};
 use crate::driver::{Browser, Options, Site};
 use serde_json::json;
 use std::fs;
@@ -9,19 +9,19 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 /// A `kafka-playground serve` process: a cluster for real clients, and its page. `cargo xtask test` builds the binary.
-pub(crate) struct Cluster {
+pub(crate) struct ServedCluster {
     process: Child,
     pub(crate) bootstrap: String,
     /// The page's address.
     pub(crate) page: String,
 }
 
-impl Cluster {
-    pub(crate) fn start() -> Result<Cluster, String> {
-        Cluster::start_with(&["--page", "0"])
+impl ServedCluster {
+    pub(crate) fn start() -> Result<ServedCluster, String> {
+        ServedCluster::start_with(&["--page", "0"])
     }
 
-    pub(crate) fn start_with(arguments: &[&str]) -> Result<Cluster, String> {
+    pub(crate) fn start_with(arguments: &[&str]) -> Result<ServedCluster, String> {
         let program = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("kafka-playground");
         let mut serve = Command::new(&program);
         serve.args(["serve", "--port", "0"]).args(arguments).stdin(Stdio::null()).stdout(Stdio::piped());
@@ -29,11 +29,11 @@ impl Cluster {
         let mut lines = process.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines().map_while(Result::ok));
         let mut after = |name: &str| lines.next().and_then(|line| line.strip_prefix(name).map(str::to_owned)).ok_or(format!("no {name}"));
         let (bootstrap, page) = (after("bootstrap.servers=")?, after("page=")?);
-        Ok(Cluster { process, bootstrap, page })
+        Ok(ServedCluster { process, bootstrap, page })
     }
 }
 
-impl Drop for Cluster {
+impl Drop for ServedCluster {
     fn drop(&mut self) {
         _ = self.process.kill();
         _ = self.process.wait();
@@ -41,7 +41,7 @@ impl Drop for Cluster {
 }
 
 #[test]
-fn other_sites_get_nothing_and_change_nothing() -> Outcome {
+fn other_sites_get_nothing_and_change_nothing() -> TestResult {
     // Why: any site that the user visits while a cluster is running can send requests to this machine. Such requests must not read records
     // or kill brokers.
     const ATTACK: &str = "return (async (server) => {
@@ -55,7 +55,7 @@ fn other_sites_get_nothing_and_change_nothing() -> Outcome {
         await fetch(server + '/command', { method: 'POST', body: 'kill 1', mode: 'no-cors' });
         return [get, events, post];
     })(arguments[0])";
-    let cluster = Cluster::start()?;
+    let cluster = ServedCluster::start()?;
     let browser = Browser::start(&Options::default())?;
 
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("another-site");
@@ -72,7 +72,7 @@ fn other_sites_get_nothing_and_change_nothing() -> Outcome {
     ensure(got == json!([403, "blocked", 403]), || format!("a rebound name got {got}"))?;
 
     browser.go(&cluster.page)?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     let port = cluster.bootstrap.rsplit(':').next().unwrap_or_default();
     browser.wait_for(&format!("return hit('b/1').textContent.includes(':{port}')"))?;
     let run = browser.js("return new Promise((done) => {

@@ -8,12 +8,12 @@ use std::path::{Component, Path};
 pub(crate) fn serve(listener: &TcpListener, folder: &Path) {
     for stream in listener.incoming().flatten() {
         let folder = folder.to_path_buf();
-        std::thread::spawn(move || answer(stream, "/", &folder));
+        std::thread::spawn(move || handle_request(stream, "/", &folder));
     }
 }
 
 /// Responds to one request for a file in `folder`, which is served at the URL path `base`.
-pub(crate) fn answer(mut stream: TcpStream, base: &str, folder: &Path) {
+pub(crate) fn handle_request(mut stream: TcpStream, base: &str, folder: &Path) {
     let mut reader = BufReader::new(&stream);
     let mut line = String::new();
     if reader.read_line(&mut line).is_err() {
@@ -34,13 +34,13 @@ pub(crate) fn answer(mut stream: TcpStream, base: &str, folder: &Path) {
     };
     let head = format!(
         "HTTP/1.1 {status}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-cache\r\nConnection: close\r\n\r\n",
-        kind(&path),
+        content_type(&path),
         body.len()
     );
     let _ = stream.write_all(head.as_bytes()).and_then(|()| stream.write_all(&body));
 }
 
-fn kind(path: &str) -> &'static str {
+fn content_type(path: &str) -> &'static str {
     match path.rsplit('.').next().unwrap_or("") {
         "html" => "text/html; charset=utf-8",
         "css" => "text/css; charset=utf-8",

@@ -1,24 +1,24 @@
 //! Tests of the space-time diagram, and of injecting faults into a selected message.
 
 use super::driver::{Browser, key};
-use super::{Outcome, ensure, facts, number, open_paused, pass, state, time, unfold};
+use super::{TestResult, advance_seconds, ensure, facts, number, open_paused, state, time, unfold};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use serde_json::json;
 
 /// A planned restart that loses a record with acks=1: its copy reaches the next leader too late (KAFKA-20554).
-const TOO_LATE: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\n\
+const LATE_REPLICATION_SCENARIO: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\n\
      wait 3500ms\nrate p1 off\nwait 900ms\nsend p1 orders key=apple value=7\nwait 4ms\nstop 1\nwait 3s\n";
 
 /// A JavaScript expression for the sorted step numbers shown in the diagram.
-const NUMBERS: &str =
+const STEP_NUMBERS: &str =
     "[...one('region', 'Space-time').querySelectorAll('[data-step]')].map((badge) => Number(badge.dataset.step)).sort((a, b) => a - b)";
 
 #[test]
-fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
+fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
     // Why: two messages that cross are the reason for this loss, and only this view shows them.
     let (browser, site) = open_paused()?;
-    let player = Player::open(TOO_LATE).map_err(|error| format!("{error}"))?;
+    let player = Player::open(LATE_REPLICATION_SCENARIO).map_err(|error| format!("{error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     unfold(&browser, "Details")?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;
@@ -26,8 +26,9 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     // Using only the keyboard: the lost record is selected, and its chain has the same numbers in the diagram and in the side panel.
     browser.js("one('button', 'Space-time').focus()")?;
     browser.press(&[key::ENTER])?;
-    browser.wait_for(&format!("return all('listitem', '', one('list', 'Why?')).length > 5 && {NUMBERS}.length > 5"))?;
-    let (told, shown) = (browser.js("return all('listitem', '', one('list', 'Why?')).length")?, browser.js(&format!("return {NUMBERS}"))?);
+    browser.wait_for(&format!("return all('listitem', '', one('list', 'Why?')).length > 5 && {STEP_NUMBERS}.length > 5"))?;
+    let (told, shown) =
+        (browser.js("return all('listitem', '', one('list', 'Why?')).length")?, browser.js(&format!("return {STEP_NUMBERS}"))?);
     ensure(shown == json!((1..=told.as_u64().unwrap_or(0)).collect::<Vec<_>>()), || format!("{told} steps, and the numbers {shown}"))?;
     browser.wait_for("return caption().textContent.startsWith('broker-2 became the leader')")?;
     browser.wait_for("return one('region', 'Space-time').textContent.includes('appends @7')")?;
@@ -66,10 +67,10 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
 }
 
 /// Sends a record, then repeatedly clicks the middle of the link to its leader until a click selects the Produce request.
-fn take_in_hand(browser: &Browser) -> Outcome {
+fn select_produce_request(browser: &Browser) -> TestResult {
     // A click that misses selects the link. Open the side panel first, so that this does not shift the scene.
     unfold(browser, "Events")?;
-    pass(browser, 1)?;
+    advance_seconds(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;
     let in_flight = "playground.state().messages.find((message) => message.api === 'Produce' && !message.response)";
     let sent =
@@ -90,10 +91,10 @@ fn take_in_hand(browser: &Browser) -> Outcome {
 }
 
 #[test]
-fn a_message_in_hand_can_be_lost_delayed_and_duplicated() -> Outcome {
+fn a_selected_message_can_be_lost_delayed_and_duplicated() -> TestResult {
     // Why: people learn what retries are for by losing a single message themselves.
     let (browser, _site) = open_paused()?;
-    take_in_hand(&browser)?;
+    select_produce_request(&browser)?;
     let before = (time(&browser)?, state(&browser)?["hash"].clone());
     let done = |line: &str| {
         browser.wait_for(&format!("return playground.facts(0).slice(-9).some((fact) => fact.text.includes('FaultInjected {line}'))"))
@@ -113,7 +114,7 @@ fn a_message_in_hand_can_be_lost_delayed_and_duplicated() -> Outcome {
     browser.click("one('button', 'Lose it')")?;
     done("lose request")?;
     browser.wait_for("return one('region', 'Selected').textContent.includes('no longer on its way')")?;
-    pass(&browser, 3)?;
+    advance_seconds(&browser, 3)?;
     ensure(facts(&browser)?.iter().any(|fact| fact.contains(" BatchRetried ")), || "the batch was not retried".into())?;
     let link = browser.js("return playground.link()")?;
     let opened = link::open(link.as_str().and_then(|link| link.split_once('#')).ok_or("a link without a run")?.1);

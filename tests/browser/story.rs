@@ -1,16 +1,16 @@
 //! Tests of the front page: its first screen, the whole story, loading, and its links into the lab.
 
 use super::driver::{Browser, Options, Site, key};
-use super::{Outcome, STANDS, axe, ensure, site};
+use super::{IS_READY_SCRIPT, TestResult, axe, ensure, site};
 use kafka_playground::lab::link;
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::text::Lang;
 use serde_json::json;
 
 const READY: &str = "return document.documentElement.dataset.program === 'ready'";
 /// JavaScript helpers: `figure(name)` finds a figure, `control(name, press)` one of its visible controls, and `said(name)` returns its
 /// caption.
-const FIGURES: &str = "
+const FIGURE_HELPERS: &str = "
     const figure = (name) => document.querySelector(`[data-figure='${name}']`);
     const control = (name, press) => [...figure(name).querySelectorAll(`[data-press='${press}']`)].find((one) => one.getClientRects().length);
     const said = (name) => figure(name).querySelector('[data-caption]').textContent;";
@@ -27,19 +27,19 @@ fn open(options: &Options) -> Result<(Browser, Site), String> {
     Ok((browser, site))
 }
 
-fn wait(browser: &Browser, condition: &str) -> Outcome {
-    browser.wait_for(&format!("{FIGURES} return !!({condition})")).map(|_| ())
+fn wait(browser: &Browser, condition: &str) -> TestResult {
+    browser.wait_for(&format!("{FIGURE_HELPERS} return !!({condition})")).map(|_| ())
 }
 
 /// Presses a control of a figure with the keyboard.
-fn press(browser: &Browser, figure: &str, control: &str) -> Outcome {
+fn press(browser: &Browser, figure: &str, control: &str) -> TestResult {
     let control = format!("control('{figure}', '{control}')");
     wait(browser, &format!("({control}?.focus(), document.activeElement === {control})"))?;
     browser.press(&[" "])
 }
 
 #[test]
-fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
+fn the_first_screen_is_small_and_needs_no_scrolling() -> TestResult {
     // Why: a first-time visitor leaves if the first screen is crowded with controls.
     const COUNT: &str = "
         const isInView = (area) => area.width > 1 && area.top < innerHeight;
@@ -57,7 +57,7 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
         for size in [(1366, 768), (390, 664)] {
             let (browser, _site) = open(&Options { size, ..options(lang) })?;
             wait(&browser, &format!("document.documentElement.lang === '{}'", lang.tag()))?;
-            let counted = browser.js(&format!("{FIGURES} {COUNT}"))?;
+            let counted = browser.js(&format!("{FIGURE_HELPERS} {COUNT}"))?;
             let (controls, words) = (counted[0].as_u64().unwrap_or(0), counted[1].as_u64().unwrap_or(0));
             println!("{lang:?} at {size:?}: {controls} controls, {words} words");
             ensure((8..=15).contains(&controls) && (40..=90).contains(&words) && counted[2] == true, || {
@@ -69,7 +69,7 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
 }
 
 #[test]
-fn a_record_flows_and_survives_its_leader() -> Outcome {
+fn a_record_flows_and_survives_its_leader() -> TestResult {
     // Why: this is the front page's main use case.
     let (browser, _site) = open(&Options::default())?;
     press(&browser, "first", "send")?;
@@ -86,12 +86,12 @@ fn a_record_flows_and_survives_its_leader() -> Outcome {
     ensure(browser.console()?.is_empty(), || "the console is not empty".into())?;
 
     browser.click("one('a', 'Open this in the lab')")?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
     browser.wait_for("const { playing, topics } = playground.state(); return !playing && topics.orders[1].leader === 3").map(|_| ())
 }
 
 /// Plays every figure by keyboard with reduced motion, and runs axe before, at each quiz, and after.
-fn whole_story(lang: Lang, options: &Options) -> Outcome {
+fn whole_story(lang: Lang, options: &Options) -> TestResult {
     // Each figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed for as long as they are offered.
     let figures: [(&str, &[&str], [&str; 2]); 9] = [
         ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
@@ -104,7 +104,7 @@ fn whole_story(lang: Lang, options: &Options) -> Outcome {
         ("groups", &["step", "send"], ["Billing got each order once", "billing도 shipping도"]),
         ("acks", &["step"], ["plum is gone for good", "plum은 완전히"]),
     ];
-    let (browser, _site) = open(&Options { still: true, ..options.clone() })?;
+    let (browser, _site) = open(&Options { reduced_motion: true, ..options.clone() })?;
     axe::load(&browser)?;
     let mut broken = axe::violations(&browser)?;
     for (name, presses, [en, ko]) in figures {
@@ -112,7 +112,7 @@ fn whole_story(lang: Lang, options: &Options) -> Outcome {
             press(&browser, name, control)?;
             for _ in 0..30 {
                 let offered = format!(
-                    "{FIGURES} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''"
+                    "{FIGURE_HELPERS} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''"
                 );
                 match browser.js(&offered)?.as_str() {
                     Some("answer") => {
@@ -134,17 +134,17 @@ fn whole_story(lang: Lang, options: &Options) -> Outcome {
 }
 
 #[test]
-fn the_whole_story_in_english_by_keyboard() -> Outcome {
+fn the_whole_story_in_english_by_keyboard() -> TestResult {
     whole_story(Lang::En, &options(Lang::En))
 }
 
 #[test]
-fn the_whole_story_in_korean_on_a_dark_phone() -> Outcome {
+fn the_whole_story_in_korean_on_a_dark_phone() -> TestResult {
     whole_story(Lang::Ko, &Options { size: (360, 780), dark: true, ..options(Lang::Ko) })
 }
 
 #[test]
-fn the_story_can_be_read_without_javascript() -> Outcome {
+fn the_story_can_be_read_without_javascript() -> TestResult {
     // Why: search engines and readers who disable JavaScript get the text, the pictures, and each figure's captions.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     browser.cdp("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
@@ -163,7 +163,7 @@ fn the_story_can_be_read_without_javascript() -> Outcome {
 }
 
 #[test]
-fn a_figure_out_of_view_asks_for_no_frames() -> Outcome {
+fn a_figure_out_of_view_requests_no_animation_frames() -> TestResult {
     // Why: a figure that is scrolled out of view must not drain the battery, or play captions that the reader would miss.
     const FRAMES: &str = "
         const frame = window.requestAnimationFrame;
@@ -185,7 +185,7 @@ fn a_figure_out_of_view_asks_for_no_frames() -> Outcome {
 }
 
 #[test]
-fn loading_shows_its_progress_and_keeps_a_press() -> Outcome {
+fn loading_shows_its_progress_and_keeps_a_press() -> TestResult {
     // Why: on a slow connection the page must not look broken, and an early click on Send must not be lost.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     let line = |bytes: i64| json!({"offline": false, "latency": 0, "downloadThroughput": bytes, "uploadThroughput": -1});
@@ -200,7 +200,7 @@ fn loading_shows_its_progress_and_keeps_a_press() -> Outcome {
 }
 
 #[test]
-fn a_failed_load_says_so() -> Outcome {
+fn a_failed_load_shows_an_error_and_can_be_retried() -> TestResult {
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     browser.block("*.wasm")?;
     browser.go(&site.address)?;
@@ -211,21 +211,21 @@ fn a_failed_load_says_so() -> Outcome {
 }
 
 #[test]
-fn old_links_and_frames_lead_to_the_lab() -> Outcome {
+fn old_links_and_frames_lead_to_the_lab() -> TestResult {
     // Why: links to runs were shared while the lab was still at the front page's URL.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&options(Lang::Ko))?);
-    let player = Player::open(&format!("{OPENING}kill 2\nwait 12s\n")).map_err(|error| format!("{error}"))?;
+    let player = Player::open(&format!("{DEFAULT_SCENARIO}kill 2\nwait 12s\n")).map_err(|error| format!("{error}"))?;
     for query in ["", "?embed"] {
         browser.go("about:blank")?;
         browser.go(&format!("{}{query}#{}", site.address, link::link(&player.lab, "", "")))?;
-        browser.wait_for(STANDS)?;
+        browser.wait_for(IS_READY_SCRIPT)?;
         browser.wait_for(&format!("return playground.state().topics.orders[1].leader === 3 && location.search === '{query}'"))?;
     }
     Ok(())
 }
 
 #[test]
-fn the_front_page_brings_the_lab_along_for_use_offline() -> Outcome {
+fn the_front_page_caches_the_lab_for_offline_use() -> TestResult {
     let (browser, site) = open(&Options::default())?;
     browser.wait_for("return !!navigator.serviceWorker.controller")?;
     let (korean, lab) = (format!("{}ko/", site.address), site.lab());
@@ -233,13 +233,13 @@ fn the_front_page_brings_the_lab_along_for_use_offline() -> Outcome {
     browser.go(&korean)?;
     browser.wait_for(&format!("{READY} && document.documentElement.lang === 'ko'"))?;
     browser.go(&format!("{lab}?lang=ko"))?;
-    browser.wait_for(STANDS).map(|_| ())
+    browser.wait_for(IS_READY_SCRIPT).map(|_| ())
 }
 
 #[test]
-fn a_figure_has_a_page_for_embedding() -> Outcome {
+fn a_figure_has_a_page_for_embedding() -> TestResult {
     let (browser, site) = open(&Options::default())?;
-    browser.js(&format!("{FIGURES} one('a', 'Embed', figure('keys')).click()"))?;
+    browser.js(&format!("{FIGURE_HELPERS} one('a', 'Embed', figure('keys')).click()"))?;
     let frame = format!("<iframe src=\"{}figures/keys.html\"", site.address);
     wait(
         &browser,

@@ -10,17 +10,18 @@ use std::process::Command;
 use wasm_bindgen_cli_support::Bindgen;
 
 /// The compilation target of the browser binaries.
-pub const TARGET: &str = "wasm32-unknown-unknown";
+pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 /// The Cargo profile for the published site.
-pub const SITE: &str = "site";
+pub const SITE_PROFILE: &str = "site";
 /// The Cargo profile for the site in development and tests.
-pub const QUICK: &str = "quick";
+pub const QUICK_PROFILE: &str = "quick";
 /// Files that the page never loads itself. They are linked from elsewhere, so their names get no content hash.
-const EXTRAS: &[&str] = &["playground.js", "playground.d.ts", "preview-en.png", "preview-ko.png", "differences.html", "differences.css"];
+const UNHASHED_FILES: &[&str] =
+    &["playground.js", "playground.d.ts", "preview-en.png", "preview-ko.png", "differences.html", "differences.css"];
 /// Paths in `www` that are not copied to the site: the story sources and the README's animation.
-const SOURCES: [&str; 2] = ["stories/", "first-screen.gif"];
+const EXCLUDED_PATHS: [&str; 2] = ["stories/", "first-screen.gif"];
 /// Folders whose files the page loads on demand, by their unhashed names.
-const ON_DEMAND: [&str; 2] = ["questions/", "samples/"];
+const ON_DEMAND_FOLDERS: [&str; 2] = ["questions/", "samples/"];
 /// The recorded metadata logs that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
@@ -35,7 +36,7 @@ pub fn root() -> PathBuf {
 }
 
 /// Cargo's target directory.
-pub fn target() -> PathBuf {
+pub fn target_dir() -> PathBuf {
     std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
@@ -50,19 +51,19 @@ pub fn run(what: &str, command: &mut Command) -> Result<(), String> {
 pub fn ensure_target() -> Result<(), String> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).current_dir(root()).output().map_err(|e| format!("rustc: {e}"))?;
     let sysroot = PathBuf::from(String::from_utf8_lossy(&sysroot.stdout).trim());
-    if sysroot.join("lib/rustlib").join(TARGET).exists() {
+    if sysroot.join("lib/rustlib").join(WASM_TARGET).exists() {
         return Ok(());
     }
-    run("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", TARGET]))
+    run("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", WASM_TARGET]))
 }
 
 /// Adds the path to an I/O error's message.
-fn at<T>(path: &Path, result: io::Result<T>) -> Result<T, String> {
+fn with_path<T>(path: &Path, result: io::Result<T>) -> Result<T, String> {
     result.map_err(|e| format!("{}: {e}", path.display()))
 }
 
 /// The output folder of the site for `cargo xtask serve` and the browser tests.
-pub fn quick_site() -> PathBuf {
+pub fn quick_site_dir() -> PathBuf {
     root().join("target/page")
 }
 
@@ -70,7 +71,7 @@ pub fn quick_site() -> PathBuf {
 pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     ensure_target()?;
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", profile]);
+    cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
     // Panic messages contain the paths of dependencies. Remap them so that the local user name is not published.
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".cargo")));
     if let Some(home) = home {
@@ -87,40 +88,43 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     let new = site.with_extension("new");
     let _ = fs::remove_dir_all(&new);
     let sources = root().join("www");
-    for file in files_in(&sources)?.into_iter().filter(|file| !SOURCES.iter().any(|source| file.starts_with(source))) {
+    for file in files_in(&sources)?.into_iter().filter(|file| !EXCLUDED_PATHS.iter().any(|source| file.starts_with(source))) {
         let to = new.join(&file);
-        at(&to, fs::create_dir_all(to.parent().unwrap_or(&new)))?;
-        at(&to, fs::copy(sources.join(&file), &to))?;
+        with_path(&to, fs::create_dir_all(to.parent().unwrap_or(&new)))?;
+        with_path(&to, fs::copy(sources.join(&file), &to))?;
     }
     let samples = new.join("samples");
-    at(&samples, fs::create_dir_all(&samples))?;
+    with_path(&samples, fs::create_dir_all(&samples))?;
     for name in SAMPLES {
         let log = root().join(format!("tests/kafka/incidents/{name}/__cluster_metadata-0/00000000000000000000.log"));
-        at(&log, fs::copy(&log, samples.join(format!("{name}.log"))))?;
+        with_path(&log, fs::copy(&log, samples.join(format!("{name}.log"))))?;
     }
     for program in ["app", "front"] {
         let mut bindgen = Bindgen::new();
-        bindgen.input_path(target().join(TARGET).join(profile).join(format!("{program}.wasm"))).out_name(program).typescript(false);
+        bindgen
+            .input_path(target_dir().join(WASM_TARGET).join(profile).join(format!("{program}.wasm")))
+            .out_name(program)
+            .typescript(false);
         bindgen.omit_default_module_path(false).remove_name_section(true).remove_producers_section(true);
         bindgen.web(true).and_then(|b| b.generate(&new)).map_err(|e| format!("wasm-bindgen: {e:#}"))?;
     }
-    let writer = target().join(format!("debug/front{}", std::env::consts::EXE_SUFFIX));
+    let writer = target_dir().join(format!("debug/front{}", std::env::consts::EXE_SUFFIX));
     run("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
     hash_names(&new)?;
     fill_service_worker(&new)?;
     let _ = fs::remove_dir_all(site);
-    at(site, fs::rename(&new, site))
+    with_path(site, fs::rename(&new, site))
 }
 
 fn is_on_demand(file: &str) -> bool {
-    ON_DEMAND.iter().any(|folder| file.starts_with(folder))
+    ON_DEMAND_FOLDERS.iter().any(|folder| file.starts_with(folder))
 }
 
 /// All files in a folder and its subfolders, as sorted paths relative to it with `/` as the separator.
 fn files_in(folder: &Path) -> Result<Vec<String>, String> {
     let mut files = Vec::new();
-    for entry in at(folder, fs::read_dir(folder))? {
-        let entry = at(folder, entry)?;
+    for entry in with_path(folder, fs::read_dir(folder))? {
+        let entry = with_path(folder, entry)?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.path().is_dir() {
             files.extend(files_in(&entry.path())?.iter().map(|file| format!("{name}/{file}")));
@@ -135,35 +139,35 @@ fn files_in(folder: &Path) -> Result<Vec<String>, String> {
 /// Builds the optimised site in `dist/`.
 pub fn dist() -> Result<(), String> {
     let dist = root().join("dist");
-    site(&dist, SITE)?;
+    site(&dist, SITE_PROFILE)?;
     let sizes = [("index.html", FRONT_PAGE_BYTES), ("ko/index.html", FRONT_PAGE_BYTES), ("lab.html", LAB_BYTES)];
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
 /// Builds the command-line binary with `site` embedded. Returns the binary's path.
-pub fn program(site: &Path, profile: &str) -> Result<PathBuf, String> {
+pub fn binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
     run("compiling the binary with the page embedded", &mut cargo)?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
-    let built = target().join(if profile == "dev" { "debug" } else { profile }).join(&name);
+    let built = target_dir().join(if profile == "dev" { "debug" } else { profile }).join(&name);
     // Copy the binary, because builds without the page overwrite it. Remove the old copy first: a running binary can't be overwritten.
-    let program = target().join(name);
+    let program = target_dir().join(name);
     let _ = fs::remove_file(&program);
-    at(&program, fs::copy(&built, &program))?;
+    with_path(&program, fs::copy(&built, &program))?;
     Ok(program)
 }
 
 /// Writes the version and the list of files to cache into the service worker.
 fn fill_service_worker(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
-    files.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
+    files.retain(|file| !UNHASHED_FILES.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
     // The pages refer to every other file, directly or through another, so their hash identifies the version.
-    let pages = files.iter().filter(|file| file.ends_with(".html")).map(|page| at(site, fs::read(site.join(page))));
+    let pages = files.iter().filter(|file| file.ends_with(".html")).map(|page| with_path(site, fs::read(site.join(page))));
     let version = hash(&pages.collect::<Result<Vec<_>, _>>()?.concat());
     let worker = site.join("sw.js");
-    let text = at(&worker, fs::read_to_string(&worker))?;
-    at(&worker, fs::write(&worker, text.replace("VERSION", &version).replace("[/* files */]", &format!("{files:?}"))))
+    let text = with_path(&worker, fs::read_to_string(&worker))?;
+    with_path(&worker, fs::write(&worker, text.replace("VERSION", &version).replace("[/* files */]", &format!("{files:?}"))))
 }
 
 fn hash(bytes: &[u8]) -> String {
@@ -186,17 +190,17 @@ fn hash_names(site: &Path) -> Result<(), String> {
     let mut renamed: Vec<(String, String)> = Vec::new();
     for file in files {
         let path = site.join(&file);
-        let mut content = at(&path, fs::read(&path))?;
+        let mut content = with_path(&path, fs::read(&path))?;
         if let Ok(text) = str::from_utf8(&content) {
             content = renamed.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new)).into_bytes();
-            at(&path, fs::write(&path, &content))?;
+            with_path(&path, fs::write(&path, &content))?;
         }
         let name = file.rsplit('/').next().unwrap_or(&file);
         if let Some((stem, extension)) =
-            name.rsplit_once('.').filter(|_| !EXTRAS.contains(&name) && !name.ends_with(".html") && name != "sw.js")
+            name.rsplit_once('.').filter(|_| !UNHASHED_FILES.contains(&name) && !name.ends_with(".html") && name != "sw.js")
         {
             let new = format!("{stem}.{}.{extension}", hash(&content));
-            at(&path, fs::rename(&path, path.with_file_name(&new)))?;
+            with_path(&path, fs::rename(&path, path.with_file_name(&new)))?;
             renamed.push((name.to_owned(), new));
         }
     }
@@ -207,16 +211,16 @@ fn hash_names(site: &Path) -> Result<(), String> {
 fn check_size(site: &Path, page: &str, limit: usize) -> Result<(), String> {
     // Hashed names are unique, so any occurrence of a name is a reference to that file.
     let mut others = files_in(site)?;
-    others.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.ends_with(".html") && file != "sw.js");
+    others.retain(|file| !UNHASHED_FILES.contains(&file.as_str()) && !is_on_demand(file) && !file.ends_with(".html") && file != "sw.js");
     let (mut to_load, mut raw, mut compressed) = (vec![page.to_owned()], 0, 0);
     println!("\n{:>10} {:>10}  file", "raw", "gzip");
     while let Some(file) = to_load.pop() {
         let path = site.join(&file);
-        let content = at(&path, fs::read(&path))?;
+        let content = with_path(&path, fs::read(&path))?;
         let text = str::from_utf8(&content).unwrap_or_default();
         to_load.extend(others.extract_if(.., |other| text.contains(other.rsplit('/').next().unwrap_or(other))));
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-        let size = at(&path, encoder.write_all(&content).and_then(|()| encoder.finish()))?.len();
+        let size = with_path(&path, encoder.write_all(&content).and_then(|()| encoder.finish()))?.len();
         println!("{:>10} {size:>10}  {file}", content.len());
         raw += content.len();
         compressed += size;

@@ -12,7 +12,7 @@ mod speed;
 
 use crate::{Arguments, build};
 use languages::Language::{self, Go, Java, Node, Python};
-use server::{Cluster, Server, lines};
+use server::{ClusterKind, ClusterProcess, stdout_lines};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::panic::resume_unwind;
@@ -49,15 +49,15 @@ const STEPS: [(&str, &str); 10] = [
 ];
 
 /// A test program that prints nothing for this long is considered hung.
-const SILENCE: Duration = Duration::from_secs(60);
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The result of one client's test program: the client's name and version, and which steps passed.
-struct Outcome {
+struct ClientTestResult {
     client: String,
     passed: BTreeMap<String, bool>,
 }
 
-impl Outcome {
+impl ClientTestResult {
     fn row(&self) -> String {
         let cells = STEPS.map(|(step, _)| match self.passed.get(step) {
             Some(true) => "✓",
@@ -72,9 +72,9 @@ impl Outcome {
 pub fn run(given: &[String]) -> Result<(), String> {
     let (names, options): (Vec<_>, Vec<_>) = given.iter().cloned().partition(|word| CLIENTS.iter().any(|(name, ..)| name == word));
     let given = Arguments::read(&options, &["--kafka", "--failures", "--page", "--speed", "--franz-tests"], &["--bootstrap"])?;
-    let cluster = if given.has("--kafka") { Cluster::Kafka } else { Cluster::Playground };
+    let cluster = if given.has("--kafka") { ClusterKind::Kafka } else { ClusterKind::Playground };
     if given.has("--failures") {
-        return failures::exactly_once(100_000).and_then(|()| failures::lost());
+        return failures::exactly_once(100_000).and_then(|()| failures::acks_one_data_loss());
     } else if given.has("--page") {
         return page::run();
     } else if given.has("--speed") {
@@ -85,7 +85,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     let clients: Vec<_> = CLIENTS.into_iter().filter(|(name, ..)| names.is_empty() || names.iter().any(|asked| asked == name)).collect();
     let mut languages: Vec<_> = clients.iter().map(|(_, language, _)| *language).collect();
     languages.dedup();
-    Language::check_needs(&languages)?;
+    Language::check_prerequisites(&languages)?;
 
     // Installing is mostly waiting, so start it for all languages in parallel. Each client waits only for its own language.
     for language in languages {
@@ -93,12 +93,12 @@ pub fn run(given: &[String]) -> Result<(), String> {
     }
     let server = match given.value("--bootstrap") {
         Some(_) => None,
-        None => Some(Server::start(cluster)?),
+        None => Some(ClusterProcess::start(cluster)?),
     };
     let bootstrap = given.value("--bootstrap").or(server.as_ref().map(|server| server.bootstrap.as_str())).unwrap_or_default();
     let waiting = Mutex::new(clients.iter().enumerate());
     let next = || waiting.lock().ok().and_then(|mut waiting| waiting.next());
-    let work = || std::iter::from_fn(next).map(|(i, client)| (i, one(client, bootstrap))).collect::<Vec<_>>();
+    let work = || std::iter::from_fn(next).map(|(i, client)| (i, run_client(client, bootstrap))).collect::<Vec<_>>();
     let outcomes: BTreeMap<usize, _> = thread::scope(|scope| {
         let other = scope.spawn(work);
         work().into_iter().chain(other.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
@@ -125,15 +125,15 @@ pub fn run(given: &[String]) -> Result<(), String> {
 }
 
 /// Runs one client's test program, and prints the result of each step when it finishes.
-fn one((name, language, program): &(&str, Language, &str), bootstrap: &str) -> Result<Outcome, String> {
+fn run_client((name, language, program): &(&str, Language, &str), bootstrap: &str) -> Result<ClientTestResult, String> {
     language.install()?;
     let log = languages::folder().join(format!("{name}.log"));
     let errors = File::create(&log).map_err(|e| format!("{}: {e}", log.display()))?;
     let mut process = language.command(program).arg(bootstrap).stdout(Stdio::piped()).stderr(errors).spawn().map_err(|e| e.to_string())?;
-    let said = lines(&mut process);
-    let mut outcome = Outcome { client: (*name).to_string(), passed: BTreeMap::new() };
+    let said = stdout_lines(&mut process);
+    let mut outcome = ClientTestResult { client: (*name).to_string(), passed: BTreeMap::new() };
     let mut start = Instant::now();
-    while let Ok(line) = said.recv_timeout(SILENCE) {
+    while let Ok(line) = said.recv_timeout(OUTPUT_TIMEOUT) {
         let (what, rest) = line.split_once(' ').unwrap_or((&line, ""));
         let (step, detail) = rest.split_once(' ').unwrap_or((rest, ""));
         match what {
@@ -146,7 +146,7 @@ fn one((name, language, program): &(&str, Language, &str), bootstrap: &str) -> R
         }
         start = Instant::now();
     }
-    if start.elapsed() >= SILENCE {
+    if start.elapsed() >= OUTPUT_TIMEOUT {
         _ = process.kill();
     }
     let status = process.wait().map_err(|e| e.to_string())?;

@@ -92,15 +92,19 @@ fn run(given: &[String]) -> Result<(), String> {
             let given = Arguments::read(rest, &["--no-open", "--watch", "--release", "--kafka"], &["--port"])?;
             let port = given.value("--port").unwrap_or("8080");
             let port = port.parse().map_err(|_| format!("found {port:?} after --port, expected a number up to 65535"))?;
-            let options =
-                serve::Options { port, opens: !given.has("--no-open"), watches: given.has("--watch"), is_release: given.has("--release") };
-            if given.has("--kafka") { serve::kafka(&options, more.get(1..).unwrap_or_default()) } else { serve::page(&options) }
+            let options = serve::ServeOptions {
+                port,
+                open_browser: !given.has("--no-open"),
+                watch: given.has("--watch"),
+                is_release: given.has("--release"),
+            };
+            if given.has("--kafka") { serve::with_cluster(&options, more.get(1..).unwrap_or_default()) } else { serve::page_only(&options) }
         }
         "dist" => {
             let given = Arguments::read(rest, &["--page"], &[])?;
             build::dist()?;
             if !given.has("--page") {
-                let program = build::program(&build::root().join("dist"), "release")?;
+                let program = build::binary_with_page(&build::root().join("dist"), "release")?;
                 println!("{} has the page inside", program.display());
             }
             Ok(())

@@ -17,7 +17,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     }
     let chosen = || rules.iter().filter(|rule| given.is_empty() || given.contains(rule));
     let mut wrong = Vec::new();
-    let copy = Copy::new()?;
+    let copy = SourceCopy::new()?;
     copy.compile()?;
     for rule in chosen() {
         if let (Some(fault), _) = copy.search(rule)? {
@@ -25,8 +25,8 @@ pub fn run(given: &[String]) -> Result<(), String> {
         }
     }
     for rule in chosen() {
-        let copy = Copy::new()?;
-        copy.remove(rule)?;
+        let copy = SourceCopy::new()?;
+        copy.remove_rule(rule)?;
         copy.compile()?;
         let (fault, tried) = copy.search(rule)?;
         println!("{rule:>16}  {}, in {tried} cases", fault.as_deref().unwrap_or("NO LOSS FOUND"));
@@ -50,37 +50,37 @@ fn rules() -> Result<Vec<String>, String> {
 }
 
 /// A copy of the sources with its own target directory.
-struct Copy(PathBuf);
+struct SourceCopy(PathBuf);
 
-impl Copy {
+impl SourceCopy {
     /// Copies the current, unmodified sources.
-    fn new() -> Result<Copy, String> {
+    fn new() -> Result<SourceCopy, String> {
         let (root, to) = (build::root(), build::root().join("target/mutants"));
         let mut git = Command::new("git");
         git.args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]).current_dir(&root);
         let listed = git.output().map_err(|e| format!("git: {e}"))?;
         for file in String::from_utf8_lossy(&listed.stdout).split_terminator('\0').filter(|file| root.join(file).is_file()) {
-            copy(&root.join(file), &to.join(file))?;
+            copy_if_changed(&root.join(file), &to.join(file))?;
         }
-        Ok(Copy(to))
+        Ok(SourceCopy(to))
     }
 
     /// Applies the patch that removes a rule.
-    fn remove(&self, rule: &str) -> Result<(), String> {
+    fn remove_rule(&self, rule: &str) -> Result<(), String> {
         let mut git = Command::new("git");
         // Without this, Git would apply the patch relative to the repository that contains the copy.
         git.env("GIT_CEILING_DIRECTORIES", build::root().join("target"));
-        self.done(&format!("tests/mutants/{rule}.patch"), git.arg("apply").arg(folder().join(format!("{rule}.patch"))))
+        self.run_quietly(&format!("tests/mutants/{rule}.patch"), git.arg("apply").arg(folder().join(format!("{rule}.patch"))))
     }
 
     fn compile(&self) -> Result<(), String> {
         let mut cargo = Command::new("cargo");
         cargo.args(["build", "--quiet", "--package", "kafka-playground-cli"]).env("CARGO_TARGET_DIR", self.0.join("target"));
-        self.done("compiling the copy", &mut cargo)
+        self.run_quietly("compiling the copy", &mut cargo)
     }
 
     /// Runs a command in the copy. Its output is shown only on failure, because removing a rule causes unused-code warnings.
-    fn done(&self, what: &str, command: &mut Command) -> Result<(), String> {
+    fn run_quietly(&self, what: &str, command: &mut Command) -> Result<(), String> {
         let done = command.current_dir(&self.0).output().map_err(|e| format!("{what}: {e}"))?;
         if done.status.success() { Ok(()) } else { Err(format!("{what}: {}", String::from_utf8_lossy(&done.stderr))) }
     }
@@ -101,7 +101,7 @@ impl Copy {
 }
 
 /// Copies a file unless the destination is identical, because Cargo rebuilds when a modification time changes.
-fn copy(from: &Path, to: &Path) -> Result<(), String> {
+fn copy_if_changed(from: &Path, to: &Path) -> Result<(), String> {
     let at = |e: std::io::Error| format!("{}: {e}", from.display());
     let content = fs::read(from).map_err(at)?;
     if fs::read(to).is_ok_and(|old| old == content) {

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::process::Command;
 
 /// The Kafka version that recordings are made with, and whose tools are run against the simulated cluster.
-pub const VERSION: &str = "4.4.0";
+pub const KAFKA_VERSION: &str = "4.4.0";
 
 /// Takes pairs of a program and its package, and returns "program (package)" for each program that is not on the PATH.
-pub fn missing(programs: &[(&str, &str)]) -> Vec<String> {
+pub fn missing_programs(programs: &[(&str, &str)]) -> Vec<String> {
     let folders = std::env::var_os("PATH").unwrap_or_default();
     let is_there = |program: &str| std::env::split_paths(&folders).any(|folder| folder.join(program).is_file());
     programs.iter().filter(|(program, _)| !is_there(program)).map(|(program, package)| format!("{program} ({package})")).collect()
@@ -21,7 +21,7 @@ pub fn kafka_folder(version: &str) -> PathBuf {
 }
 
 /// Downloads Kafka's jars with Maven unless they are already present. Returns their folder.
-pub fn kafka(version: &str) -> Result<PathBuf, String> {
+pub fn ensure_kafka(version: &str) -> Result<PathBuf, String> {
     let jars = kafka_folder(version);
     if !jars.exists() {
         let new = jars.with_extension("new");

@@ -9,10 +9,10 @@ use std::process::Command;
 /// The time between two frames of the animation, in milliseconds.
 const FRAME_MS: u32 = 100;
 /// The animation plays this many times faster than the page.
-const SPEED: u32 = 2;
+const SPEEDUP: u32 = 2;
 /// A script that replaces the page's animation clock, so that slow screenshots drop no frames. `advance(ms)` returns true while the page is
 /// still animating.
-const CLOCK: &str = "
+const FAKE_CLOCK_SCRIPT: &str = "
     let [now, waiting] = [0, []];
     window.requestAnimationFrame = (draw) => waiting.push(draw);
     window.advance = async (ms) => {
@@ -25,12 +25,12 @@ const CLOCK: &str = "
     };";
 
 pub fn run() -> Result<(), String> {
-    if let Some(missing) = needs::missing(&[("convert", "imagemagick")]).first() {
+    if let Some(missing) = needs::missing_programs(&[("convert", "imagemagick")]).first() {
         return Err(format!("{missing} is missing; install it"));
     }
     test::provide_browser()?;
-    build::site(&build::quick_site(), build::QUICK)?;
-    let site = Site::serve(&build::quick_site())?;
+    build::site(&build::quick_site_dir(), build::QUICK_PROFILE)?;
+    let site = Site::serve(&build::quick_site_dir())?;
     let www = build::root().join("www");
     for (address, language) in [("", "en"), ("ko/", "ko")] {
         let browser = open(&format!("{}{address}", site.address), (1200, 630))?;
@@ -40,7 +40,7 @@ pub fn run() -> Result<(), String> {
         save(&browser, &www.join(format!("preview-{language}.png")))?;
     }
 
-    let (browser, folder) = (open(&site.address, (1100, 680))?, build::target().join("frames"));
+    let (browser, folder) = (open(&site.address, (1100, 680))?, build::target_dir().join("frames"));
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).map_err(|e| format!("{}: {e}", folder.display()))?;
     let mut convert = Command::new("convert");
@@ -54,7 +54,7 @@ pub fn run() -> Result<(), String> {
     frame(1_500)?;
     for control in ["send", "switch-2"] {
         press(&browser, control)?;
-        while browser.js(&format!("return advance({})", FRAME_MS * SPEED))? == true {
+        while browser.js(&format!("return advance({})", FRAME_MS * SPEEDUP))? == true {
             frame(FRAME_MS)?;
         }
         frame(2_500)?;
@@ -66,7 +66,7 @@ fn open(address: &str, size: (u32, u32)) -> Result<Browser, String> {
     let browser = Browser::start(&Options { size, ..Options::default() })?;
     browser.go(address)?;
     browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
-    browser.js(CLOCK)?;
+    browser.js(FAKE_CLOCK_SCRIPT)?;
     Ok(browser)
 }
 

@@ -10,10 +10,10 @@ mod disk;
 mod network;
 mod run;
 
-use crate::needs::{self, VERSION};
+use crate::needs::{self, KAFKA_VERSION};
 use kafka_lab::world::command;
 use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::script::{Script, Step};
+use kafka_lab::world::script::{Script, ScriptStep};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -67,12 +67,13 @@ pub(crate) fn run(files: &[String]) -> Result<(), String> {
     let paths = Paths::new();
     for file in files {
         let file = Path::new(file);
-        let has_zookeeper = |step: &Step| matches!(&step.command, command::Command::Cluster(cluster) if cluster.profile.is_zookeeper());
+        let has_zookeeper =
+            |step: &ScriptStep| matches!(&step.command, command::Command::Cluster(cluster) if cluster.profile.is_zookeeper());
         prepare(&paths, read(file)?.steps.iter().any(has_zookeeper))?;
         println!("recording {}", file.display());
         let (first, second) = std::thread::scope(|scope| {
-            let first = scope.spawn(|| once(&paths, file, 1));
-            let second = once(&paths, file, 2);
+            let first = scope.spawn(|| record_once(&paths, file, 1));
+            let second = record_once(&paths, file, 2);
             (first.join().unwrap_or_else(|_| Err("the first run panicked".to_string())), second)
         });
         let (first, second) = (first?, second?);
@@ -107,7 +108,7 @@ fn check_needs() -> Result<(), String> {
         ("mvn", "maven"),
         ("javac", "a JDK of 17 or later"),
     ];
-    missing.extend(needs::missing(&programs));
+    missing.extend(needs::missing_programs(&programs));
     if let Ok(found) = network::output("javac", &["-version"]) {
         let major = found.trim().trim_start_matches("javac ").split(['.', '-']).next().and_then(|n| n.parse::<u32>().ok());
         if major.is_none_or(|major| major < 17) {
@@ -119,15 +120,15 @@ fn check_needs() -> Result<(), String> {
 
 /// Downloads Kafka, compiles the client and creates the class archives, unless they exist.
 fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
-    for version in [VERSION, VERSION_ZK].into_iter().take(if zookeeper { 2 } else { 1 }) {
-        needs::kafka(version)?;
+    for version in [KAFKA_VERSION, VERSION_ZK].into_iter().take(if zookeeper { 2 } else { 1 }) {
+        needs::ensure_kafka(version)?;
     }
     let (source, class) = (paths.sources.join("Client.java"), paths.classes().join("Client.class"));
     let written = |file: &Path| file.metadata().and_then(|m| m.modified()).ok();
     if written(&class) < written(&source) {
-        let jars = format!("{}/*", needs::kafka_folder(VERSION).display());
+        let jars = format!("{}/*", needs::kafka_folder(KAFKA_VERSION).display());
         fs::create_dir_all(paths.classes()).map_err(|e| format!("{}: {e}", paths.classes().display()))?;
-        succeed(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes()).arg(&source))?;
+        run_checked(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes()).arg(&source))?;
     }
     if !paths.archives().exists() {
         eprintln!("creating class-data archives so that nodes start faster");
@@ -135,19 +136,19 @@ fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
         fs::create_dir_all(&new).map_err(|e| format!("{}: {e}", new.display()))?;
         let scenario = paths.scratch.join("warm-up.txt");
         fs::write(&scenario, WARM_UP).map_err(|e| format!("{}: {e}", scenario.display()))?;
-        succeed(apart(&scenario, &paths.scratch.join("warm-up.out"))?.env("RECORD_ARCHIVES", "1"))?;
+        run_checked(namespaced_command(&scenario, &paths.scratch.join("warm-up.out"))?.env("RECORD_ARCHIVES", "1"))?;
         fs::rename(&new, paths.archives()).map_err(|e| format!("{}: {e}", new.display()))?;
     }
     Ok(())
 }
 
-fn succeed(command: &mut Command) -> Result<(), String> {
+fn run_checked(command: &mut Command) -> Result<(), String> {
     let status = command.status().map_err(|e| format!("{:?}: {e}", command.get_program()))?;
     if status.success() { Ok(()) } else { Err(format!("{:?} failed: {status}", command.get_program())) }
 }
 
 /// Builds a command that reruns this program as PID 1 of private namespaces, so that all its child processes exit with it.
-fn apart(scenario: &Path, out: &Path) -> Result<Command, String> {
+fn namespaced_command(scenario: &Path, out: &Path) -> Result<Command, String> {
     fs::create_dir_all("/run/netns").map_err(|e| format!("/run/netns: {e}"))?;
     let this = std::env::current_exe().map_err(|e| format!("finding this program: {e}"))?;
     let mut command = Command::new("unshare");
@@ -158,16 +159,16 @@ fn apart(scenario: &Path, out: &Path) -> Result<Command, String> {
 }
 
 /// Runs a scenario once, and logs its commands, answers and times.
-fn once(paths: &Paths, file: &Path, turn: usize) -> Result<String, String> {
+fn record_once(paths: &Paths, file: &Path, turn: usize) -> Result<String, String> {
     let out = paths.scratch.join(format!("{}.{turn}.txt", file.file_stem().unwrap_or_default().to_string_lossy()));
     let log = out.with_extension("log");
     let said = fs::File::create(&log).map_err(|e| format!("{}: {e}", log.display()))?;
-    succeed(apart(file, &out)?.stderr(said)).map_err(|why| format!("{why}; see {}", log.display()))?;
+    run_checked(namespaced_command(file, &out)?.stderr(said)).map_err(|why| format!("{why}; see {}", log.display()))?;
     fs::read_to_string(&out).map_err(|e| format!("{}: {e}", out.display()))
 }
 
 fn inside_namespaces(scenario: &Path, out: &Path) -> Result<(), String> {
-    let answered = run::answer(&read(scenario)?, &Paths::new(), &out.with_extension(""))?;
+    let answered = run::record_answers(&read(scenario)?, &Paths::new(), &out.with_extension(""))?;
     fs::write(out, answered).map_err(|e| format!("{}: {e}", out.display()))
 }
 
@@ -200,7 +201,7 @@ mod tests {
 
     /// Why: a recording must require exactly the output that is the same in every run.
     #[test]
-    fn what_differs_becomes_a_star() {
+    fn differing_words_become_wildcards() {
         let a = "produce p1 t count=2\n----\nt-0@1 t-0@2\n1 start=0 end=7 epochs=0:0 |\n";
         let b = "produce p1 t count=2\n----\nt-0@1 TIMED_OUT\n1 start=0 end=8 epochs=0:0 |\n";
         assert_eq!(merge(a, b).as_deref(), Ok("produce p1 t count=2\n----\nt-0@1 *\n1 start=0 end=* epochs=0:0 |\n"));

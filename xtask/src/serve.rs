@@ -7,27 +7,27 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime};
 
-pub struct Options {
+pub struct ServeOptions {
     pub port: u16,
-    pub opens: bool,
-    pub watches: bool,
+    pub open_browser: bool,
+    pub watch: bool,
     pub is_release: bool,
 }
 
-impl Options {
+impl ServeOptions {
     /// Builds the page and, with `--watch`, starts a thread that rebuilds it on changes.
     fn build(&self) -> Result<(), String> {
-        let profile = if self.is_release { build::SITE } else { build::QUICK };
-        build::site(&build::quick_site(), profile)?;
-        if self.watches {
+        let profile = if self.is_release { build::SITE_PROFILE } else { build::QUICK_PROFILE };
+        build::site(&build::quick_site_dir(), profile)?;
+        if self.watch {
             println!("· watching the sources");
-            std::thread::spawn(move || watch_sources(&build::quick_site(), profile));
+            std::thread::spawn(move || watch_sources(&build::quick_site_dir(), profile));
         }
         Ok(())
     }
 
     fn open(&self, address: &str) {
-        if self.opens {
+        if self.open_browser {
             let opener = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
             let _ = Command::new(opener).arg(address).spawn();
         }
@@ -35,9 +35,9 @@ impl Options {
 }
 
 /// Serves the page together with a simulated cluster, until the cluster is stopped.
-pub fn kafka(options: &Options, arguments: &[String]) -> Result<(), String> {
+pub fn with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
     options.build()?;
-    let program = build::program(&build::quick_site(), if options.is_release { "release" } else { "dev" })?;
+    let program = build::binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { "dev" })?;
     let mut serve = Command::new(&program);
     serve.args(["serve", "--page", &options.port.to_string()]).args(arguments).stdout(Stdio::piped());
     let mut cluster = serve.spawn().map_err(|e| format!("{}: {e}", program.display()))?;
@@ -55,7 +55,7 @@ pub fn kafka(options: &Options, arguments: &[String]) -> Result<(), String> {
 }
 
 /// Serves the page until it is stopped.
-pub fn page(options: &Options) -> Result<(), String> {
+pub fn page_only(options: &ServeOptions) -> Result<(), String> {
     options.build()?;
     let port = options.port;
     let free = |p| TcpListener::bind(("127.0.0.1", p)).ok();
@@ -63,16 +63,16 @@ pub fn page(options: &Options) -> Result<(), String> {
     let address = format!("http://{}/", listener.local_addr().map_err(|e| e.to_string())?);
     println!("· serving {address} (Ctrl-C stops it)");
     options.open(&address);
-    server::serve(&listener, &build::quick_site());
+    server::serve(&listener, &build::quick_site_dir());
     Ok(())
 }
 
 /// Rebuilds the page whenever a source has changed.
 fn watch_sources(out: &Path, profile: &str) {
-    let mut built = newest(&build::root());
+    let mut built = latest_source_change(&build::root());
     loop {
         std::thread::sleep(Duration::from_millis(500));
-        let now = newest(&build::root());
+        let now = latest_source_change(&build::root());
         if now > built {
             built = now;
             if let Err(why) = build::site(out, profile) {
@@ -84,7 +84,7 @@ fn watch_sources(out: &Path, profile: &str) {
     }
 }
 
-fn newest(root: &Path) -> Option<SystemTime> {
+fn latest_source_change(root: &Path) -> Option<SystemTime> {
     let mut folders = vec![root.join("src"), root.join("www"), root.join("crates/kafka/src"), root.join("crates/lab/src")];
     let mut newest = std::fs::metadata(root.join("index.html")).and_then(|m| m.modified()).ok();
     while let Some(folder) = folders.pop() {

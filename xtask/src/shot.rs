@@ -8,9 +8,9 @@ use std::time::Duration;
 /// The window sizes of the screenshots, in CSS pixels.
 const SIZES: [(u32, u32); 5] = [(1440, 900), (1024, 768), (768, 1024), (360, 780), (320, 640)];
 /// A script that returns true once the page has rendered the cluster.
-const STANDS: &str = "return !!window.playground && hits('b').length === 3";
+const IS_RENDERED_SCRIPT: &str = "return !!window.playground && hits('b').length === 3";
 /// How many messages are in flight in each measurement.
-const FLIGHTS: [u32; 3] = [100, 1_000, 10_000];
+const IN_FLIGHT_COUNTS: [u32; 3] = [100, 1_000, 10_000];
 
 /// Opens the lab from `dist/` in a browser. Builds `dist/` first if it is missing.
 pub fn open(options: &Options) -> Result<(Browser, Site), String> {
@@ -22,7 +22,7 @@ pub fn open(options: &Options) -> Result<(Browser, Site), String> {
     let site = Site::serve(&dist)?;
     let browser = Browser::start(options)?;
     browser.go(&site.lab())?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_RENDERED_SCRIPT)?;
     Ok((browser, site))
 }
 
@@ -59,7 +59,7 @@ pub fn run(out: &Path) -> Result<(), String> {
 
 /// A script that runs the placeholder START, then measures each frame's script time for five seconds: the frame callback plus the
 /// microtasks in which Yew updates components. It returns the median, the 95th percentile and the frames per second.
-const MEASURE: &str = "
+const MEASURE_FRAMES_SCRIPT: &str = "
     const frame = window.requestAnimationFrame.bind(window);
     const spent = [];
     window.requestAnimationFrame = (draw) => frame((time) => {
@@ -95,7 +95,7 @@ const BARE_CANVAS: &str = "
     requestAnimationFrame(draw);";
 
 fn measure(browser: &Browser, start: &str) -> Result<String, String> {
-    let measured = browser.js(&MEASURE.replace("START", start))?;
+    let measured = browser.js(&MEASURE_FRAMES_SCRIPT.replace("START", start))?;
     let number = |i: usize| measured[i].as_f64().unwrap_or(-1.0);
     Ok(format!("{:>7.2} ms {:>7.2} ms {:>6.1}", number(0), number(1), number(2)))
 }
@@ -105,7 +105,7 @@ fn measure(browser: &Browser, start: &str) -> Result<String, String> {
 pub fn bench() -> Result<(), String> {
     println!("{:>8}   {:<28}   a bare canvas", "", "the page");
     println!("{:>8}   {:>10} {:>10} {:>6}   {:>10} {:>10} {:>6}", "messages", "median", "95 %", "fps", "median", "95 %", "fps");
-    for wanted in FLIGHTS {
+    for wanted in IN_FLIGHT_COUNTS {
         let (browser, _site) = open(&Options::default())?;
         // With acks=0 and no batching, each record is a request of its own. Slow links keep the requests in flight.
         browser.js("playground.pause(); playground.apply('producer flood acks=0 batch.size=0 linger.ms=0 enable.idempotence=false'); \
@@ -120,9 +120,9 @@ pub fn bench() -> Result<(), String> {
         let bare = measure(&browser, &BARE_CANVAS.replace("SQUARES", &flights.to_string()))?;
         println!("{flights:>8}   {page}   {bare}");
     }
-    many()?;
+    large_group()?;
     front_page()?;
-    two_racks()
+    side_by_side()
 }
 
 /// Measures frame times while the front page scrolls and its figures play.
@@ -137,7 +137,7 @@ fn front_page() -> Result<(), String> {
 }
 
 /// Measures frame times with the opening scenario side by side with its `acks=1` twin.
-fn two_racks() -> Result<(), String> {
+fn side_by_side() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.click("one('checkbox', 'Keep sending')")?;
     browser.js("const field = document.getElementById('console'); field.value = 'twin acks=1'; field.form.requestSubmit()")?;
@@ -147,7 +147,7 @@ fn two_racks() -> Result<(), String> {
 }
 
 /// Measures frame times with the opened view of a group of 198 consumers and 200 partitions, while records arrive.
-fn many() -> Result<(), String> {
+fn large_group() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.pause(); const field = document.getElementById('console'); \
          field.value = 'cluster brokers=6'; field.form.requestSubmit()")?;

@@ -1,6 +1,6 @@
 //! `cargo xtask test` and `cargo xtask lint`: native tests, the page in a real browser, and lints. Missing tools are installed or named.
 
-use crate::build::{self, QUICK, TARGET, run as step};
+use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run as step};
 use crate::driver::{Browser, Options};
 use std::env;
 use std::io::{BufRead, BufReader};
@@ -129,8 +129,8 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
 /// Builds the site and tests it. Native tests run meanwhile, because a browser mostly waits.
 fn page(times: &Times) -> Vec<Check> {
     let site = check("the site", || {
-        build::site(&build::quick_site(), QUICK)?;
-        build::program(&build::quick_site(), "dev").map(|_| ())
+        build::site(&build::quick_site_dir(), QUICK_PROFILE)?;
+        build::binary_with_page(&build::quick_site_dir(), "dev").map(|_| ())
     });
     // Without a new site, the tests would check an old one.
     let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));
@@ -141,8 +141,21 @@ fn page(times: &Times) -> Vec<Check> {
 pub fn lint() -> Result<(), String> {
     build::ensure_target()?;
     provide_linters()?;
-    let for_the_pages =
-        ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
+    let for_the_pages = [
+        "clippy",
+        "--quiet",
+        "--bin",
+        "app",
+        "--bin",
+        "front",
+        "--target",
+        WASM_TARGET,
+        "--profile",
+        QUICK_PROFILE,
+        "--",
+        "-D",
+        "warnings",
+    ];
     let mut doc = Command::new("cargo");
     doc.args(["doc", "--quiet", "--no-deps", "--lib"]).env("RUSTDOCFLAGS", "-D warnings");
     let checks = thread::scope(|scope| {

@@ -1,26 +1,26 @@
 //! `kafka-playground compare`: compares a run with a modified copy of itself, or with another run.
 
-use crate::{DIFFERS, GOOD, WRONG, report, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, report, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::comparison::{Comparison, Heard};
+use kafka_playground::lab::comparison::{Comparison, RunDigest};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::scene::place::Place;
+use kafka_playground::scene::place::ViewState;
 use kafka_playground::text::{Lang, twin};
 use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 use std::path::Path;
 
 /// How many more differences are printed after the first one.
-const MORE: usize = 10;
+const MAX_EXTRA_DIFFERENCES: usize = 10;
 
 /// Compare a run with a modified copy of itself, or with another run; exit with 1 if they differ
 ///
 /// Prints the outcome of both runs, and the first difference with its cause. Differences in timing alone are ignored.
 #[derive(clap::Args)]
-pub(crate) struct Compare {
+pub(crate) struct CompareArgs {
     /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
     file: String,
     /// The change to apply (`acks=all`, `p1 acks=0`, `profile=3.9-zk`, `seed=7`, `without stop 1`, `kill 1 instead of stop 1`), or a second
@@ -29,20 +29,20 @@ pub(crate) struct Compare {
     other: Vec<String>,
 }
 
-impl Compare {
+impl CompareArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
-        let text = run::read(&self.file)?;
-        let Some(lab) = open(&self.file, &text) else { return Ok(WRONG) };
+        let text = run::read_scenario(&self.file)?;
+        let Some(lab) = open(&self.file, &text) else { return Ok(EXIT_ERROR) };
         match &self.other[..] {
             [] => alternatives(&lab, out),
             [file] if Path::new(file).exists() || file.contains('#') => {
-                let Some(other) = open(file, &run::read(file)?) else { return Ok(WRONG) };
-                if let Err(why) = Comparison::is_possible([&lab, &other]) {
+                let Some(other) = open(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
+                if let Err(why) = Comparison::check_comparable([&lab, &other]) {
                     eprintln!("{}", twin::nothing_in_common(Lang::En, &why).text());
-                    return Ok(WRONG);
+                    return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: {file}\n", self.file)?;
-                let comparison = Comparison::new([&Heard::of(&lab), &Heard::of(&other)], &Default::default());
+                let comparison = Comparison::new([&RunDigest::of(&lab), &RunDigest::of(&other)], &Default::default());
                 print(&lab, &other, &comparison, out)
             }
             words => {
@@ -51,18 +51,18 @@ impl Compare {
                     Ok(change) => change,
                     Err(error) => {
                         eprintln!("{line}: {error}");
-                        return Ok(WRONG);
+                        return Ok(EXIT_ERROR);
                     }
                 };
-                let Some(twin) = Twin::whole(&lab, change) else { return Ok(WRONG) };
+                let Some(twin) = Twin::simulate_to_playhead(&lab, change) else { return Ok(EXIT_ERROR) };
                 if let Some(stopped) = &twin.stopped {
                     eprintln!("{line}: {}", twin::not_repeated(Lang::En, stopped).text());
-                    return Ok(WRONG);
+                    return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: the same run, {line}\n", self.file)?;
                 let code = print(&lab, &twin.lab, &twin.compare(&lab), out)?;
                 writeln!(out)?;
-                report::put_behind("To see both side by side", &lab, &text, &Place::with_twin(&twin.change), out)?;
+                report::print_link_hint("To see both side by side", &lab, &text, &ViewState::with_twin(&twin.change), out)?;
                 Ok(code)
             }
         }
@@ -75,19 +75,19 @@ fn open(file: &str, text: &str) -> Option<Lab> {
 }
 
 fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io::Result<u8> {
-    for line in twin::comparison(Lang::En, [a, b], comparison, MORE) {
+    for line in twin::comparison(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
         writeln!(out, "{}", line.trim_end())?;
     }
-    Ok(if comparison.differences.is_empty() { GOOD } else { DIFFERS })
+    Ok(if comparison.differences.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }
 
 /// Reruns the scenario with each candidate change and prints the outcome of each.
 fn alternatives(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     let mut all = Alternatives::new(lab);
     while all.advance(usize::MAX) {}
-    writeln!(out, "This run: {}\n", twin::outcome(Lang::En, all.outcome()))?;
+    writeln!(out, "This run: {}\n", twin::outcome(Lang::En, all.metrics()))?;
     for row in twin::alternatives(Lang::En, &all.rows) {
         writeln!(out, "{}: {}", row.label, row.result.unwrap_or_default())?;
     }
-    Ok(GOOD)
+    Ok(EXIT_SUCCESS)
 }

@@ -1,16 +1,18 @@
 //! `kafka-playground incident`: reads a metadata log from disk and prints an incident report or the cluster state at an offset.
 
-use crate::print;
-use kafka_playground::incident::report::{Absence, Election, Handover, Id, Outage, Report, Risk, Span};
-use kafka_playground::incident::source::FOLDER;
-use kafka_playground::incident::{Damage, File, Incident, reader};
+use crate::print_result;
+use kafka_playground::incident::report::{
+    Absence, ControllerFailover, IncidentReport, IndexedPartition, Outage, Period, Risk, RiskyElection,
+};
+use kafka_playground::incident::source::METADATA_LOG_DIR;
+use kafka_playground::incident::{File, FileDamage, Incident, reader};
 use kafka_playground::text::{Lang, incident as text};
 use serde_json::json;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 #[derive(clap::Args)]
-pub(crate) struct Options {
+pub(crate) struct IncidentArgs {
     /// The __cluster_metadata-0 directory of any controller or broker, one of its .log files, or the output of `kafka-dump-log.sh
     /// --cluster-metadata-decoder`; `-` reads standard input
     path: String,
@@ -25,15 +27,15 @@ pub(crate) struct Options {
     korean: bool,
 }
 
-impl Options {
+impl IncidentArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
-        print(self.text().map_err(|error| format!("{}: {error}", self.path)), out)
+        print_result(self.text().map_err(|error| format!("{}: {error}", self.path)), out)
     }
 
     fn text(&self) -> Result<String, String> {
         let lang = if self.korean { Lang::Ko } else { Lang::En };
-        let incident = reader::read(files(&self.path, lang)?).map_err(|refused| text::refused(lang, &refused))?;
-        let report = || Report::new(&incident);
+        let incident = reader::read(read_log_files(&self.path, lang)?).map_err(|refused| text::refused(lang, &refused))?;
+        let report = || IncidentReport::new(&incident);
         match self.at {
             Some(offset) => {
                 state(&incident, offset, lang).map(|state| if self.json { json_state(&incident, offset, &state) } else { state })
@@ -55,12 +57,13 @@ fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
 }
 
 /// Formats the report as JSON. Times are milliseconds since the Unix epoch. `to` is null for an outage that had not ended.
-fn json_report(incident: &Incident, report: &Report) -> String {
-    let names = |ids: &[Id]| ids.iter().map(|(topic, partition)| incident.name(*topic, *partition)).collect::<Vec<_>>();
-    let to = |span: &Span| span.ended.map(|_| span.to);
+fn json_report(incident: &Incident, report: &IncidentReport) -> String {
+    let names =
+        |ids: &[IndexedPartition]| ids.iter().map(|(topic, partition)| incident.partition_name(*topic, *partition)).collect::<Vec<_>>();
+    let to = |span: &Period| span.ended.map(|_| span.to);
     let outage = |outage: &Outage| json!({ "partitions": names(&outage.partitions), "from": outage.span.from, "to": to(&outage.span), "ms": outage.span.length() });
     let outages = |outages: &[Outage]| outages.iter().map(outage).collect::<Vec<_>>();
-    let election = |election: &Election| {
+    let election = |election: &RiskyElection| {
         let (risk, from, to, all) = match election.risk {
             Risk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
             Risk::Crashed => ("crashed", None, None, None),
@@ -68,23 +71,22 @@ fn json_report(incident: &Incident, report: &Report) -> String {
         json!({ "partitions": names(&election.partitions), "time": election.time, "leader": election.leader, "risk": risk, "from": from, "to": to, "acksAll": all })
     };
     let absence = |absence: &Absence| {
-        let gone = format!("{:?}", absence.gone).to_lowercase();
+        let gone = format!("{:?}", absence.reason).to_lowercase();
         let span = &absence.span;
         json!({ "broker": absence.broker, "from": span.from, "to": to(span), "ms": span.length(), "gone": gone, "sameProcess": absence.same_process })
     };
-    let handover =
-        |change: &Handover| json!({ "from": change.from, "to": change.to, "time": change.time, "silentFrom": change.silent_since });
-    let broken = |damage: &Damage| json!({ "file": &*damage.file, "byte": damage.byte, "fault": format!("{:?}", damage.fault), "after": damage.after });
+    let handover = |change: &ControllerFailover| json!({ "from": change.from, "to": change.to, "time": change.time, "silentFrom": change.silent_since });
+    let broken = |damage: &FileDamage| json!({ "file": &*damage.file, "byte": damage.byte, "fault": format!("{:?}", damage.fault), "after": damage.after });
     let value = json!({
         "offsets": incident.offsets,
         "from": incident.times.0,
         "to": incident.times.1,
         "mayHaveLost": report.elections.iter().map(election).collect::<Vec<_>>(),
         "withoutLeader": outages(&report.offline),
-        "underMinIsr": outages(&report.short),
-        "onOneReplica": outages(&report.alone),
+        "underMinIsr": outages(&report.under_min_isr),
+        "onOneReplica": outages(&report.single_in_sync),
         "brokersAway": report.absences.iter().map(absence).collect::<Vec<_>>(),
-        "controllers": report.handovers.iter().map(handover).collect::<Vec<_>>(),
+        "controllers": report.controller_failovers.iter().map(handover).collect::<Vec<_>>(),
         "damage": incident.damage.iter().map(broken).collect::<Vec<_>>(),
         "missing": incident.missing.iter().map(|missing| json!([missing.from, missing.to - 1])).collect::<Vec<_>>(),
         "unknownRecords": incident.unknown,
@@ -101,7 +103,7 @@ fn state(incident: &Incident, offset: i64, lang: Lang) -> Result<String, String>
 }
 
 /// Reads standard input, a single file, or all files of a metadata log directory, which may be nested below `path`.
-fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
+fn read_log_files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
     let failed = |error: io::Error| error.to_string();
     if path == "-" {
         let mut data = Vec::new();
@@ -112,9 +114,9 @@ fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
     if !path.is_dir() {
         return Ok(vec![file(path).map_err(failed)?]);
     }
-    let logs = logs(path, DEEPEST).map_err(failed)?;
+    let logs = find_log_directories(path, MAX_SEARCH_DEPTH).map_err(failed)?;
     if logs.len() > 1 {
-        return Err(text::several(lang, &logs.iter().map(|log| log.to_string_lossy()).collect::<Vec<_>>().join(", "), logs.len()));
+        return Err(text::several_logs(lang, &logs.iter().map(|log| log.to_string_lossy()).collect::<Vec<_>>().join(", "), logs.len()));
     }
     let folder = logs.first().map_or(path, PathBuf::as_path);
     let entries = std::fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(failed)?;
@@ -122,20 +124,20 @@ fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
 }
 
 /// How many directory levels are searched for a metadata log.
-const DEEPEST: usize = 6;
+const MAX_SEARCH_DEPTH: usize = 6;
 
 /// Returns the metadata log directories below `folder`, sorted.
-fn logs(folder: &Path, deepest: usize) -> io::Result<Vec<PathBuf>> {
+fn find_log_directories(folder: &Path, deepest: usize) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
         if !entry.file_type()?.is_dir() {
             continue;
         }
-        if entry.file_name() == FOLDER {
+        if entry.file_name() == METADATA_LOG_DIR {
             found.push(entry.path());
         } else if deepest > 0 {
-            found.extend(logs(&entry.path(), deepest - 1)?);
+            found.extend(find_log_directories(&entry.path(), deepest - 1)?);
         }
     }
     found.sort();

@@ -23,7 +23,7 @@ use std::process::ExitCode;
 /// See, break and understand Apache Kafka: a deterministic simulation.
 #[derive(Parser)]
 #[command(name = "kafka-playground", version, disable_help_subcommand = true, max_term_width = 140, after_help = AFTER_HELP)]
-struct Arguments {
+struct Cli {
     #[command(subcommand)]
     command: Command,
 }
@@ -36,12 +36,12 @@ Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\nd
 // Subcommands without a doc comment take their help text from their argument struct. A doc comment here would override it.
 #[derive(Subcommand)]
 enum Command {
-    Run(run::Run),
-    Serve(serve::Serve),
+    Run(run::RunArgs),
+    Serve(serve::ServeArgs),
     /// Analyze a real cluster's metadata log and report its incidents, most severe first
-    Incident(incident::Options),
-    Report(report::Options),
-    Compare(compare::Compare),
+    Incident(incident::IncidentArgs),
+    Report(report::ReportArgs),
+    Compare(compare::CompareArgs),
     /// List the acknowledged records that a run lost, with the cause; exit with 1 if there are any
     Lost {
         /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
@@ -54,8 +54,8 @@ enum Command {
     },
     /// Check, combine and draft quiz questions for learners
     #[command(subcommand)]
-    Question(question::Command),
-    Search(Box<search::Search>),
+    Question(question::QuestionCommand),
+    Search(Box<search::SearchArgs>),
     #[cfg(any(test, feature = "dev-tools"))]
     #[command(flatten)]
     DevTool(dev_tools::DevTool),
@@ -66,14 +66,14 @@ enum Command {
 }
 
 /// Process exit codes, in order of severity. `AFTER_HELP` describes when each is used.
-const GOOD: u8 = 0;
-const DIFFERS: u8 = 1;
-const WRONG: u8 = 2;
+const EXIT_SUCCESS: u8 = 0;
+const EXIT_CHECK_FAILED: u8 = 1;
+const EXIT_ERROR: u8 = 2;
 
 /// Runs the command line with the arguments of this process.
 pub fn main() -> ExitCode {
     let mut out = BufWriter::new(io::stdout().lock());
-    let code = match Arguments::parse().command {
+    let code = match Cli::parse().command {
         Command::Run(run) => run.run(&mut out),
         Command::Serve(serve) => serve.run(&mut out),
         Command::Incident(options) => options.print(&mut out),
@@ -87,7 +87,7 @@ pub fn main() -> ExitCode {
         Command::DevTool(tool) => tool.run(&mut out),
         Command::Help { command } => {
             let lines = help(Lang::En, &format!("help {}", command.unwrap_or_default())).unwrap_or_default();
-            lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| GOOD)
+            lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| EXIT_SUCCESS)
         }
     };
     // The process that reads the output may close the pipe early (`| head`). That is not an error.
@@ -96,18 +96,18 @@ pub fn main() -> ExitCode {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("kafka-playground: {error}");
-            ExitCode::from(WRONG)
+            ExitCode::from(EXIT_ERROR)
         }
     }
 }
 
 /// Writes an `Ok` text to `out` or an `Err` message to stderr, and returns the matching exit code.
-fn print(text: Result<String, String>, out: &mut impl Write) -> io::Result<u8> {
+fn print_result(text: Result<String, String>, out: &mut impl Write) -> io::Result<u8> {
     match text {
-        Ok(text) => out.write_all(text.as_bytes()).map(|()| GOOD),
+        Ok(text) => out.write_all(text.as_bytes()).map(|()| EXIT_SUCCESS),
         Err(error) => {
             eprintln!("{error}");
-            Ok(WRONG)
+            Ok(EXIT_ERROR)
         }
     }
 }
@@ -125,6 +125,6 @@ mod tests {
     // clap detects duplicate option names and similar mistakes only when the affected subcommand is used.
     #[test]
     fn every_command_can_be_parsed() {
-        Arguments::command().debug_assert();
+        Cli::command().debug_assert();
     }
 }

@@ -1,26 +1,26 @@
 //! `kafka-playground lost`: prints the acknowledged records that a run lost, and the events that caused the loss.
 
-use crate::{DIFFERS, GOOD, WRONG, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{Question, lost_at, why};
+use kafka_playground::lab::why::{WhyTarget, lost_at, why};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 
 pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
-    match Player::open(&run::read(file)?) {
-        Ok(player) => tell(&player.lab, out),
+    match Player::open(&run::read_scenario(file)?) {
+        Ok(player) => print_lost_records(&player.lab, out),
         Err(ScenarioError { line, cause: why }) => {
             eprintln!("{file}:{line}: {why}");
-            Ok(WRONG)
+            Ok(EXIT_ERROR)
         }
     }
 }
 
 /// Prints the lost records of a finished run with their causes, and returns the exit code.
-pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
+pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     let lost: Vec<_> = lab.world().ledger.lost().collect();
     // Group adjacent records: they were usually lost together, and their causal chains differ only in the time of the write.
     for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
@@ -31,15 +31,15 @@ pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
             1 => writeln!(out, "{partition}@{last} was acknowledged and lost{at}:")?,
             count => writeln!(out, "{partition}@{}–{last}: {count} records were acknowledged and lost{at}. The first one:", first.offset)?,
         }
-        tell_why(lab, &Question::Record((*partition).clone(), *first), out)?;
+        print_causes(lab, &WhyTarget::Record((*partition).clone(), *first), out)?;
     }
-    Ok(if lost.is_empty() { GOOD } else { DIFFERS })
+    Ok(if lost.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }
 
 /// Prints the chain of events that caused `question`, one event per line.
-pub(crate) fn tell_why(lab: &Lab, question: &Question, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn print_causes(lab: &Lab, question: &WhyTarget, out: &mut impl Write) -> io::Result<()> {
     for moment in why(lab, question) {
-        let told = text::moment(Lang::En, lab.world(), &moment);
+        let told = text::describe_cause_step(Lang::En, lab.world(), &moment);
         writeln!(out, "  {}  {} {}", text::clock(moment.at - EPOCH), told.who, told.said.text())?;
     }
     Ok(())

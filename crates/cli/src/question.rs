@@ -1,8 +1,8 @@
 //! `kafka-playground question`: checks questions, combines them into a lesson, and drafts a question from a run.
 
-use crate::{GOOD, WRONG, print, run};
-use kafka_playground::question::index::{self, Entry};
-use kafka_playground::question::{FILES, Question, QuestionError, Run, Texts, draft, link_of};
+use crate::{EXIT_ERROR, EXIT_SUCCESS, print_result, run};
+use kafka_playground::question::index::{self, IndexEntry};
+use kafka_playground::question::{FILES, Question, QuestionError, QuestionFiles, QuestionRun, draft, lesson_link};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, clock};
 use kafka_playground::world::error::ScenarioError;
@@ -11,10 +11,10 @@ use std::io::{self, Write};
 use std::path::Path;
 
 /// The file that lists the questions of a collection, in order.
-const INDEX: &str = "index.txt";
+const INDEX_FILE: &str = "index.txt";
 
 #[derive(clap::Subcommand)]
-pub(crate) enum Command {
+pub(crate) enum QuestionCommand {
     /// Run each question with all its "Try it" values; print the outcome of each run, or the error and its location
     ///
     /// docs/guides/questions.md says how to write one.
@@ -37,15 +37,15 @@ pub(crate) enum Command {
     Draft { file: String },
 }
 
-impl Command {
+impl QuestionCommand {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
         match self {
-            Command::Check { folders } => check(folders, out).map(|good| if good { GOOD } else { WRONG }),
-            Command::Link { folders } => print(join(folders).map(|lesson| format!("#{}\n", link_of(&lesson))), out),
-            Command::Join { folders } => print(join(folders), out),
-            Command::Draft { file } => {
-                let run = run::read(file).map_err(|error| format!("{file}: {error}"));
-                print(run.and_then(|run| write_draft(file, &run)).map(|written| written + "\n"), out)
+            QuestionCommand::Check { folders } => check(folders, out).map(|good| if good { EXIT_SUCCESS } else { EXIT_ERROR }),
+            QuestionCommand::Link { folders } => print_result(join(folders).map(|lesson| format!("#{}\n", lesson_link(&lesson))), out),
+            QuestionCommand::Join { folders } => print_result(join(folders), out),
+            QuestionCommand::Draft { file } => {
+                let run = run::read_scenario(file).map_err(|error| format!("{file}: {error}"));
+                print_result(run.and_then(|run| write_draft(file, &run)).map(|written| written + "\n"), out)
             }
         }
     }
@@ -55,9 +55,9 @@ impl Command {
 fn check(paths: &[String], out: &mut impl Write) -> io::Result<bool> {
     let mut good = true;
     for path in paths.iter().map(Path::new).filter(|path| path.is_dir() || path.extension().is_none_or(|kind| kind != "md")) {
-        let folder = if path.ends_with(INDEX) { path.parent().unwrap_or(path) } else { path };
-        good &= match fs::read_to_string(folder.join(INDEX)) {
-            Ok(index) => check_shelf(folder, &index, out)?,
+        let folder = if path.ends_with(INDEX_FILE) { path.parent().unwrap_or(path) } else { path };
+        good &= match fs::read_to_string(folder.join(INDEX_FILE)) {
+            Ok(index) => check_index(folder, &index, out)?,
             Err(_) => match read(path) {
                 Ok(questions) => {
                     let mut all_good = true;
@@ -87,21 +87,21 @@ fn join(paths: &[String]) -> Result<String, String> {
 }
 
 /// Reads the question in a folder, or all questions in a lesson file. Returns a display name and the texts for each.
-fn read(path: &Path) -> Result<Vec<(String, Texts)>, String> {
+fn read(path: &Path) -> Result<Vec<(String, QuestionFiles)>, String> {
     let name = path.display();
     if path.is_dir() {
-        return Ok(vec![(name.to_string(), Texts(FILES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
+        return Ok(vec![(name.to_string(), QuestionFiles(FILES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
     }
     let lesson = fs::read_to_string(path).map_err(|error| format!("{name}: {error}"))?;
-    let questions = Texts::of_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
+    let questions = QuestionFiles::of_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
     if questions.is_empty() {
         return Err(format!("{name}: found no question, expected one"));
     }
     Ok((1..).zip(questions).map(|(number, texts)| (format!("{name}, question {number}"), texts)).collect())
 }
 
-fn check_shelf(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<bool> {
-    let index_file = folder.join(INDEX);
+fn check_index(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<bool> {
+    let index_file = folder.join(INDEX_FILE);
     let sections = match index::parse(index) {
         Ok(sections) => sections,
         Err(wrong) => {
@@ -112,12 +112,12 @@ fn check_shelf(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<b
     let mut good = true;
     for entry in sections.iter().flat_map(|section| &section.entries) {
         let folder = folder.join(&entry.folder);
-        let texts = Texts(FILES.map(|file| fs::read_to_string(folder.join(file)).ok()));
+        let texts = QuestionFiles(FILES.map(|file| fs::read_to_string(folder.join(file)).ok()));
         let Some((question, run)) = check_question(&folder.display().to_string(), &texts, false, out)? else {
             good = false;
             continue;
         };
-        let expected = Entry::new(&entry.folder, &question, &run);
+        let expected = IndexEntry::new(&entry.folder, &question, &run);
         if expected != *entry {
             writeln!(out, "{}: found `{entry}`, expected `{expected}`", index_file.display())?;
             good = false;
@@ -127,19 +127,24 @@ fn check_shelf(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<b
 }
 
 /// Runs a question with all its "Try it" values and prints the outcome of each run. Returns `None` if the question is invalid.
-fn check_question(name: &str, texts: &Texts, is_in_lesson: bool, out: &mut impl Write) -> io::Result<Option<(Question, Run)>> {
+fn check_question(
+    name: &str,
+    texts: &QuestionFiles,
+    is_in_lesson: bool,
+    out: &mut impl Write,
+) -> io::Result<Option<(Question, QuestionRun)>> {
     let checked = Question::parse(texts).and_then(|question| {
         let run = question.run()?;
         let option = |option: usize| question.options()[option].as_str();
         let time = |at| clock(at - EPOCH);
         let (asked, decided) = (time(run.asked_at), time(run.decided_at));
-        let mut lines = vec![match run.right {
+        let mut lines = vec![match run.correct_option {
             Some(right) => format!("asks at {asked}, `{}` is confirmed correct at {decided}", option(right)),
             None => format!("stops at {asked}, ends at {decided}"),
         }];
         if !question.axes().is_empty() {
             for choice in question.choices() {
-                let square = question.square(choice)?;
+                let square = question.run_variant(choice)?;
                 let values = question.axes().iter().zip(choice).map(|(axis, value)| axis.values[value].as_str());
                 let right = square.option.map_or("none", option);
                 lines.push(format!("{}: `{right}`, {}", Vec::from_iter(values).join(", "), square.ending.text(Lang::En)));
@@ -174,7 +179,7 @@ mod tests {
     // Learners trust the verdict. Every run, with every "Try it" value, must therefore reach an outcome that the question's goals cover, in
     // both languages.
     #[test]
-    fn every_question_on_the_shelf_holds() {
+    fn every_bundled_question_is_valid() {
         let shelf = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/questions").to_owned();
         let mut out = Vec::new();
         let is_good = check(&[shelf], &mut out).expect("the output can be written");

@@ -1,6 +1,6 @@
 //! Reports which promises a run kept or broke: as text, as JUnit XML, and as a link to the worst moment.
 
-use crate::{DIFFERS, GOOD, WRONG, lost, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::Review;
 use kafka_playground::lab::{Lab, link};
@@ -14,16 +14,16 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// Longer links are not printed, because many tools truncate them.
-const LONGEST_LINK: usize = 8_000;
+const MAX_LINK_BYTES: usize = 8_000;
 /// A longer scenario is not replayed to find the causes and build the link, because that could take minutes.
-const LONGEST_TEXT: usize = 3_000_000;
+const MAX_REPLAY_SCENARIO_BYTES: usize = 3_000_000;
 
 /// Report which promises a run kept; exit with 1 if it broke one
 ///
 /// Checks the promises in the scenario, or the default ones (nothing-lost, stored-once, key-order), and prints the worst result first.
 /// `kafka-playground help promise` lists all promises.
 #[derive(clap::Args)]
-pub(crate) struct Options {
+pub(crate) struct ReportArgs {
     /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
     file: String,
     /// Also write the report as JUnit XML
@@ -31,14 +31,14 @@ pub(crate) struct Options {
     junit: Option<PathBuf>,
 }
 
-impl Options {
+impl ReportArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
-        let text = run::read(&self.file)?;
+        let text = run::read_scenario(&self.file)?;
         let player = match Player::open(&text) {
             Ok(player) => player,
             Err(ScenarioError { line, cause: why }) => {
                 eprintln!("{}:{line}: {why}", self.file);
-                return Ok(WRONG);
+                return Ok(EXIT_ERROR);
             }
         };
         let (review, world) = (player.lab.review(), player.lab.world());
@@ -47,7 +47,7 @@ impl Options {
         if let Some(junit) = &self.junit {
             write_junit(junit, &self.file, &review, world, None)?;
         }
-        Ok(if review.is_passed() { GOOD } else { DIFFERS })
+        Ok(if review.is_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
     }
 }
 
@@ -57,26 +57,26 @@ pub(crate) fn print(review: &Review, world: &World, out: &mut impl Write) -> io:
 
 /// Prints the cause of the first broken promise and a link that opens the run at that moment. Prints nothing for very long scenarios.
 pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> io::Result<()> {
-    if text.len() > LONGEST_TEXT {
+    if text.len() > MAX_REPLAY_SCENARIO_BYTES {
         return Ok(());
     }
     let Ok(mut player) = Player::open(text) else { return Ok(()) };
     if let Some(worst) = review.worst() {
-        if let Some(question) = review.question(&worst.promise, [&World::new(), player.lab.world()]) {
+        if let Some(question) = review.why_target(&worst.promise, [&World::new(), player.lab.world()]) {
             writeln!(out, "Cause of the first broken promise:")?;
-            lost::tell_why(&player.lab, &question, out)?;
+            lost::print_causes(&player.lab, &question, out)?;
         }
         worst.at().into_iter().for_each(|at| player.lab.seek(at));
     }
-    put_behind("To replay it", &player.lab, text, "", out)
+    print_link_hint("To replay it", &player.lab, text, "", out)
 }
 
 /// Prints the link to a run, introduced by `why`, unless the link is too long. `text` is the run's scenario, and `view` is the page state
 /// that the link opens.
-pub(crate) fn put_behind(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn print_link_hint(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
     let title = Script::parse(text).map(|script| script.title().to_owned()).unwrap_or_default();
     let link = link::link(lab, &title, view);
-    if link.len() <= LONGEST_LINK { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
+    if link.len() <= MAX_LINK_BYTES { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
 }
 
 /// Writes a JUnit XML report with one test case per promise. `command` adds a test case for the user's test command, with its failure
@@ -108,7 +108,7 @@ pub(crate) fn write_junit(
         let wrong = (!verdict.is_kept).then(|| (format!("Broken: {promised}"), proof()));
         suite.add_test_case(case(promised, wrong));
     }
-    for line in &review.in_vain {
+    for line in &review.never_fired {
         let wrong = "This command was never triggered, so its effect was not tested.".to_owned();
         suite.add_test_case(case(line.to_string(), Some((wrong.clone(), wrong))));
     }

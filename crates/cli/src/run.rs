@@ -1,9 +1,9 @@
 //! `kafka-playground run`: runs scenarios and prints their answers, or compares the answers with the expected ones in the file.
 
 use crate::diff::diff;
-use crate::{DIFFERS, GOOD, WRONG};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS};
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::runner::{self, Outcome};
+use kafka_playground::lab::runner::{self, ScenarioResult};
 use kafka_playground::lab::{export, link};
 use kafka_playground::world::canon;
 use kafka_playground::world::error::ScenarioError;
@@ -15,7 +15,7 @@ use std::path::Path;
 ///
 /// Without options, prints each scenario with every answer filled in.
 #[derive(clap::Args)]
-pub(crate) struct Run {
+pub(crate) struct RunArgs {
     /// Scenario files or links; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
     files: Vec<String>,
@@ -32,20 +32,20 @@ pub(crate) struct Run {
     #[arg(long, conflicts_with_all = ["json", "facts"])]
     trace: bool,
     /// Stop a scenario that has not finished after this many simulation steps
-    #[arg(long, default_value_t = runner::STEPS)]
+    #[arg(long, default_value_t = runner::DEFAULT_STEP_BUDGET)]
     steps: u64,
 }
 
-impl Run {
+impl RunArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
-        let mut worst = GOOD;
+        let mut worst = EXIT_SUCCESS;
         for (index, file) in self.files.iter().enumerate() {
-            let text = match read(file) {
+            let text = match read_scenario(file) {
                 Ok(text) => text,
                 Err(error) => {
                     out.flush()?;
                     eprintln!("{file}: {error}");
-                    worst = WRONG;
+                    worst = EXIT_ERROR;
                     continue;
                 }
             };
@@ -82,11 +82,11 @@ impl Run {
         } else if !self.check {
             print_scenario(text, &outcome, &script, out)?;
         }
-        let mut code = GOOD;
+        let mut code = EXIT_SUCCESS;
         if self.check {
             let lines = differences(file, &outcome, &script);
             if !lines.is_empty() {
-                code = DIFFERS;
+                code = EXIT_CHECK_FAILED;
             }
             if self.prints_scenario() {
                 for line in &lines {
@@ -103,14 +103,14 @@ impl Run {
             // Flush first, so that the output precedes the error when stdout and stderr go to the same terminal.
             out.flush()?;
             eprintln!("{file}:{line}: {why}");
-            code = WRONG;
+            code = EXIT_ERROR;
         }
         Ok(code)
     }
 }
 
 /// Reads a scenario from a file, from a link, or from standard input if `file` is `-`.
-pub(crate) fn read(file: &str) -> io::Result<String> {
+pub(crate) fn read_scenario(file: &str) -> io::Result<String> {
     if let Some((_, link)) = file.split_once('#').filter(|_| !Path::new(file).exists()) {
         return link::read(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
     }
@@ -123,28 +123,28 @@ pub(crate) fn read(file: &str) -> io::Result<String> {
 }
 
 pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
-    let text = read(file)?;
+    let text = read_scenario(file)?;
     match Player::open(&text) {
         Ok(player) => {
             let script = Script::parse(&text).unwrap_or_default();
-            writeln!(out, "#{}", link::link(&player.lab, script.title(), "")).map(|()| GOOD)
+            writeln!(out, "#{}", link::link(&player.lab, script.title(), "")).map(|()| EXIT_SUCCESS)
         }
         Err(ScenarioError { line, cause: why }) => {
             eprintln!("{file}:{line}: {why}");
-            Ok(WRONG)
+            Ok(EXIT_ERROR)
         }
     }
 }
 
 /// Prints the scenario with the run's answers filled in, up to the line where the run stopped.
-fn print_scenario(text: &str, outcome: &Outcome, script: &Script, out: &mut impl Write) -> io::Result<()> {
+fn print_scenario(text: &str, outcome: &ScenarioResult, script: &Script, out: &mut impl Write) -> io::Result<()> {
     let Some(ScenarioError { line, .. }) = &outcome.stopped else { return out.write_all(script.print(&outcome.answers).as_bytes()) };
     let before: String = text.split_inclusive('\n').take(line.saturating_sub(1)).collect();
     let script = Script::parse(&before).unwrap_or_default();
     out.write_all(script.print(&outcome.answers).as_bytes())
 }
 
-fn print_json(outcome: &Outcome, script: &Script, check: bool, out: &mut impl Write) -> io::Result<()> {
+fn print_json(outcome: &ScenarioResult, script: &Script, check: bool, out: &mut impl Write) -> io::Result<()> {
     for (step, answer) in script.steps.iter().zip(&outcome.answers) {
         let mut line = serde_json::json!({ "line": step.line_no, "command": step.command.to_string(), "answer": answer });
         if check {
@@ -158,7 +158,7 @@ fn print_json(outcome: &Outcome, script: &Script, check: bool, out: &mut impl Wr
     Ok(())
 }
 
-fn differences(file: &str, outcome: &Outcome, script: &Script) -> Vec<String> {
+fn differences(file: &str, outcome: &ScenarioResult, script: &Script) -> Vec<String> {
     let mut lines = Vec::new();
     for (step, answer) in script.steps.iter().zip(&outcome.answers) {
         let expected = step.expected.as_deref().unwrap_or_default();

@@ -1,11 +1,11 @@
 //! `kafka-playground search`: finds the fewest and mildest faults that lose data, using all cores or several machines.
 
-use crate::{DIFFERS, GOOD, WRONG, lost, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::{Kind, NodeSelector};
-use kafka_playground::search::odds::{FORKS, Odds, Outcome, Plan};
+use kafka_playground::search::fault::{FaultKind, NodeSelector};
+use kafka_playground::search::odds::{FORKS_PER_INSTANT, OddsPlan, OddsSampler, TrialOutcome};
 use kafka_playground::search::remedy::remedies;
-use kafka_playground::search::report::{Level, Question, Report, Share};
+use kafka_playground::search::report::{SearchLevel, SearchReport, SearchSpec, Shard};
 use kafka_playground::search::{self, SearchError};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, clock, list, span};
@@ -17,9 +17,9 @@ use std::sync::{Barrier, Mutex};
 use std::thread;
 
 /// How many simulation steps a thread runs before it checks whether another thread has found a violation.
-const PORTION: usize = 10_000;
+const STEPS_PER_SLICE: usize = 10_000;
 /// Each core gets several shards, because some shards take longer than others.
-const PARTS: usize = 4;
+const SHARDS_PER_CORE: usize = 4;
 
 /// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
 ///
@@ -27,9 +27,9 @@ const PARTS: usize = 4;
 /// record is lost.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
-pub(crate) struct Search {
+pub(crate) struct SearchArgs {
     #[command(subcommand)]
-    command: Option<Command>,
+    command: Option<SearchCommand>,
     /// A scenario file or link; `-` reads standard input. Fault injection starts where the scenario ends
     #[arg(required = true)]
     file: Option<String>,
@@ -42,7 +42,7 @@ pub(crate) struct Search {
     faults: usize,
     /// Kinds of fault to inject: slow, stop, pause, cut-one-way, cut, kill, power-loss, lose-disk [default: stop,pause,cut,kill]
     #[arg(long, value_delimiter = ',', value_parser = kind)]
-    kinds: Vec<Kind>,
+    kinds: Vec<FaultKind>,
     /// Nodes that can fail, along with the network links between them: brokers, controllers, clients, or node names
     #[arg(long, value_delimiter = ',', default_value = "brokers")]
     nodes: Vec<String>,
@@ -74,7 +74,7 @@ pub(crate) struct Search {
 }
 
 #[derive(clap::Subcommand)]
-enum Command {
+enum SearchCommand {
     /// Merge the results of several shards
     Merge {
         /// Files with the output of `kafka-playground search --shard I/N --json`
@@ -94,9 +94,9 @@ enum Command {
     },
 }
 
-fn kind(name: &str) -> Result<Kind, String> {
-    let names = || Kind::ALL.map(|(name, _)| name).join(", ");
-    Kind::ALL.iter().find(|(other, _)| *other == name).map(|(_, kind)| *kind).ok_or_else(|| format!("expected one of {}", names()))
+fn kind(name: &str) -> Result<FaultKind, String> {
+    let names = || FaultKind::ALL.map(|(name, _)| name).join(", ");
+    FaultKind::ALL.iter().find(|(other, _)| *other == name).map(|(_, kind)| *kind).ok_or_else(|| format!("expected one of {}", names()))
 }
 
 fn duration(text: &str) -> Result<Micros, String> {
@@ -106,30 +106,30 @@ fn duration(text: &str) -> Result<Micros, String> {
     }
 }
 
-impl Search {
+impl SearchArgs {
     pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
         match self.command {
-            Some(Command::Merge { files, json }) => {
-                return merge(&files).map_or_else(refused, |report| print(&report, json, out));
+            Some(SearchCommand::Merge { files, json }) => {
+                return merge(&files).map_or_else(print_error, |report| print(&report, json, out));
             }
-            Some(Command::Odds { file, runs }) => {
-                let scenario = run::read(&file)?;
+            Some(SearchCommand::Odds { file, runs }) => {
+                let scenario = run::read_scenario(&file)?;
                 return odds(&scenario, runs)
-                    .map_or_else(|wrong| refused(told(&file, wrong)), |(odds, outcomes)| print_odds(&odds, &outcomes, out));
+                    .map_or_else(|wrong| print_error(format_error(&file, wrong)), |(odds, outcomes)| print_odds(&odds, &outcomes, out));
             }
             None => {}
         }
         let file = self.file.unwrap_or_default();
-        let usual = Question::new(&run::read(&file)?);
+        let usual = SearchSpec::new(&run::read_scenario(&file)?);
         let parse = |line: &String| {
             Line::parse(line).map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))))
         };
-        let (meanwhile, promise) = match (self.meanwhile.iter().map(parse).collect(), search::promise(&format!("promise {}", self.promise)))
-        {
-            (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
-            (Err(wrong), _) | (_, Err(wrong)) => return refused(told(&file, wrong)),
-        };
-        let question = Question {
+        let (meanwhile, promise) =
+            match (self.meanwhile.iter().map(parse).collect(), search::parse_promise(&format!("promise {}", self.promise))) {
+                (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
+                (Err(wrong), _) | (_, Err(wrong)) => return print_error(format_error(&file, wrong)),
+            };
+        let question = SearchSpec {
             promise,
             kinds: if self.kinds.is_empty() { usual.kinds.clone() } else { self.kinds },
             nodes: self.nodes.into_iter().map(NodeSelector::from).collect(),
@@ -142,10 +142,10 @@ impl Search {
             equal_states: self.equal_states,
             ..usual
         };
-        let share = Share { index: self.shard.0 - 1, of: self.shard.1 };
+        let share = Shard { index: self.shard.0 - 1, of: self.shard.1 };
         let report = match search(&question, share, false, self.json) {
             Ok(report) => report,
-            Err(wrong) => return refused(told(&file, wrong)),
+            Err(wrong) => return print_error(format_error(&file, wrong)),
         };
         let code = print(&report, self.json, out)?;
         if !self.json && report.found.is_some() {
@@ -156,13 +156,13 @@ impl Search {
     }
 }
 
-fn refused(why: String) -> io::Result<u8> {
+fn print_error(why: String) -> io::Result<u8> {
     eprintln!("{why}");
-    Ok(WRONG)
+    Ok(EXIT_ERROR)
 }
 
 /// Formats a search error with the file or option that caused it.
-fn told(file: &str, wrong: SearchError) -> String {
+fn format_error(file: &str, wrong: SearchError) -> String {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => format!("{file}:{line}: {why}"),
         SearchError::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
@@ -172,14 +172,14 @@ fn told(file: &str, wrong: SearchError) -> String {
 }
 
 /// Simulates `runs` rolling restarts on all cores. Returns their outcomes, and an `Odds` for analyzing one of them further.
-fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), SearchError> {
-    let all = Odds::new(scenario, &Plan::RESTART, Share::ALL)?;
+fn odds(scenario: &str, runs: usize) -> Result<(OddsSampler, Vec<TrialOutcome>), SearchError> {
+    let all = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL)?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let on_core = |core: usize| {
-        let share = Share { index: core as u64, of: cores as u64 };
-        let Ok(mut odds) = Odds::new(scenario, &Plan::RESTART, share) else { return Vec::new() };
+        let share = Shard { index: core as u64, of: cores as u64 };
+        let Ok(mut odds) = OddsSampler::new(scenario, &OddsPlan::RESTART, share) else { return Vec::new() };
         while core + odds.outcomes().len() * cores < runs {
-            odds.advance(PORTION);
+            odds.advance(STEPS_PER_SLICE);
         }
         odds.outcomes().to_vec()
     };
@@ -191,11 +191,11 @@ fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), SearchError
     Ok((all, outcomes))
 }
 
-fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Result<u8> {
-    let mut lost: Vec<(Micros, &Outcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
+fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Write) -> io::Result<u8> {
+    let mut lost: Vec<(Micros, &TrialOutcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
-    let Some((_, first)) = lost.first() else { return Ok(GOOD) };
+    let Some((_, first)) = lost.first() else { return Ok(EXIT_SUCCESS) };
     // Print at most ten of the loss times, always including the last one.
     let tenth = lost.len().div_ceil(10);
     for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {
@@ -203,31 +203,35 @@ fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Re
     }
     writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
     out.flush()?;
-    if let Some(at) = odds.decided_at(first) {
-        writeln!(out, "From {} on, the loss was unavoidable: {FORKS} of {FORKS} continuations lose the record too.", clock(at))?;
+    if let Some(at) = odds.point_of_no_return(first) {
+        writeln!(
+            out,
+            "From {} on, the loss was unavoidable: {FORKS_PER_INSTANT} of {FORKS_PER_INSTANT} continuations lose the record too.",
+            clock(at)
+        )?;
     }
-    Ok(DIFFERS)
+    Ok(EXIT_CHECK_FAILED)
 }
 
 /// Searches one shard on all cores, one level (number of faults) at a time. With `first`, stops at the first violation. Unless `silent`,
 /// prints progress after each level.
-fn search(question: &Question, share: Share, first: bool, silent: bool) -> Result<Report, SearchError> {
+fn search(question: &SearchSpec, share: Shard, first: bool, silent: bool) -> Result<SearchReport, SearchError> {
     // Creating a search also fills in the defaults that the spec leaves unset.
-    let question = search::Search::new(question.clone(), share)?.report().question.clone();
+    let question = search::FaultSearch::new(question.clone(), share)?.report().question.clone();
     // Commands and worlds are not `Send`, so threads exchange JSON, as the shards on separate machines do.
     let question = serde_json::to_string(&question).expect("a search can be written as JSON");
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let parts: Vec<Share> = share.parts((cores * PARTS) as u64).collect();
-    let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<Level>::new()));
+    let parts: Vec<Shard> = share.parts((cores * SHARDS_PER_CORE) as u64).collect();
+    let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<SearchLevel>::new()));
     let on_core = |core: usize| {
-        let question: Question = serde_json::from_str(&question).expect("the JSON written above");
+        let question: SearchSpec = serde_json::from_str(&question).expect("the JSON written above");
         // A `World` is not `Send`, so each thread creates its own searches.
         let own = parts.iter().skip(core).step_by(cores);
-        let mut searches: Vec<_> = own.filter_map(|part| search::Search::new(question.clone(), *part).ok()).collect();
+        let mut searches: Vec<_> = own.filter_map(|part| search::FaultSearch::new(question.clone(), *part).ok()).collect();
         for level in 0..=question.faults {
             for search in &mut searches {
                 let is_open = || !first || lost_at.load(Ordering::Relaxed) > level;
-                while search.level().faults == level && is_open() && search.advance(PORTION) {
+                while search.level().faults == level && is_open() && search.advance(STEPS_PER_SLICE) {
                     if search.level().tally.broken > 0 || search.report().found.is_some() {
                         lost_at.fetch_min(level, Ordering::Relaxed);
                     }
@@ -237,7 +241,7 @@ fn search(question: &Question, share: Share, first: bool, silent: bool) -> Resul
                 }
             }
             if barrier.wait().is_leader() && !silent {
-                say_level(&levels, level);
+                print_level_progress(&levels, level);
             }
             if lost_at.load(Ordering::Relaxed) <= level {
                 break;
@@ -245,7 +249,7 @@ fn search(question: &Question, share: Share, first: bool, silent: bool) -> Resul
         }
         searches.iter().map(|search| serde_json::to_string(search.report()).expect("a report can be written as JSON")).collect::<Vec<_>>()
     };
-    let reports: Vec<Report> = thread::scope(|scope| {
+    let reports: Vec<SearchReport> = thread::scope(|scope| {
         let threads: Vec<_> = (0..cores).map(|core| scope.spawn(move || on_core(core))).collect();
         let reports = threads.into_iter().flat_map(|thread| thread.join().expect("no search panics"));
         reports.map(|report| serde_json::from_str(&report).expect("the JSON written above")).collect()
@@ -255,11 +259,11 @@ fn search(question: &Question, share: Share, first: bool, silent: bool) -> Resul
         all
     });
     let merged = merged.expect("a shard has at least one part");
-    Ok(Report { shares: vec![share], ..merged })
+    Ok(SearchReport { shares: vec![share], ..merged })
 }
 
 /// Prints a progress line for a finished level to stderr.
-fn say_level(levels: &Mutex<Vec<Level>>, faults: usize) {
+fn print_level_progress(levels: &Mutex<Vec<SearchLevel>>, faults: usize) {
     let Ok(levels) = levels.lock() else { return };
     let of = levels.iter().filter(|level| level.faults == faults);
     let (tried, lost) = of.fold((0, 0), |(tried, lost), level| (tried + level.tally.tried(), lost + level.tally.broken));
@@ -281,13 +285,13 @@ fn level_line(count: usize, tried: u64, broken: u64) -> String {
     format!("{}: {tried} {}, {what}", faults(count), if tried == 1 { "case" } else { "cases" })
 }
 
-fn merge(files: &[String]) -> Result<Report, String> {
-    let mut all: Option<Report> = None;
+fn merge(files: &[String]) -> Result<SearchReport, String> {
+    let mut all: Option<SearchReport> = None;
     for file in files {
         let wrong = |error: &dyn std::fmt::Display| format!("{file}: {error}");
         let text = std::fs::read_to_string(file).map_err(|error| wrong(&error))?;
         // A file may hold several reports, such as the concatenated logs of all Kubernetes pods.
-        for report in serde_json::Deserializer::from_str(&text).into_iter::<Report>() {
+        for report in serde_json::Deserializer::from_str(&text).into_iter::<SearchReport>() {
             let report = report.map_err(|error| wrong(&error))?;
             match &mut all {
                 Some(all) => all.merge(report).map_err(|error| wrong(&error))?,
@@ -299,8 +303,8 @@ fn merge(files: &[String]) -> Result<Report, String> {
 }
 
 /// Prints the search's findings and which cases were and were not tried. Returns the exit code.
-fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
-    let code = if report.found.is_some() { DIFFERS } else { GOOD };
+fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<u8> {
+    let code = if report.found.is_some() { EXIT_CHECK_FAILED } else { EXIT_SUCCESS };
     if json {
         return writeln!(out, "{}", serde_json::to_string(report)?).map(|()| code);
     }
@@ -312,7 +316,7 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
                 writeln!(out, "  {}  {}", clock(step.at), step.line)?;
             }
         }
-        None if question.promise == Question::new("").promise => writeln!(out, "No loss found.")?,
+        None if question.promise == SearchSpec::new("").promise => writeln!(out, "No loss found.")?,
         None => writeln!(out, "Nothing found that breaks `{}`.", question.promise)?,
     }
     writeln!(out, "\nFaults tried, each lasting {}: {}", span(Lang::En, question.lasts.unwrap_or_default()), report.faults.join(", "))?;
@@ -328,7 +332,7 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
-    let left_out = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
+    let left_out = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
     left_out.extend(report.other_roles.iter().map(|role| format!("faults of {}", role.name())));
     left_out.extend(report.other_topics.iter().map(|topic| format!("writes to {topic}")));
@@ -337,7 +341,7 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
     if let Some(found) = &report.found {
         writeln!(out)?;
         if let Ok(player) = Player::open(&found.scenario) {
-            lost::tell(&player.lab, out)?;
+            lost::print_lost_records(&player.lab, out)?;
         }
         writeln!(out, "\nThe scenario that replays it:\n{}", found.scenario)?;
     }
@@ -345,11 +349,11 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
 }
 
 /// Repeats the search for each candidate fix, with that one setting changed, and prints whether the promise then holds.
-fn print_remedies(report: &Report, share: Share, out: &mut impl Write) -> io::Result<()> {
+fn print_remedies(report: &SearchReport, share: Shard, out: &mut impl Write) -> io::Result<()> {
     let level = report.levels.last().map_or(0, |level| level.faults);
     writeln!(out, "Which setting would have prevented it?")?;
     for remedy in remedies(&report.question.scenario) {
-        let question = Question { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
+        let question = SearchSpec { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
         let Ok(again) = search(&question, share, true, true) else { continue };
         let tried = again.levels.last().map_or(0, |level| level.tally.tried());
         match again.levels.iter().any(|level| level.tally.broken > 0) {

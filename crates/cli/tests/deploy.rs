@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs};
 
-const SHARES: usize = 3;
+const SHARD_COUNT: usize = 3;
 const SCENARIO: &str = "\
 cluster brokers=2 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500
 topic t replicas=1,2
@@ -62,7 +62,7 @@ fn result(report: &str) -> (Vec<[u64; 2]>, Value) {
     (report["levels"].as_array().unwrap().iter().map(count).collect(), report["found"]["kinds"].clone())
 }
 
-fn merges(folder: &Path, files: &str) {
+fn assert_merge_equals_full_search(folder: &Path, files: &str) {
     let merge = |command: &str| run([shell(folder, &["-c", &format!("{command} --json || [ $? = 1 ]")], &[])].into_iter());
     let (levels, found) = result(&merge(&format!("kafka-playground search merge {files}")));
     assert_eq!((levels, found), result(&merge("kafka-playground search scenario.txt --faults 2")));
@@ -72,9 +72,9 @@ fn merges(folder: &Path, files: &str) {
 fn a_slurm_array_searches_everything() {
     let folder = folder("slurm");
     let script = deploy().join("slurm.sh");
-    let number = |task: usize| [("SLURM_ARRAY_TASK_ID", (task + 1).to_string()), ("SLURM_ARRAY_TASK_COUNT", SHARES.to_string())];
-    run((0..SHARES).map(|task| shell(&folder, &[script.to_str().unwrap()], &number(task))));
-    merges(&folder, "search-*.json");
+    let number = |task: usize| [("SLURM_ARRAY_TASK_ID", (task + 1).to_string()), ("SLURM_ARRAY_TASK_COUNT", SHARD_COUNT.to_string())];
+    run((0..SHARD_COUNT).map(|task| shell(&folder, &[script.to_str().unwrap()], &number(task))));
+    assert_merge_equals_full_search(&folder, "search-*.json");
 }
 
 #[test]
@@ -83,8 +83,8 @@ fn a_kubernetes_job_searches_everything() {
     let manifest = fs::read_to_string(deploy().join("kubernetes.yaml")).unwrap();
     let command =
         manifest.lines().find_map(|line| line.trim().strip_prefix("- ").filter(|item| item.starts_with("kafka-playground "))).unwrap();
-    let index = |task: usize| [("JOB_COMPLETION_INDEX", task.to_string()), ("SHARES", SHARES.to_string())];
-    let logs = run((0..SHARES).map(|task| shell(&folder, &["-c", command], &index(task))));
+    let index = |task: usize| [("JOB_COMPLETION_INDEX", task.to_string()), ("SHARES", SHARD_COUNT.to_string())];
+    let logs = run((0..SHARD_COUNT).map(|task| shell(&folder, &["-c", command], &index(task))));
     fs::write(folder.join("results.json"), logs).unwrap();
-    merges(&folder, "results.json");
+    assert_merge_equals_full_search(&folder, "results.json");
 }

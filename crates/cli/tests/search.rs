@@ -35,7 +35,7 @@ fn playground(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
 
 /// Extracts the parts of a report that do not depend on sharding: the case counts of each level, whether a record was lost, and the faults
 /// that lost it.
-fn essence(report: &str) -> Vec<String> {
+fn shard_independent_summary(report: &str) -> Vec<String> {
     let report: Value = serde_json::from_str(report).expect("a report");
     let levels = report["levels"].as_array().expect("levels").iter().map(|level| {
         let tally = &level["tally"];
@@ -46,7 +46,7 @@ fn essence(report: &str) -> Vec<String> {
 }
 
 #[test]
-fn shares_of_a_search_add_up() {
+fn merged_shards_equal_a_full_search() {
     // Why: a Slurm array or a Kubernetes Job must give the same result as a longer search on one machine.
     const SHARES: u32 = 3;
     let folder = folder("shares");
@@ -61,7 +61,7 @@ fn shares_of_a_search_add_up() {
     let (code, merged) = playground(&folder, &[&["merge", "--json"], &files[..]].concat());
     assert_eq!(code, Some(1), "a record is lost");
     let (_, alone) = playground(&folder, &["scenario.txt", "--json"]);
-    assert_eq!(essence(&merged), essence(&alone));
+    assert_eq!(shard_independent_summary(&merged), shard_independent_summary(&alone));
     // The report points out a missing shard.
     let (_, text) = playground(&folder, &[&["merge"], &files[1..]].concat());
     assert!(text.contains("only the shards 2/3, 3/3"), "{text}");

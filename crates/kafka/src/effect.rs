@@ -2,7 +2,7 @@
 
 use crate::fact::Fact;
 use crate::protocol::group::GroupResponse;
-use crate::protocol::{Broken, Request, Response};
+use crate::protocol::{CallError, Request, Response};
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId};
@@ -48,7 +48,7 @@ pub struct Reply {
     pub from: NodeId,
     pub request: Rc<Request>,
     /// The response, or the connection error.
-    pub result: Result<Response, Broken>,
+    pub result: Result<Response, CallError>,
 }
 
 impl Reply {
@@ -67,15 +67,15 @@ pub enum Effect {
     /// Send a request, opening a connection if there is none. The node gets a [`Reply`] even if the request fails.
     Call { call: CallId, to: NodeId, channel: Channel, request: Rc<Request>, timeout: Micros },
     /// Send a request that gets no response (acks=0). The [`Reply`] comes as soon as the request is written to the socket.
-    Tell { call: CallId, to: NodeId, channel: Channel, request: Rc<Request> },
+    SendOneWay { call: CallId, to: NodeId, channel: Channel, request: Rc<Request> },
     /// Respond to a request.
-    Answer { ticket: Ticket, response: Response },
+    Respond { ticket: Ticket, response: Response },
     /// End a request without a response. With `close`, also close its connection, which is how a broker rejects a request with acks=0.
-    Hangup { ticket: Ticket, close: bool },
+    EndWithoutResponse { ticket: Ticket, close: bool },
     /// Close the connection to a peer; its in-flight calls fail.
     Disconnect { to: NodeId, channel: Channel },
     /// Set a timer on this node.
-    Wake { at: Micros, timer: Timer },
+    SetTimer { at: Micros, timer: Timer },
     /// Report a fact to the observers.
     Fact(Fact),
     /// End this process: a controlled shutdown is complete, or a client has closed.
@@ -109,20 +109,20 @@ impl<'a> Effects<'a> {
     }
 
     /// Sends a request that gets no response; the reply is [`Response::Written`].
-    pub fn tell(&mut self, to: NodeId, channel: Channel, request: Request) -> CallId {
+    pub fn send_one_way(&mut self, to: NodeId, channel: Channel, request: Request) -> CallId {
         let call = self.call_id();
-        self.list.push(Effect::Tell { call, to, channel, request: Rc::new(request) });
+        self.list.push(Effect::SendOneWay { call, to, channel, request: Rc::new(request) });
         call
     }
 
     /// Sends the response to the request that `ticket` identifies.
-    pub fn answer(&mut self, ticket: Ticket, response: Response) {
-        self.list.push(Effect::Answer { ticket, response });
+    pub fn respond(&mut self, ticket: Ticket, response: Response) {
+        self.list.push(Effect::Respond { ticket, response });
     }
 
     /// Ends a request without a response. With `close`, also closes its connection.
-    pub fn hang_up(&mut self, ticket: Ticket, close: bool) {
-        self.list.push(Effect::Hangup { ticket, close });
+    pub fn end_without_response(&mut self, ticket: Ticket, close: bool) {
+        self.list.push(Effect::EndWithoutResponse { ticket, close });
     }
 
     /// Closes the connection to a peer.
@@ -131,8 +131,8 @@ impl<'a> Effects<'a> {
     }
 
     /// Sets a timer that fires at time `at`.
-    pub fn wake(&mut self, at: Micros, timer: Timer) {
-        self.list.push(Effect::Wake { at, timer });
+    pub fn set_timer(&mut self, at: Micros, timer: Timer) {
+        self.list.push(Effect::SetTimer { at, timer });
     }
 
     /// Reports a fact to the observers.

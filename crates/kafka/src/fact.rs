@@ -4,8 +4,8 @@ mod identity;
 
 use super::config::ConfigError;
 use super::errors::{ErrorCode, Exception};
-use super::fault::Fault;
-use super::protocol::{Api, Broken};
+use super::fault::RequestFault;
+use super::protocol::{Api, CallError};
 use super::record::{RecordId, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
@@ -282,14 +282,14 @@ pub enum Fact {
     /// Two nodes can reach each other again.
     LinkHealed { from: NodeId, to: NodeId },
     /// A connection broke.
-    ConnectionLost { to: NodeId, why: Broken },
+    ConnectionLost { to: NodeId, why: CallError },
     /// A fault was injected into a client's request.
-    FaultInjected { api: Api, client: NodeId, fault: Fault },
+    FaultInjected { api: Api, client: NodeId, fault: RequestFault },
 }
 
 /// The entity that a fact is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Subject<'a> {
+pub enum FactSubject<'a> {
     /// Records of a partition, by their offsets.
     Records(&'a TopicPartition, Range<i64>),
     /// A whole partition, or a record in it that has no offset yet.
@@ -303,7 +303,7 @@ pub enum Subject<'a> {
 
 /// The category of a fact, which indicates how important it is to a user watching a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum FactKind {
     /// A failure, including an injected one.
     Fault,
     /// A controller election, or a controller's decision about leaders, ISRs or cluster membership.
@@ -318,12 +318,12 @@ pub enum Kind {
 
 impl Fact {
     /// The entity that the fact is about, or `None` if that is the node that reported it.
-    pub fn subject(&self) -> Option<Subject<'_>> {
-        self.about().0
+    pub fn subject(&self) -> Option<FactSubject<'_>> {
+        self.subject_and_kind().0
     }
 
     /// The fact's category. Routine facts about internal topics count as details.
-    pub fn kind(&self) -> Kind {
+    pub fn kind(&self) -> FactKind {
         let is_everyday = matches!(
             self,
             Fact::LeaderElected { .. }
@@ -333,20 +333,20 @@ impl Fact {
                 | Fact::RecordsRead { .. }
                 | Fact::RecordsShared { .. }
         );
-        if is_everyday && self.is_internal() { Kind::Detail } else { self.about().1 }
+        if is_everyday && self.is_internal() { FactKind::Detail } else { self.subject_and_kind().1 }
     }
 
     /// The partition that the fact is about, if any.
     pub fn partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
-            Subject::Records(partition, _) | Subject::Partition(partition) => Some(partition),
+            FactSubject::Records(partition, _) | FactSubject::Partition(partition) => Some(partition),
             _ => None,
         }
     }
 
     /// Whether the fact is about the record at `offset` in partition `of`.
     pub fn is_about_record(&self, of: &TopicPartition, offset: i64) -> bool {
-        matches!(self.subject(), Some(Subject::Records(partition, offsets)) if partition == of && offsets.contains(&offset))
+        matches!(self.subject(), Some(FactSubject::Records(partition, offsets)) if partition == of && offsets.contains(&offset))
     }
 
     /// Whether the fact is about a partition of an internal topic.
@@ -355,30 +355,30 @@ impl Fact {
     }
 
     /// Classifies the fact. The match has no wildcard arm, so the compiler requires an entry for every new fact.
-    fn about(&self) -> (Option<Subject<'_>>, Kind) {
-        let node = |id: i32| Some(Subject::Node(NodeId(id)));
+    fn subject_and_kind(&self) -> (Option<FactSubject<'_>>, FactKind) {
+        let node = |id: i32| Some(FactSubject::Node(NodeId(id)));
         match self {
             Fact::Appended { partition, base_offset: first, last_offset: last, .. }
             | Fact::BatchAcknowledged { partition, base_offset: first, last_offset: last, .. }
             | Fact::Replicated { partition, base_offset: first, last_offset: last }
             | Fact::RecordsRead { partition, first_offset: first, last_offset: last, .. }
             | Fact::RecordsShared { partition, first_offset: first, last_offset: last, .. } => {
-                (Some(Subject::Records(partition, *first..last + 1)), Kind::Records)
+                (Some(FactSubject::Records(partition, *first..last + 1)), FactKind::Records)
             }
             Fact::RecordAcknowledged { partition, offset: Some(offset), .. } | Fact::MarkerAppended { partition, offset, .. } => {
-                (Some(Subject::Records(partition, *offset..offset + 1)), Kind::Records)
+                (Some(FactSubject::Records(partition, *offset..offset + 1)), FactKind::Records)
             }
-            Fact::HighWatermarkAdvanced { partition, from, to } => (Some(Subject::Records(partition, *from..*to)), Kind::Records),
+            Fact::HighWatermarkAdvanced { partition, from, to } => (Some(FactSubject::Records(partition, *from..*to)), FactKind::Records),
             Fact::FetchIgnored { partition, base_offset: first, last_offset: last, .. } => {
-                (Some(Subject::Records(partition, *first..last + 1)), Kind::Detail)
+                (Some(FactSubject::Records(partition, *first..last + 1)), FactKind::Detail)
             }
             Fact::HighWatermarkLearned { partition, from, to } | Fact::OffsetsSkipped { partition, from, to } => {
-                (Some(Subject::Records(partition, *from..*to)), Kind::Detail)
+                (Some(FactSubject::Records(partition, *from..*to)), FactKind::Detail)
             }
-            Fact::RecordsRemoved { partition, from, to, .. } => (Some(Subject::Records(partition, *from..*to)), Kind::Cluster),
+            Fact::RecordsRemoved { partition, from, to, .. } => (Some(FactSubject::Records(partition, *from..*to)), FactKind::Cluster),
             // The log shrinks, so `to` is less than `from`.
             Fact::Truncated { partition, from, to } | Fact::DataLost { partition, from, to } => {
-                (Some(Subject::Records(partition, *to..*from)), Kind::Cluster)
+                (Some(FactSubject::Records(partition, *to..*from)), FactKind::Cluster)
             }
             Fact::RecordSent { partition, .. }
             | Fact::RecordAcknowledged { partition, offset: None, .. }
@@ -386,19 +386,19 @@ impl Fact {
             | Fact::RequestFailed { partition: Some(partition), .. }
             | Fact::BatchRetried { partition, .. }
             | Fact::DuplicateFound { partition, .. }
-            | Fact::ProduceRefused { partition, .. } => (Some(Subject::Partition(partition)), Kind::Records),
+            | Fact::ProduceRefused { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Records),
             Fact::LeaderElected { partition, .. } | Fact::IsrChanged { partition, .. } => {
-                (Some(Subject::Partition(partition)), Kind::Decision)
+                (Some(FactSubject::Partition(partition)), FactKind::Decision)
             }
-            Fact::BatchSent { partition, .. } => (Some(Subject::Partition(partition)), Kind::Detail),
+            Fact::BatchSent { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Detail),
             Fact::IsrProposed { partition, .. }
             | Fact::BecameLeader { partition, .. }
             | Fact::PositionReset { partition, .. }
             | Fact::LogCompacted { partition, .. }
-            | Fact::ReplicaFailed { partition } => (Some(Subject::Partition(partition)), Kind::Cluster),
-            Fact::BecameFollower { partition, .. } => (Some(Subject::Partition(partition)), Kind::Detail),
+            | Fact::ReplicaFailed { partition } => (Some(FactSubject::Partition(partition)), FactKind::Cluster),
+            Fact::BecameFollower { partition, .. } => (Some(FactSubject::Partition(partition)), FactKind::Detail),
             Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } | Fact::PartitionsAdded { topic, .. } => {
-                (Some(Subject::Topic(topic)), Kind::Cluster)
+                (Some(FactSubject::Topic(topic)), FactKind::Cluster)
             }
             Fact::PartitionsRevoked { group, .. }
             | Fact::PartitionsAssigned { group, .. }
@@ -411,17 +411,19 @@ impl Fact {
             | Fact::ProtocolChanged { group, .. }
             | Fact::RebalanceStarted { group, .. }
             | Fact::GroupStable { group, .. }
-            | Fact::GroupEmpty { group } => (Some(Subject::Group(group)), Kind::Cluster),
-            Fact::OffsetsCommitted { group, .. } => (Some(Subject::Group(group)), Kind::Detail),
+            | Fact::GroupEmpty { group } => (Some(FactSubject::Group(group)), FactKind::Cluster),
+            Fact::OffsetsCommitted { group, .. } => (Some(FactSubject::Group(group)), FactKind::Detail),
             Fact::TransactionBegun { id } | Fact::TransactionFailed { id, .. } | Fact::TransactionDecided { id, .. } => {
-                (Some(Subject::Transaction(id)), Kind::Records)
+                (Some(FactSubject::Transaction(id)), FactKind::Records)
             }
-            Fact::TransactionExtended { id, .. } | Fact::TransactionCompleted { id, .. } => (Some(Subject::Transaction(id)), Kind::Detail),
+            Fact::TransactionExtended { id, .. } | Fact::TransactionCompleted { id, .. } => {
+                (Some(FactSubject::Transaction(id)), FactKind::Detail)
+            }
             Fact::BrokerFenced { broker, .. }
             | Fact::BrokerUnfenced { broker }
             | Fact::SessionEnded { broker, .. }
             | Fact::ControllerElected { broker, .. }
-            | Fact::ControllerResigned { broker, .. } => (node(*broker), Kind::Decision),
+            | Fact::ControllerResigned { broker, .. } => (node(*broker), FactKind::Decision),
             Fact::BrokerRunning { broker }
             | Fact::RegistrationTimedOut { broker }
             | Fact::BrokerRegistered { broker, .. }
@@ -429,18 +431,18 @@ impl Fact {
             | Fact::DirectoriesOffline { broker, .. }
             | Fact::ShutdownStarted { broker }
             | Fact::BrokerNodeExists { broker }
-            | Fact::BrokerUnregistered { broker } => (node(*broker), Kind::Cluster),
-            Fact::DirectoryFailed { broker, .. } => (node(*broker), Kind::Fault),
-            Fact::LinkCut { to, .. } | Fact::LinkSlowed { to, .. } => (node(to.0), Kind::Fault),
-            Fact::LinkHealed { to, .. } => (node(to.0), Kind::Cluster),
-            Fact::ConnectionLost { to, .. } => (node(to.0), Kind::Detail),
+            | Fact::BrokerUnregistered { broker } => (node(*broker), FactKind::Cluster),
+            Fact::DirectoryFailed { broker, .. } => (node(*broker), FactKind::Fault),
+            Fact::LinkCut { to, .. } | Fact::LinkSlowed { to, .. } => (node(to.0), FactKind::Fault),
+            Fact::LinkHealed { to, .. } => (node(to.0), FactKind::Cluster),
+            Fact::ConnectionLost { to, .. } => (node(to.0), FactKind::Detail),
             Fact::Killed | Fact::PowerLost | Fact::DiskLost | Fact::DiskSlowed { .. } | Fact::Paused | Fact::FaultInjected { .. } => {
-                (None, Kind::Fault)
+                (None, FactKind::Fault)
             }
             Fact::QuorumElectionStarted { .. } | Fact::ControllerActivated { .. } | Fact::ControllerRenounced { .. } => {
-                (None, Kind::Decision)
+                (None, FactKind::Decision)
             }
-            Fact::RecordFailed { partition: None, .. } | Fact::RequestFailed { partition: None, .. } => (None, Kind::Records),
+            Fact::RecordFailed { partition: None, .. } | Fact::RequestFailed { partition: None, .. } => (None, FactKind::Records),
             Fact::ProducerIdAssigned { .. }
             | Fact::PollingStopped
             | Fact::PollingResumed
@@ -453,7 +455,7 @@ impl Fact {
             | Fact::Stopped
             | Fact::Connected
             | Fact::Disconnected
-            | Fact::Resumed => (None, Kind::Cluster),
+            | Fact::Resumed => (None, FactKind::Cluster),
         }
     }
 }

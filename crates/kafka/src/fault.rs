@@ -10,26 +10,26 @@ use serde::{Deserialize, Serialize};
 
 /// Selects the request or the response of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Part {
+pub enum CallPart {
     Request,
     Response,
 }
 
 /// A fault to inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Fault {
+pub enum RequestFault {
     /// The server responds with this error without processing the request.
     Error(ErrorCode),
     /// The message is delayed by this duration.
-    Delay(Part, Micros),
+    Delay(CallPart, Micros),
     /// The connection breaks instead of delivering the message. A client that gets no response doesn't know whether the request took
     /// effect.
-    Lose(Part),
+    Lose(CallPart),
 }
 
 /// The errors with which a server can reject a request of this API, as listed in Kafka's response classes. Errors that occur after the
 /// request has taken effect, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND, are excluded.
-pub fn errors_of(api: Api) -> Vec<ErrorCode> {
+pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     use ErrorCode as E;
     let coordinator = [E::CoordinatorLoadInProgress, E::CoordinatorNotAvailable, E::NotCoordinator];
     let is_coordinated = |own: &[E]| [&coordinator, own].concat();
@@ -158,15 +158,15 @@ pub fn errors_of(api: Api) -> Vec<ErrorCode> {
 }
 
 /// Whether `name` is the name of the partition (`topic-0`) or of its topic.
-pub fn is_called(partition: &TopicPartition, name: &str) -> bool {
+pub fn partition_matches_name(partition: &TopicPartition, name: &str) -> bool {
     let number = name.strip_prefix(&*partition.topic);
     number.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-').is_some_and(|number| number.parse() == Ok(partition.partition)))
 }
 
 /// Whether a request names this topic, partition, group or transactional id. Incremental fetches omit unchanged partitions, so they don't
 /// match those.
-pub fn is_about(request: &Request, name: &str) -> bool {
-    let is_called = |partition: &TopicPartition| is_called(partition, name);
+pub fn request_mentions(request: &Request, name: &str) -> bool {
+    let is_called = |partition: &TopicPartition| partition_matches_name(partition, name);
     match request {
         Request::Metadata { topics, .. } => topics.iter().any(|topic| **topic == *name),
         Request::Produce { batches, .. } => batches.iter().any(|(partition, _)| is_called(partition)),
@@ -178,12 +178,12 @@ pub fn is_about(request: &Request, name: &str) -> bool {
         Request::Group(request) => request.group().is_some_and(|group| **group == *name),
         Request::Transaction(request) => **request.id() == *name,
         Request::Share(request) => **request.group() == *name,
-        Request::Admin(request) => administers(request, name),
+        Request::Admin(request) => admin_request_mentions(request, name),
         _ => false,
     }
 }
 
-fn administers(request: &AdminRequest, name: &str) -> bool {
+fn admin_request_mentions(request: &AdminRequest, name: &str) -> bool {
     match request {
         AdminRequest::CreateTopics(topics) => topics.iter().any(|created| *created.topic == *name),
         AdminRequest::DeleteTopics(topics) => topics.iter().any(|topic| **topic == *name),
@@ -192,8 +192,8 @@ fn administers(request: &AdminRequest, name: &str) -> bool {
         AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => **group == *name,
         AdminRequest::DeleteRecords { partition, .. }
         | AdminRequest::ElectLeaders { partition, .. }
-        | AdminRequest::AlterPartitionReassignments { partition, .. } => is_called(partition, name),
-        AdminRequest::Validate(request) => administers(request, name),
+        | AdminRequest::AlterPartitionReassignments { partition, .. } => partition_matches_name(partition, name),
+        AdminRequest::Validate(request) => admin_request_mentions(request, name),
         AdminRequest::AlterConfigs { .. } | AdminRequest::UnregisterBroker { .. } => false,
     }
 }

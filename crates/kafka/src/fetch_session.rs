@@ -53,7 +53,7 @@ impl FetchSessionHandler {
     }
 
     /// Resets the session after a failed request, so that the next request begins a new session.
-    pub fn end(&mut self) {
+    pub fn reset(&mut self) {
         *self = FetchSessionHandler::default();
     }
 }
@@ -69,7 +69,7 @@ pub struct FetchSession {
 /// A partition in a fetch session, with the offsets last sent to the client.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct CachedPartition {
-    pub asked: FetchPartition,
+    pub requested: FetchPartition,
     high_watermark: i64,
     log_start_offset: i64,
 }
@@ -77,11 +77,11 @@ pub struct CachedPartition {
 impl CachedPartition {
     /// Creates an entry for which no offsets have been sent yet.
     fn new(asked: FetchPartition) -> CachedPartition {
-        CachedPartition { asked, high_watermark: -1, log_start_offset: -1 }
+        CachedPartition { requested: asked, high_watermark: -1, log_start_offset: -1 }
     }
 
     /// Whether these are the offsets last sent to the client.
-    pub fn knows(&self, high_watermark: i64, log_start_offset: i64) -> bool {
+    pub fn has_sent_offsets(&self, high_watermark: i64, log_start_offset: i64) -> bool {
         (self.high_watermark, self.log_start_offset) == (high_watermark, log_start_offset)
     }
 }
@@ -101,11 +101,11 @@ impl FetchSession {
         }
         self.epoch = request.session_epoch + 1;
         if !request.forgotten.is_empty() {
-            self.partitions.retain(|cached| !request.forgotten.contains(&cached.asked.partition));
+            self.partitions.retain(|cached| !request.forgotten.contains(&cached.requested.partition));
         }
         for asked in &request.partitions {
-            match self.partitions.binary_search_by(|cached| cached.asked.partition.cmp(&asked.partition)) {
-                Ok(at) if self.partitions[at].asked.topic_id == asked.topic_id => self.partitions[at].asked = asked.clone(),
+            match self.partitions.binary_search_by(|cached| cached.requested.partition.cmp(&asked.partition)) {
+                Ok(at) if self.partitions[at].requested.topic_id == asked.topic_id => self.partitions[at].requested = asked.clone(),
                 Ok(at) => self.partitions[at] = CachedPartition::new(asked.clone()),
                 Err(at) => self.partitions.insert(at, CachedPartition::new(asked.clone())),
             }
@@ -118,16 +118,16 @@ impl FetchSession {
     }
 
     pub fn partition(&self, partition: &TopicPartition) -> Option<&CachedPartition> {
-        let at = self.partitions.binary_search_by(|cached| cached.asked.partition.cmp(partition)).ok()?;
+        let at = self.partitions.binary_search_by(|cached| cached.requested.partition.cmp(partition)).ok()?;
         self.partitions.get(at)
     }
 
     /// Records the offsets sent in a response, which must be sorted by partition. A partition with an error is sent again in the next
     /// response.
-    pub fn note_answer(&mut self, answer: &[FetchedPartition]) {
+    pub fn record_response(&mut self, answer: &[FetchedPartition]) {
         let mut partitions = self.partitions.iter_mut();
         for told in answer {
-            if let Some(cached) = partitions.find(|cached| cached.asked.partition == told.partition) {
+            if let Some(cached) = partitions.find(|cached| cached.requested.partition == told.partition) {
                 cached.high_watermark = if told.diverging.is_none() { told.high_watermark } else { -1 };
                 cached.log_start_offset = told.log_start_offset;
             }

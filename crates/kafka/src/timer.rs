@@ -23,7 +23,7 @@ impl Alarm {
     }
 
     /// Removes the firing times up to `now`. Call this when the timer fires.
-    pub fn fired(&mut self, now: Micros) {
+    pub fn on_fired(&mut self, now: Micros) {
         self.set_for.retain(|at| *at > now);
     }
 }

@@ -4,7 +4,7 @@ use crate::effect::{Effects, Incoming};
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
 use crate::metadata::znodes::{ZkWrite, registration};
-use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
+use crate::protocol::zk::{WatchedZxids, ZkRequest, ZkResponse};
 use crate::protocol::{Request, Response};
 use crate::record::Topic;
 use crate::sim::network::Ticket;
@@ -17,11 +17,11 @@ use std::rc::Rc;
 pub const ZOOKEEPER: NodeId = NodeId(-2);
 
 /// ZooKeeper's `tickTime`. Sessions expire at multiples of this interval (ZooKeeper's `ExpiryQueue`).
-const TICK: Micros = 500 * MILLISECOND;
+const TICK_INTERVAL: Micros = 500 * MILLISECOND;
 
 /// A client's session, which survives lost connections and a restart of ZooKeeper.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Session {
+pub struct ZkSession {
     pub id: u64,
     pub client: NodeId,
     pub timeout: Micros,
@@ -31,10 +31,10 @@ pub struct Session {
 
 /// A ping whose response is held back until a watch fires or its maximum wait expires.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Waiting {
+struct PendingPing {
     ticket: Ticket,
     session: u64,
-    seen: Seen,
+    seen: WatchedZxids,
 }
 
 /// A single server that models the whole ZooKeeper ensemble.
@@ -48,15 +48,15 @@ pub struct ZooKeeper {
     /// `/controller_epoch`.
     pub controller_epoch: i32,
     /// The live sessions, oldest first.
-    pub sessions: Vec<Session>,
+    pub sessions: Vec<ZkSession>,
     deletions: Vec<Topic>,
     log_dirs: Vec<i32>,
-    seen: Seen,
+    seen: WatchedZxids,
     zxid: i64,
     last_session: u64,
     last_writes: Option<Rc<[ZkWrite]>>,
-    waiting: Vec<Waiting>,
-    armed: bool,
+    pending_pings: Vec<PendingPing>,
+    expiry_timer_set: bool,
 }
 
 impl ZooKeeper {
@@ -65,16 +65,16 @@ impl ZooKeeper {
         self.running = true;
         out.fact(Fact::Started);
         for session in &mut self.sessions {
-            session.expires_at = end_of(now, session.timeout);
+            session.expires_at = session_expiry(now, session.timeout);
         }
-        self.arm(out);
+        self.set_expiry_timer(out);
     }
 
     /// Kills the process. Nodes and sessions are stored on disk, so they survive.
     pub fn crash(&mut self) {
         self.running = false;
-        self.waiting.clear();
-        self.armed = false;
+        self.pending_pings.clear();
+        self.expiry_timer_set = false;
     }
 
     pub fn stop(&mut self, out: &mut Effects) {
@@ -83,52 +83,56 @@ impl ZooKeeper {
 
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let Request::Zk(request) = &*incoming.request else {
-            out.hang_up(incoming.ticket, true);
+            out.end_without_response(incoming.ticket, true);
             return;
         };
         let ticket = incoming.ticket;
         let session = match request {
             ZkRequest::Connect { session: 0, timeout } => {
                 self.last_session += 1;
-                let session =
-                    Session { id: self.last_session, client: incoming.from, timeout: *timeout, expires_at: end_of(now, *timeout) };
-                out.answer(ticket, Response::Zk(Box::new(ZkResponse::Session { session: session.id })));
+                let session = ZkSession {
+                    id: self.last_session,
+                    client: incoming.from,
+                    timeout: *timeout,
+                    expires_at: session_expiry(now, *timeout),
+                };
+                out.respond(ticket, Response::Zk(Box::new(ZkResponse::Session { session: session.id })));
                 self.sessions.push(session);
-                self.arm(out);
+                self.set_expiry_timer(out);
                 return;
             }
             request => request.session(),
         };
         let Some(found) = self.sessions.iter_mut().find(|s| s.id == session) else {
-            out.answer(ticket, Response::Zk(Box::new(ZkResponse::Expired)));
+            out.respond(ticket, Response::Zk(Box::new(ZkResponse::Expired)));
             return;
         };
-        found.expires_at = end_of(now, found.timeout);
+        found.expires_at = session_expiry(now, found.timeout);
         let answer = match request {
             ZkRequest::Connect { .. } => ZkResponse::Session { session },
             ZkRequest::Close { .. } => {
-                self.end(session, false, out);
+                self.end_session(session, false, out);
                 ZkResponse::Closed
             }
             ZkRequest::Register { broker, rack, .. } => self.register(session, *broker, rack.clone(), out),
             ZkRequest::Elect { broker, .. } => self.elect(session, *broker, out),
             ZkRequest::Ping { seen, max_wait, .. } => {
                 if *seen == self.seen {
-                    self.waiting.push(Waiting { ticket, session, seen: *seen });
-                    out.wake(now + *max_wait, Timer::ZooKeeper(ZooKeeperTimer::PingDue(ticket)));
+                    self.pending_pings.push(PendingPing { ticket, session, seen: *seen });
+                    out.set_timer(now + *max_wait, Timer::ZooKeeper(ZooKeeperTimer::PingDue(ticket)));
                     return;
                 }
-                self.watched()
+                self.watch_response()
             }
             ZkRequest::LogDirFailed { broker, .. } => {
                 self.zxid += 1;
                 self.seen.log_dirs = self.zxid;
                 self.log_dirs.push(*broker);
-                ZkResponse::Noted
+                ZkResponse::NotificationCreated
             }
             ZkRequest::Multi { controller_epoch, writes, .. } => self.write(*controller_epoch, writes),
         };
-        out.answer(ticket, Response::Zk(Box::new(answer)));
+        out.respond(ticket, Response::Zk(Box::new(answer)));
         self.notify(out);
     }
 
@@ -138,50 +142,50 @@ impl ZooKeeper {
         }
         match timer {
             ZooKeeperTimer::Expire => {
-                self.armed = false;
+                self.expiry_timer_set = false;
                 let expired: Vec<u64> = self.sessions.iter().filter(|s| s.expires_at <= now).map(|s| s.id).collect();
                 for session in expired {
-                    self.end(session, true, out);
+                    self.end_session(session, true, out);
                 }
                 self.notify(out);
-                self.arm(out);
+                self.set_expiry_timer(out);
             }
             ZooKeeperTimer::PingDue(ticket) => {
-                if let Some(at) = self.waiting.iter().position(|w| w.ticket == ticket) {
-                    self.waiting.remove(at);
-                    out.answer(ticket, Response::Zk(Box::new(self.watched())));
+                if let Some(at) = self.pending_pings.iter().position(|w| w.ticket == ticket) {
+                    self.pending_pings.remove(at);
+                    out.respond(ticket, Response::Zk(Box::new(self.watch_response())));
                 }
             }
         }
     }
 
-    fn arm(&mut self, out: &mut Effects) {
-        if !self.armed
+    fn set_expiry_timer(&mut self, out: &mut Effects) {
+        if !self.expiry_timer_set
             && let Some(at) = self.sessions.iter().map(|s| s.expires_at).min()
         {
-            self.armed = true;
-            out.wake(at, Timer::ZooKeeper(ZooKeeperTimer::Expire));
+            self.expiry_timer_set = true;
+            out.set_timer(at, Timer::ZooKeeper(ZooKeeperTimer::Expire));
         }
     }
 
-    fn watched(&self) -> ZkResponse {
+    fn watch_response(&self) -> ZkResponse {
         let controller = self.controller.map_or(-1, |(broker, _)| broker);
         ZkResponse::Watched { controller, seen: self.seen, image: self.image.clone(), log_dirs: self.log_dirs.clone() }
     }
 
     /// Triggers the watches whose nodes have changed.
     fn notify(&mut self, out: &mut Effects) {
-        for waiting in std::mem::take(&mut self.waiting) {
+        for waiting in std::mem::take(&mut self.pending_pings) {
             if waiting.seen == self.seen {
-                self.waiting.push(waiting);
+                self.pending_pings.push(waiting);
             } else {
-                out.answer(waiting.ticket, Response::Zk(Box::new(self.watched())));
+                out.respond(waiting.ticket, Response::Zk(Box::new(self.watch_response())));
             }
         }
     }
 
     /// Ends a session, and deletes its ephemeral nodes.
-    fn end(&mut self, session: u64, expired: bool, out: &mut Effects) {
+    fn end_session(&mut self, session: u64, expired: bool, out: &mut Effects) {
         let silent = self.sessions.iter().find(|s| s.id == session && expired).map(|s| s.timeout);
         self.sessions.retain(|s| s.id != session);
         let gone: Vec<i32> = self.image.brokers.iter().filter(|(_, b)| b.incarnation == session).map(|(id, _)| *id).collect();
@@ -196,12 +200,12 @@ impl ZooKeeper {
             self.seen.controller = self.zxid;
             self.controller = None;
         }
-        for waiting in std::mem::take(&mut self.waiting) {
+        for waiting in std::mem::take(&mut self.pending_pings) {
             if waiting.session == session {
                 // The client learns that its session ended when it reconnects.
-                out.hang_up(waiting.ticket, true);
+                out.end_without_response(waiting.ticket, true);
             } else {
-                self.waiting.push(waiting);
+                self.pending_pings.push(waiting);
             }
         }
     }
@@ -251,7 +255,7 @@ impl ZooKeeper {
         }
         let mut image = self.image.clone();
         for write in writes.iter() {
-            if !write.fits(&image) {
+            if !write.version_matches(&image) {
                 return ZkResponse::ControllerMoved;
             }
             write.apply(Rc::make_mut(&mut image));
@@ -262,7 +266,7 @@ impl ZooKeeper {
             self.zxid += 1;
             match write {
                 ZkWrite::Config { .. } => self.seen.configs = self.zxid,
-                ZkWrite::ForgetLogDirs => self.log_dirs.clear(),
+                ZkWrite::ClearLogDirEvents => self.log_dirs.clear(),
                 ZkWrite::DeleteTopic { topic } if !self.deletions.contains(topic) => self.deletions.push(topic.clone()),
                 ZkWrite::RemoveTopic { topic } => {
                     self.deletions.retain(|t| t != topic);
@@ -275,6 +279,6 @@ impl ZooKeeper {
     }
 }
 
-fn end_of(now: Micros, timeout: Micros) -> Micros {
-    ((now + timeout) / TICK + 1) * TICK
+fn session_expiry(now: Micros, timeout: Micros) -> Micros {
+    ((now + timeout) / TICK_INTERVAL + 1) * TICK_INTERVAL
 }

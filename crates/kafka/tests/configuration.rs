@@ -2,8 +2,8 @@
 
 use kafka_sim::config::nearest::{distance, nearest};
 use kafka_sim::config::{
-    Config, ConfigError, ConfigType, Configs, EffectiveProducer, Scope, Update, check, check_broker, check_consumer, check_producer, keys,
-    lookup,
+    Config, ConfigError, ConfigType, Configs, EffectiveProducer, Scope, UpdateMode, check, check_broker, check_consumer, check_producer,
+    keys, lookup,
 };
 use kafka_sim::sim::SortedMap;
 use std::rc::Rc;
@@ -18,7 +18,7 @@ fn producer(pairs: &[(&str, &str)]) -> Result<EffectiveProducer, ConfigError> {
 
 // Nodes read their configuration by name, so a wrong default would change their behaviour.
 #[test]
-fn defaults_are_kafkas() {
+fn defaults_match_kafka() {
     let broker = Config::defaults(Scope::Broker);
     assert_eq!(broker.long("replica.lag.time.max.ms"), 30_000);
     assert_eq!(broker.int("broker.session.timeout.ms"), 9_000);
@@ -54,7 +54,7 @@ fn every_default_is_valid() {
 
 // Kafka 4.1.1's own classes accepted and rejected exactly these values.
 #[test]
-fn values_are_judged_as_kafka_judges_them() {
+fn values_are_validated_as_in_kafka() {
     use Scope::{Broker, Consumer, Producer, Topic};
     let good = [
         (Producer, "acks", " 1 "),
@@ -122,7 +122,7 @@ fn errors_say_what_was_expected() {
 // Idempotence is on by default. Conflicting settings silently disable it, unless it was enabled explicitly. Each case was tried on Kafka
 // 4.1.1.
 #[test]
-fn a_producers_configurations_are_reconciled() {
+fn conflicting_producer_settings_are_resolved_or_rejected() {
     let idempotent = |pairs: &[(&str, &str)]| producer(pairs).map(|producer| producer.idempotent).map_err(|error| error.name.to_string());
     let refused = |name: &str| Err(name.to_owned());
     assert_eq!(idempotent(&[]), Ok(true));
@@ -140,7 +140,7 @@ fn a_producers_configurations_are_reconciled() {
 
 // Some settings belong to only one of the two group protocols. Each case was tried on Kafka 4.1.1.
 #[test]
-fn a_consumers_configurations_agree() {
+fn conflicting_consumer_settings_are_rejected() {
     let refused = |pairs: &[(&str, &str)]| {
         check_consumer(&Config::new(Scope::Consumer, &configs(pairs)).expect("each setting is valid by itself")).is_err()
     };
@@ -154,7 +154,7 @@ fn a_consumers_configurations_agree() {
 
 // Kafka does not start with these settings, so the simulated cluster must not start either.
 #[test]
-fn a_brokers_configurations_agree() {
+fn conflicting_broker_settings_are_rejected() {
     let refused = |name, value| check_broker(&Config::new(Scope::Broker, &configs(&[(name, value)])).expect("valid alone")).is_err();
     assert!(check_broker(&Config::defaults(Scope::Broker)).is_ok());
     assert!(refused("replica.lag.time.max.ms", "100"));
@@ -166,7 +166,7 @@ fn a_brokers_configurations_agree() {
 
 // A topic without its own value inherits the broker's, in the finest unit that is set.
 #[test]
-fn a_topic_follows_its_broker() {
+fn a_topic_inherits_broker_defaults() {
     let broker = Config::new(Scope::Broker, &configs(&[("log.retention.hours", "2"), ("min.insync.replicas", "2")])).expect("valid");
     let topic = Config::of_topic(&SortedMap::new(), &broker);
     assert_eq!((topic.long("retention.ms"), topic.int("min.insync.replicas")), (7_200_000, 2));
@@ -177,11 +177,11 @@ fn a_topic_follows_its_broker() {
 
 // Settings that the simulation ignores must be marked, or users would trust results that those settings should have changed.
 #[test]
-fn says_what_is_simulated() {
+fn settings_that_are_not_simulated_are_marked() {
     assert!(lookup(Scope::Topic, "min.insync.replicas").is_some_and(|key| key.simulated));
     assert!(lookup(Scope::Producer, "ssl.key.password").is_some_and(|key| !key.simulated && key.kind == ConfigType::Password));
     assert!(lookup(Scope::Broker, "log.initial.task.delay.ms").is_some_and(|key| key.internal));
-    assert_eq!(lookup(Scope::Broker, "min.insync.replicas").map(|key| key.update), Some(Update::ClusterWide));
+    assert_eq!(lookup(Scope::Broker, "min.insync.replicas").map(|key| key.update), Some(UpdateMode::ClusterWide));
     assert_eq!(lookup(Scope::Broker, "min.insync"), None);
     let config = Config::new(Scope::Producer, &configs(&[("acks", "1"), ("ssl.protocol", "TLSv1.3")])).expect("valid");
     assert_eq!(config.not_simulated().collect::<Vec<_>>(), ["ssl.protocol"]);
@@ -189,7 +189,7 @@ fn says_what_is_simulated() {
 
 // A suggestion that is very different from the input is worse than no suggestion.
 #[test]
-fn finds_what_was_meant() {
+fn only_similar_names_are_suggested() {
     let commands = ["produce", "producer", "partitions", "power-loss", "pause", "read"];
     assert_eq!(nearest("prodcue", commands), Some("produce"));
     assert_eq!(nearest("Producer", commands), Some("producer"));

@@ -22,10 +22,10 @@ pub(crate) struct Case {
 }
 
 /// Computes all cases of a file.
-type Subject = fn(&Value) -> Vec<Case>;
+type CaseRunner = fn(&Value) -> Vec<Case>;
 
 /// Maps each file of recorded facts to the function that computes its cases.
-const SUBJECTS: &[(&str, Subject)] = &[
+const SUBJECTS: &[(&str, CaseRunner)] = &[
     ("admin_utils_replica_assignment.json", placement::admin_utils),
     ("assignor_cooperative_sticky.json", assignors::cooperative_sticky),
     ("assignor_range.json", assignors::range),

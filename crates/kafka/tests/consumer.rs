@@ -1,6 +1,6 @@
 //! Tests the consumer in isolation, with the test acting as the brokers.
 
-use kafka_sim::clients::consumer::{Consumer, ConsumerConfig, MemberState, OffsetReset, Subscription};
+use kafka_sim::clients::consumer::{Consumer, ConsumerConfig, ConsumerMemberState, ConsumerSubscription, OffsetReset};
 use kafka_sim::config::{Config, Scope};
 use kafka_sim::effect::{CallId, Channel, Effect, Effects, Reply};
 use kafka_sim::errors::{ErrorCode, Exception};
@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 type Call = (CallId, NodeId, Channel, Rc<Request>);
 
-struct Play {
+struct ConsumerHarness {
     consumer: Consumer,
     rng: Rng,
     next_call: u64,
@@ -37,10 +37,10 @@ fn partition(partition: i32) -> TopicPartition {
     TopicPartition { topic: Rc::from("t"), partition }
 }
 
-impl Play {
-    fn new(subscription: Subscription, config: ConsumerConfig) -> Play {
+impl ConsumerHarness {
+    fn new(subscription: ConsumerSubscription, config: ConsumerConfig) -> ConsumerHarness {
         let consumer = Consumer::new(Rc::from("c1"), config, subscription, vec![NodeId(1)]);
-        let mut play = Play {
+        let mut play = ConsumerHarness {
             consumer,
             rng: Rng::stream(1, "consumer"),
             next_call: 0,
@@ -57,13 +57,13 @@ impl Play {
         play
     }
 
-    fn of_group() -> Play {
-        Play::of_group_with(ConsumerConfig::default())
+    fn of_group() -> ConsumerHarness {
+        ConsumerHarness::of_group_with(ConsumerConfig::default())
     }
 
-    fn of_group_with(config: ConsumerConfig) -> Play {
+    fn of_group_with(config: ConsumerConfig) -> ConsumerHarness {
         let config = ConsumerConfig { group_id: Some(Rc::from("g")), auto_commit: true, ..config };
-        Play::new(Subscription::Topics(vec![Rc::from("t")]), config)
+        ConsumerHarness::new(ConsumerSubscription::Topics(vec![Rc::from("t")]), config)
     }
 
     fn act(&mut self, act: impl FnOnce(&mut Consumer, Micros, &mut Effects)) {
@@ -174,13 +174,13 @@ impl Play {
         Response::Metadata(Box::new(MetadataResponse { brokers, controller: -1, topics: topics.iter().map(topic).collect() }))
     }
 
-    fn pass(&mut self, span: Micros) {
+    fn advance(&mut self, span: Micros) {
         self.now += span;
         self.act(|consumer, now, out| consumer.on_timer(now, ConsumerTimer::Poll, out));
     }
 
     /// Responds to the pending fetch with `count` records starting at its fetch offset, or with an error.
-    fn fetched(&mut self, count: i32, error: ErrorCode) {
+    fn respond_to_fetch(&mut self, count: i32, error: ErrorCode) {
         let call = self.take(|request| matches!(request, Request::Fetch(_))).expect("a fetch");
         let Request::Fetch(FetchRequest { partitions, .. }) = &*call.3 else { return };
         let one = partitions.iter().min_by_key(|p| p.partition.partition).expect("a partition");
@@ -211,16 +211,16 @@ impl Play {
     }
 
     fn offsets_read(&mut self) -> Vec<(i32, i64)> {
-        self.consumer.take_read().iter().map(|r| (r.partition.partition, r.offset)).collect()
+        self.consumer.take_records().iter().map(|r| (r.partition.partition, r.offset)).collect()
     }
 
     fn positions(&self) -> Vec<(i32, Option<i64>)> {
-        self.consumer.positions().map(|(p, position)| (p.partition, position.known())).collect()
+        self.consumer.positions().map(|(p, position)| (p.partition, position.valid_offset())).collect()
     }
 
     /// Starts a rebalance by responding to the next heartbeat with `REBALANCE_IN_PROGRESS`, as the coordinator does.
     fn rebalance(&mut self) {
-        self.pass(3 * SECOND);
+        self.advance(3 * SECOND);
         let heartbeat = self.take(|request| matches!(request, Request::Group(GroupRequest::Heartbeat { .. }))).expect("a heartbeat");
         assert_eq!(heartbeat.2, Channel::Control);
         self.reply(heartbeat, Response::Group(Box::new(GroupResponse::Heartbeat { error: ErrorCode::RebalanceInProgress })));
@@ -230,23 +230,23 @@ impl Play {
 #[test]
 fn an_assigned_consumer_reads_from_the_reset_position_on() {
     let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
-    let mut play = Play::new(Subscription::Assigned(vec![partition(0)]), config);
+    let mut play = ConsumerHarness::new(ConsumerSubscription::Assigned(vec![partition(0)]), config);
     play.settle();
-    play.fetched(2, ErrorCode::None);
+    play.respond_to_fetch(2, ErrorCode::None);
     assert_eq!(play.offsets_read(), [(0, 0), (0, 1)]);
     assert_eq!(play.positions(), [(0, Some(2))]);
-    play.fetched(0, ErrorCode::None);
+    play.respond_to_fetch(0, ErrorCode::None);
     assert_eq!(play.offsets_read(), []);
 }
 
 /// With `auto.offset.reset=latest`, an out-of-range position is reset to the end of the log.
 #[test]
 fn out_of_range_is_reset() {
-    let mut play = Play::new(Subscription::Assigned(vec![partition(0)]), ConsumerConfig::default());
+    let mut play = ConsumerHarness::new(ConsumerSubscription::Assigned(vec![partition(0)]), ConsumerConfig::default());
     play.settle();
     play.act(|consumer, now, out| assert!(consumer.seek(now, &partition(0), 99, out)));
-    play.fetched(0, ErrorCode::None);
-    play.fetched(0, ErrorCode::OffsetOutOfRange);
+    play.respond_to_fetch(0, ErrorCode::None);
+    play.respond_to_fetch(0, ErrorCode::OffsetOutOfRange);
     play.settle();
     assert_eq!(play.positions(), [(0, Some(10))]);
 }
@@ -254,9 +254,9 @@ fn out_of_range_is_reset() {
 /// With `auto.offset.reset=none` and no committed offset, polling fails, and the application gets the error once.
 #[test]
 fn no_policy_is_an_error() {
-    let mut play = Play::of_group_with(ConsumerConfig { auto_offset_reset: OffsetReset::None, ..ConsumerConfig::default() });
+    let mut play = ConsumerHarness::of_group_with(ConsumerConfig { auto_offset_reset: OffsetReset::None, ..ConsumerConfig::default() });
     play.settle();
-    play.pass(5 * SECOND);
+    play.advance(5 * SECOND);
     assert_eq!(play.consumer.take_errors(), [Exception::NoOffsetForPartition]);
     assert_eq!(play.positions(), [(0, None), (1, None)]);
 }
@@ -265,12 +265,12 @@ fn no_policy_is_an_error() {
 #[test]
 fn truncation_is_noticed() {
     let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
-    let mut play = Play::new(Subscription::Assigned(vec![partition(0)]), config);
+    let mut play = ConsumerHarness::new(ConsumerSubscription::Assigned(vec![partition(0)]), config);
     play.settle();
-    play.fetched(5, ErrorCode::None);
+    play.respond_to_fetch(5, ErrorCode::None);
     play.leader_epoch = 1;
-    play.fetched(0, ErrorCode::FencedLeaderEpoch);
-    play.pass(SECOND);
+    play.respond_to_fetch(0, ErrorCode::FencedLeaderEpoch);
+    play.advance(SECOND);
     play.settle();
     assert_eq!(play.positions(), [(0, Some(3))]);
 }
@@ -278,11 +278,11 @@ fn truncation_is_noticed() {
 /// An eager member commits its positions and revokes everything before it joins again, and then continues where it was.
 #[test]
 fn a_rebalance_commits_and_revokes_first() {
-    let mut play = Play::of_group();
+    let mut play = ConsumerHarness::of_group();
     play.settle();
-    assert_eq!(play.consumer.membership().map(|m| m.state), Some(MemberState::Stable));
+    assert_eq!(play.consumer.membership().map(|m| m.state), Some(ConsumerMemberState::Stable));
     assert_eq!(play.positions(), [(0, Some(10)), (1, Some(10))]);
-    play.fetched(4, ErrorCode::None);
+    play.respond_to_fetch(4, ErrorCode::None);
     play.rebalance();
     let commit = play.take(|request| matches!(request, Request::Group(GroupRequest::OffsetCommit { .. }))).expect("a commit first");
     assert!(play.take(|request| matches!(request, Request::Group(GroupRequest::JoinGroup(_)))).is_none());
@@ -297,9 +297,9 @@ fn a_rebalance_commits_and_revokes_first() {
 /// After `UNKNOWN_MEMBER_ID` the consumer has lost its partitions, so it must not commit, and it rejoins as a new member.
 #[test]
 fn an_unknown_member_starts_over() {
-    let mut play = Play::of_group();
+    let mut play = ConsumerHarness::of_group();
     play.settle();
-    play.pass(3 * SECOND);
+    play.advance(3 * SECOND);
     let heartbeat = play.take(|request| matches!(request, Request::Group(GroupRequest::Heartbeat { .. }))).expect("a heartbeat");
     play.reply(heartbeat, Response::Group(Box::new(GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })));
     assert_eq!(play.positions(), []);
@@ -312,16 +312,16 @@ fn an_unknown_member_starts_over() {
 }
 
 #[test]
-fn positions_are_committed_in_time_and_on_close() {
-    let mut play = Play::of_group();
+fn positions_are_committed_periodically_and_on_close() {
+    let mut play = ConsumerHarness::of_group();
     play.settle();
-    play.pass(4900 * MILLISECOND);
+    play.advance(4900 * MILLISECOND);
     play.settle();
     assert_eq!(play.commits.len(), 0);
-    play.pass(200 * MILLISECOND);
+    play.advance(200 * MILLISECOND);
     play.settle();
     assert_eq!(play.commits.len(), 1);
-    play.fetched(1, ErrorCode::None);
+    play.respond_to_fetch(1, ErrorCode::None);
     play.act(|consumer, now, out| consumer.close(now, out));
     play.settle();
     assert_eq!(play.commits[1][0].1, 11);
@@ -330,12 +330,12 @@ fn positions_are_committed_in_time_and_on_close() {
 
 /// The leader of the group notices new partitions and starts a rebalance.
 #[test]
-fn a_grown_topic_is_assigned() {
-    let mut play = Play::of_group();
+fn new_partitions_are_assigned() {
+    let mut play = ConsumerHarness::of_group();
     play.settle();
     play.partitions = 3;
     for _ in 0..101 {
-        play.pass(3 * SECOND);
+        play.advance(3 * SECOND);
         play.settle();
     }
     assert_eq!(play.consumer.membership().map(|m| m.generation), Some(2));
@@ -346,13 +346,13 @@ fn a_grown_topic_is_assigned() {
 #[test]
 fn unread_records_are_bounded() {
     let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
-    let mut play = Play::new(Subscription::Assigned(vec![partition(0)]), config);
+    let mut play = ConsumerHarness::new(ConsumerSubscription::Assigned(vec![partition(0)]), config);
     play.settle();
     for _ in 0..11 {
-        play.fetched(1000, ErrorCode::None);
+        play.respond_to_fetch(1000, ErrorCode::None);
     }
-    assert_eq!(play.consumer.received().forgotten(), 1000);
-    assert_eq!(play.consumer.take_read().len(), 10_000);
+    assert_eq!(play.consumer.received().dropped(), 1000);
+    assert_eq!(play.consumer.take_records().len(), 10_000);
 }
 
 /// `by_duration` takes an ISO 8601 duration.

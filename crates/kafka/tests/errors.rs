@@ -5,7 +5,7 @@ use kafka_sim::errors::ErrorCode;
 // These categories decide what the user sees after a failure. The expected codes come from the exception types in Kafka 4.1.1's `Errors`
 // class.
 #[test]
-fn families_are_those_of_kafkas_exceptions() {
+fn error_categories_match_kafkas_exceptions() {
     let invalid_metadata: Vec<i16> = ErrorCode::ALL.iter().filter(|e| e.is_invalid_metadata()).map(|e| e.code()).collect();
     assert_eq!(invalid_metadata, [3, 5, 6, 9, 13, 56, 72, 74, 80, 83, 84, 100, 103]);
     let retriable: Vec<i16> = ErrorCode::ALL.iter().filter(|e| e.is_retriable() && !e.is_invalid_metadata()).map(|e| e.code()).collect();
@@ -14,7 +14,7 @@ fn families_are_those_of_kafkas_exceptions() {
 
 // Command output prints errors by name, and the names are parsed back.
 #[test]
-fn a_name_and_a_number_are_one_error() {
+fn error_names_round_trip_and_codes_are_sorted() {
     for error in ErrorCode::ALL {
         assert_eq!(ErrorCode::from_name(error.name()), Some(*error));
     }

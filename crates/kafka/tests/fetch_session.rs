@@ -23,7 +23,7 @@ fn request() -> FetchRequest {
     }
 }
 
-fn wanted(rng: &mut Rng) -> Vec<FetchPartition> {
+fn random_partitions(rng: &mut Rng) -> Vec<FetchPartition> {
     let topic = Rc::from("t");
     let chosen = (0..8).filter(|_| rng.below(3) > 0).collect::<Vec<_>>();
     let partition = |partition| FetchPartition {
@@ -43,11 +43,11 @@ fn the_broker_always_knows_what_its_client_fetches() {
     let (mut handler, mut session) = (FetchSessionHandler::default(), FetchSession::default());
     let mut named = 0;
     for _ in 0..1_000 {
-        let wanted = wanted(&mut rng);
+        let wanted = random_partitions(&mut rng);
         let mut request = request();
         handler.fill(&mut request, wanted.iter().cloned());
         assert_eq!(session.update(&request), Ok(()));
-        let known: Vec<_> = session.partitions().iter().map(|cached| cached.asked.clone()).collect();
+        let known: Vec<_> = session.partitions().iter().map(|cached| cached.requested.clone()).collect();
         assert_eq!(known, wanted);
         assert_eq!(handler.partitions(), wanted);
         named += request.partitions.len();
@@ -57,18 +57,18 @@ fn the_broker_always_knows_what_its_client_fetches() {
 
 /// A restarted broker has lost its fetch sessions. It rejects incremental fetches until the client starts a new session.
 #[test]
-fn a_broker_without_the_session_refuses_to_go_on() {
+fn a_broker_without_the_session_rejects_incremental_fetches() {
     let mut rng = Rng::stream(2, "sessions");
     let mut handler = FetchSessionHandler::default();
     let mut next = |handler: &mut FetchSessionHandler| {
         let mut request = request();
-        handler.fill(&mut request, wanted(&mut rng).into_iter());
+        handler.fill(&mut request, random_partitions(&mut rng).into_iter());
         request
     };
     next(&mut handler);
     let mut restarted = FetchSession::default();
     assert_eq!(restarted.update(&next(&mut handler)), Err(ErrorCode::FetchSessionIdNotFound));
-    handler.end();
+    handler.reset();
     assert_eq!(restarted.update(&next(&mut handler)), Ok(()));
     next(&mut handler);
     assert_eq!(restarted.update(&next(&mut handler)), Err(ErrorCode::InvalidFetchSessionEpoch));

@@ -3,7 +3,7 @@
 //! All higher layers rely on two guarantees: a request reaches its server at most once, and its caller gets exactly one result, either a
 //! response or an error.
 
-use kafka_sim::sim::network::{Delivery, Link, Network, NetworkEvent, Ticket};
+use kafka_sim::sim::network::{Network, NetworkDelivery, NetworkEvent, NetworkLink, Ticket};
 use kafka_sim::sim::queue::Queue;
 use kafka_sim::sim::rng::Rng;
 use kafka_sim::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 const NODES: u64 = 4;
-const ACTS: u32 = 3_000;
+const ACTIONS_PER_RUN: u32 = 3_000;
 
 #[derive(Default)]
 struct Host {
@@ -30,34 +30,34 @@ impl Host {
     fn drain(&mut self, now: Micros, rng: &mut Rng) {
         loop {
             for (at, event) in self.network.drain_schedule() {
-                self.queue.put(at.max(now), event);
+                self.queue.push(at.max(now), event);
             }
             let Some((_, delivery)) = self.network.deliveries.pop_front() else { return };
             match delivery {
-                Delivery::Request { to, ticket, request, .. } => {
+                NetworkDelivery::Request { to, ticket, request, .. } => {
                     assert!(self.up.contains(&to), "request {request} was delivered to a dead process");
                     *self.reached.entry(*request).or_default() += 1;
                     match rng.below(4) {
                         0 => self.held.push((ticket, *request)),
-                        1 => self.network.hang_up(now, rng, ticket, true),
-                        _ => self.network.answer(now, rng, ticket, *request),
+                        1 => self.network.end_without_response(now, rng, ticket, true),
+                        _ => self.network.respond(now, rng, ticket, *request),
                     }
                 }
-                Delivery::Reply { to, call, request, result, .. } => {
+                NetworkDelivery::Reply { to, call, request, result, .. } => {
                     assert_eq!(self.callers.get(&call), Some(&to), "the reply of call {call} went to the wrong process");
                     assert!(result.is_err() || result == Ok(Some(*request)), "call {call} got the response to another call");
                     let ends = self.ended.entry(call).or_default();
                     *ends += 1;
                     assert_eq!(*ends, 1, "call {call} ended twice");
                 }
-                Delivery::Lost { .. } | Delivery::Closed { .. } => {}
+                NetworkDelivery::Lost { .. } | NetworkDelivery::Closed { .. } => {}
             }
         }
     }
 
     fn run_until(&mut self, until: Micros, rng: &mut Rng) {
         while self.queue.next_at().is_some_and(|at| at <= until) {
-            let Some((now, event)) = self.queue.take() else { return };
+            let Some((now, event)) = self.queue.pop() else { return };
             self.network.on_event(now, rng, event);
             self.drain(now, rng);
         }
@@ -74,13 +74,13 @@ fn storm(seed: u64) -> (usize, usize) {
     }
     let mut now = EPOCH;
     let mut calls = 0;
-    for _ in 0..ACTS {
+    for _ in 0..ACTIONS_PER_RUN {
         now += rng.up_to(200 * MILLISECOND);
         host.run_until(now, &mut chance);
         let (a, b) = (node(&mut rng), node(&mut rng));
         match rng.below(20) {
-            0 => host.network.set_link(now, a, b, Link { cut: true, ..host.network.link(a, b) }),
-            1..=3 => host.network.set_link(now, a, b, Link { cut: false, ..host.network.link(a, b) }),
+            0 => host.network.set_link(now, a, b, NetworkLink { cut: true, ..host.network.link(a, b) }),
+            1..=3 => host.network.set_link(now, a, b, NetworkLink { cut: false, ..host.network.link(a, b) }),
             4 if host.up.remove(&a) => {
                 if rng.ratio(1, 2) {
                     host.network.lose_power(a);
@@ -93,7 +93,7 @@ fn storm(seed: u64) -> (usize, usize) {
             5..=7 if host.up.insert(a) => host.network.set_up(now, a),
             8 if !host.held.is_empty() => {
                 let (ticket, request) = host.held.swap_remove(rng.below(host.held.len() as u64) as usize);
-                host.network.answer(now, &mut chance, ticket, request);
+                host.network.respond(now, &mut chance, ticket, request);
             }
             _ if a != b && host.up.contains(&a) => {
                 calls += 1;
@@ -108,7 +108,7 @@ fn storm(seed: u64) -> (usize, usize) {
     // Heal all links, so that every call ends with a response or a timeout.
     for a in 1..=NODES as i32 {
         for b in 1..=NODES as i32 {
-            let link = Link { cut: false, ..host.network.link(NodeId(a), NodeId(b)) };
+            let link = NetworkLink { cut: false, ..host.network.link(NodeId(a), NodeId(b)) };
             host.network.set_link(now, NodeId(a), NodeId(b), link);
         }
     }

@@ -6,7 +6,9 @@ use kafka_sim::errors::ErrorCode;
 use kafka_sim::fact::Fact;
 use kafka_sim::log::Log;
 use kafka_sim::log::producer_state::AppendCheck;
-use kafka_sim::protocol::{Broken, BrokerInfo, MetadataResponse, PartitionMetadata, ProducedPartition, Request, Response, TopicMetadata};
+use kafka_sim::protocol::{
+    BrokerInfo, CallError, MetadataResponse, PartitionMetadata, ProducedPartition, Request, Response, TopicMetadata,
+};
 use kafka_sim::record::{Record, RecordBatch, Topic, TopicId, TopicPartition};
 use kafka_sim::sim::rng::Rng;
 use kafka_sim::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
@@ -14,18 +16,18 @@ use kafka_sim::timer::ProducerTimer;
 use std::rc::Rc;
 
 #[derive(Debug, PartialEq)]
-enum Outcome {
+enum SendResult {
     Acknowledged { partition: TopicPartition, offset: Option<i64> },
     Failed { error: &'static str },
 }
 
-struct Play {
+struct ProducerHarness {
     producer: Producer,
     rng: Rng,
     next_call: u64,
     now: Micros,
     calls: Vec<(CallId, NodeId, Rc<Request>)>,
-    outcomes: Vec<(u32, Outcome)>,
+    outcomes: Vec<(u32, SendResult)>,
     exited: bool,
     leader: i32,
     leader_epoch: i32,
@@ -33,11 +35,11 @@ struct Play {
     brokers: Vec<i32>,
 }
 
-impl Play {
-    fn new(config: ProducerConfig, partitions: i32) -> Play {
+impl ProducerHarness {
+    fn new(config: ProducerConfig, partitions: i32) -> ProducerHarness {
         let producer = Producer::new(NodeId(100), config, vec![NodeId(1)], 0);
         let (rng, calls, outcomes) = (Rng::stream(1, "producer"), Vec::new(), Vec::new());
-        Play {
+        ProducerHarness {
             producer,
             rng,
             next_call: 0,
@@ -57,15 +59,15 @@ impl Play {
         act(&mut self.producer, self.now, &mut out);
         for effect in out.into_list() {
             match effect {
-                Effect::Call { call, to, channel, request, .. } | Effect::Tell { call, to, channel, request } => {
+                Effect::Call { call, to, channel, request, .. } | Effect::SendOneWay { call, to, channel, request } => {
                     assert_eq!(channel, Channel::Data);
                     self.calls.push((call, to, request));
                 }
                 Effect::Fact(Fact::RecordAcknowledged { record, partition, offset, .. }) => {
-                    self.outcomes.push((record.number, Outcome::Acknowledged { partition, offset }));
+                    self.outcomes.push((record.number, SendResult::Acknowledged { partition, offset }));
                 }
                 Effect::Fact(Fact::RecordFailed { record, error, .. }) => {
-                    self.outcomes.push((record.number, Outcome::Failed { error: error.name() }))
+                    self.outcomes.push((record.number, SendResult::Failed { error: error.name() }))
                 }
                 Effect::Exit => self.exited = true,
                 Effect::Disconnect { to, .. } => self.calls.retain(|(_, other, _)| *other != to),
@@ -74,7 +76,7 @@ impl Play {
         }
     }
 
-    fn reply(&mut self, (call, from, request): (CallId, NodeId, Rc<Request>), result: Result<Response, Broken>) {
+    fn reply(&mut self, (call, from, request): (CallId, NodeId, Rc<Request>), result: Result<Response, CallError>) {
         self.act(|producer, now, out| producer.on_reply(now, Reply { call, from, request, result }, out));
     }
 
@@ -117,19 +119,19 @@ impl Play {
                     };
                     self.reply(call, Ok(response));
                 }
-                None if self.calls.is_empty() => self.pass(5 * MILLISECOND),
+                None if self.calls.is_empty() => self.advance(5 * MILLISECOND),
                 None => return,
             }
         }
     }
 
-    fn pass(&mut self, span: Micros) {
+    fn advance(&mut self, span: Micros) {
         self.now += span;
         self.act(|producer, now, out| producer.on_timer(now, ProducerTimer::Poll, out));
     }
 
     /// Takes the pending Produce request.
-    fn produced(&mut self) -> (CallId, NodeId, Rc<Request>) {
+    fn take_produce_request(&mut self) -> (CallId, NodeId, Rc<Request>) {
         self.settle();
         let index = self.calls.iter().position(|(_, _, request)| matches!(**request, Request::Produce { .. }));
         self.calls.remove(index.expect("a Produce request"))
@@ -160,16 +162,16 @@ fn sequences(request: &Request) -> Vec<(i16, i32)> {
     batches(request).iter().map(|(_, batch)| (batch.producer_epoch, batch.base_sequence)).collect()
 }
 
-fn acknowledged(partition: i32, offset: i64) -> Outcome {
-    Outcome::Acknowledged { partition: TopicPartition { topic: Rc::from("t"), partition }, offset: Some(offset) }
+fn acknowledged(partition: i32, offset: i64) -> SendResult {
+    SendResult::Acknowledged { partition: TopicPartition { topic: Rc::from("t"), partition }, offset: Some(offset) }
 }
 
 /// The partition comes from the same key hash as in Kafka.
 #[test]
 fn a_key_chooses_its_partition() {
-    let mut play = Play::new(ProducerConfig::default(), 4);
+    let mut play = ProducerHarness::new(ProducerConfig::default(), 4);
     play.send(None, Some("foobar"), "x");
-    let call = play.produced();
+    let call = play.take_produce_request();
     assert_eq!(batches(&call.2)[0].0.partition, 2);
     play.acknowledge(call, 5);
     assert_eq!(play.outcomes, [(0, acknowledged(2, 5))]);
@@ -178,15 +180,15 @@ fn a_key_chooses_its_partition() {
 /// Retries are safe only with the same producer id, epoch and sequence number.
 #[test]
 fn a_retry_keeps_its_sequence() {
-    let mut play = Play::new(ProducerConfig::default(), 1);
+    let mut play = ProducerHarness::new(ProducerConfig::default(), 1);
     play.send(Some(0), None, "a");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.acknowledge(call, 0);
     play.send(Some(0), None, "b");
-    let call = play.produced();
+    let call = play.take_produce_request();
     assert_eq!(sequences(&call.2), [(0, 1)]);
-    play.reply(call, Err(Broken::TimedOut));
-    let again = play.produced();
+    play.reply(call, Err(CallError::TimedOut));
+    let again = play.take_produce_request();
     assert_eq!(sequences(&again.2), [(0, 1)]);
     play.acknowledge(again, 1);
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0)), (1, acknowledged(0, 1))]);
@@ -194,20 +196,20 @@ fn a_retry_keeps_its_sequence() {
 
 /// A paused leader can't report that it was replaced, so after the request timeout the producer asks another broker for metadata.
 #[test]
-fn a_silent_leader_is_left() {
-    let mut play = Play::new(ProducerConfig::default(), 1);
+fn the_producer_fails_over_from_an_unresponsive_leader() {
+    let mut play = ProducerHarness::new(ProducerConfig::default(), 1);
     play.send(Some(0), None, "a");
-    let call = play.produced();
+    let call = play.take_produce_request();
     (play.leader, play.leader_epoch) = (2, 1);
-    play.pass(30 * SECOND);
-    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), Broken::TimedOut, out));
-    play.reply(call, Err(Broken::TimedOut));
+    play.advance(30 * SECOND);
+    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), CallError::TimedOut, out));
+    play.reply(call, Err(CallError::TimedOut));
     for _ in 0..100 {
         assert!(play.calls.iter().all(|(_, to, _)| *to == NodeId(2)));
         play.settle();
-        play.pass(5 * MILLISECOND);
+        play.advance(5 * MILLISECOND);
     }
-    let again = play.produced();
+    let again = play.take_produce_request();
     assert_eq!(again.1, NodeId(2));
     play.acknowledge(again, 0);
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0))]);
@@ -216,49 +218,49 @@ fn a_silent_leader_is_left() {
 /// A batch that was never sent goes out even with retries=0.
 #[test]
 fn an_unreachable_broker_costs_no_attempt() {
-    let mut play = Play::new(ProducerConfig { retries: 0, idempotence: false, ..ProducerConfig::default() }, 1);
+    let mut play = ProducerHarness::new(ProducerConfig { retries: 0, idempotence: false, ..ProducerConfig::default() }, 1);
     play.send(Some(0), None, "a");
-    let call = play.produced();
-    play.reply(call, Err(Broken::Unreachable));
+    let call = play.take_produce_request();
+    play.reply(call, Err(CallError::Unreachable));
     assert_eq!(play.outcomes, []);
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.refuse(call, ErrorCode::NotEnoughReplicas);
-    assert_eq!(play.outcomes, [(0, Outcome::Failed { error: "NOT_ENOUGH_REPLICAS" })]);
+    assert_eq!(play.outcomes, [(0, SendResult::Failed { error: "NOT_ENOUGH_REPLICAS" })]);
 }
 
 /// A failed batch leaves a gap in the sequence numbers, so the producer restarts the partition's sequence at 0 in a new epoch.
 #[test]
 fn a_failed_batch_bumps_the_epoch() {
-    let mut play = Play::new(ProducerConfig::default(), 1);
+    let mut play = ProducerHarness::new(ProducerConfig::default(), 1);
     play.send(Some(0), None, "a");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.acknowledge(call, 0);
     play.send(Some(0), None, "too large for the broker");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.refuse(call, ErrorCode::MessageTooLarge);
     play.send(Some(0), None, "c");
-    let call = play.produced();
+    let call = play.take_produce_request();
     assert_eq!(sequences(&call.2), [(1, 0)]);
-    assert_eq!(play.outcomes[1], (1, Outcome::Failed { error: "MESSAGE_TOO_LARGE" }));
+    assert_eq!(play.outcomes[1], (1, SendResult::Failed { error: "MESSAGE_TOO_LARGE" }));
 }
 
 /// If the first of two requests is lost, the broker refuses the second because of the gap.
 #[test]
 fn batches_are_sent_again_in_order_of_their_sequences() {
-    let mut play = Play::new(ProducerConfig { linger: 0, ..ProducerConfig::default() }, 1);
+    let mut play = ProducerHarness::new(ProducerConfig { linger: 0, ..ProducerConfig::default() }, 1);
     play.send(Some(0), None, "a");
-    let first = play.produced();
+    let first = play.take_produce_request();
     play.acknowledge(first, 0);
     play.send(Some(0), None, "b");
-    let second = play.produced();
+    let second = play.take_produce_request();
     play.send(Some(0), None, "c");
-    let third = play.produced();
+    let third = play.take_produce_request();
     play.refuse(second, ErrorCode::NotLeaderOrFollower);
     play.refuse(third, ErrorCode::OutOfOrderSequenceNumber);
-    let again = play.produced();
+    let again = play.take_produce_request();
     assert_eq!(sequences(&again.2), [(0, 1)]);
     play.acknowledge(again, 1);
-    let again = play.produced();
+    let again = play.take_produce_request();
     assert_eq!(sequences(&again.2), [(0, 2)]);
     play.acknowledge(again, 2);
     assert_eq!(play.outcomes.len(), 3);
@@ -266,15 +268,15 @@ fn batches_are_sent_again_in_order_of_their_sequences() {
 
 /// The broker has lost its producer state, so it rejects the next batch as out of order. The producer starts a new epoch and loses nothing.
 #[test]
-fn out_of_order_for_the_next_in_line_renumbers() {
-    let mut play = Play::new(ProducerConfig::default(), 1);
+fn an_out_of_order_error_for_the_next_batch_resets_the_sequence() {
+    let mut play = ProducerHarness::new(ProducerConfig::default(), 1);
     play.send(Some(0), None, "a");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.acknowledge(call, 0);
     play.send(Some(0), None, "b");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.refuse(call, ErrorCode::OutOfOrderSequenceNumber);
-    let again = play.produced();
+    let again = play.take_produce_request();
     assert_eq!(sequences(&again.2), [(1, 0)]);
     play.acknowledge(again, 0);
     assert_eq!(play.outcomes.len(), 2);
@@ -283,49 +285,50 @@ fn out_of_order_for_the_next_in_line_renumbers() {
 /// A send fails after `max.block.ms` if its partition never appears, or after `delivery.timeout.ms` if the broker never responds.
 #[test]
 fn sends_time_out() {
-    let mut play = Play::new(ProducerConfig { delivery_timeout: 40 * SECOND, ..ProducerConfig::default() }, 1);
+    let mut play = ProducerHarness::new(ProducerConfig { delivery_timeout: 40 * SECOND, ..ProducerConfig::default() }, 1);
     play.send(Some(3), None, "nowhere");
     play.settle();
     play.send(Some(0), None, "unanswered");
     play.settle();
-    play.pass(41 * SECOND);
-    assert_eq!(play.outcomes, [(1, Outcome::Failed { error: "TIMED_OUT" })]);
-    play.pass(20 * SECOND);
-    assert_eq!(play.outcomes[1], (0, Outcome::Failed { error: "TIMED_OUT" }));
+    play.advance(41 * SECOND);
+    assert_eq!(play.outcomes, [(1, SendResult::Failed { error: "TIMED_OUT" })]);
+    play.advance(20 * SECOND);
+    assert_eq!(play.outcomes[1], (0, SendResult::Failed { error: "TIMED_OUT" }));
 }
 
 /// When the only broker is gone, the client forgets the cluster, so sends block for `max.block.ms` whatever `delivery.timeout.ms` is.
 #[test]
 fn a_lost_cluster_is_forgotten() {
-    let mut play = Play::new(ProducerConfig { delivery_timeout: 31 * SECOND, ..ProducerConfig::default() }, 1);
+    let mut play = ProducerHarness::new(ProducerConfig { delivery_timeout: 31 * SECOND, ..ProducerConfig::default() }, 1);
     play.brokers = vec![1];
     play.send(Some(0), None, "a");
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.acknowledge(call, 0);
-    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), Broken::Disconnected, out));
+    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), CallError::Disconnected, out));
     for _ in 0..20 {
         while let Some(call) = play.calls.pop() {
-            play.reply(call, Err(Broken::Unreachable));
+            play.reply(call, Err(CallError::Unreachable));
         }
-        play.pass(20 * MILLISECOND);
+        play.advance(20 * MILLISECOND);
     }
     play.send(Some(0), None, "b");
-    play.pass(40 * SECOND);
+    play.advance(40 * SECOND);
     assert_eq!(play.outcomes.len(), 1);
-    play.pass(21 * SECOND);
-    assert_eq!(play.outcomes[1], (1, Outcome::Failed { error: "TIMED_OUT" }));
+    play.advance(21 * SECOND);
+    assert_eq!(play.outcomes[1], (1, SendResult::Failed { error: "TIMED_OUT" }));
 }
 
 /// On close, the producer sends its batches immediately instead of waiting for `linger.ms`.
 #[test]
 fn close_waits_for_every_outcome() {
-    let mut play = Play::new(ProducerConfig { linger: 60 * SECOND, delivery_timeout: 120 * SECOND, ..ProducerConfig::default() }, 1);
+    let mut play =
+        ProducerHarness::new(ProducerConfig { linger: 60 * SECOND, delivery_timeout: 120 * SECOND, ..ProducerConfig::default() }, 1);
     play.act(|producer, now, out| producer.start(now, out));
     play.settle();
     play.send(Some(0), None, "a");
     play.act(|producer, now, out| producer.close(now, out));
     assert!(!play.exited);
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.acknowledge(call, 0);
     assert!(play.exited);
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0))]);
@@ -335,21 +338,21 @@ fn close_waits_for_every_outcome() {
 #[test]
 fn a_large_batch_is_split() {
     let config = ProducerConfig { batch_size_bytes: 200, linger: 50 * MILLISECOND, ..ProducerConfig::default() };
-    let mut play = Play::new(config, 1);
+    let mut play = ProducerHarness::new(config, 1);
     play.act(|producer, now, out| producer.start(now, out));
     play.settle();
     play.send(Some(0), None, "0123456789");
     play.send(Some(0), None, "0123456789");
-    let call = play.produced();
+    let call = play.take_produce_request();
     assert_eq!(batches(&call.2)[0].1.records.len(), 2);
     play.refuse(call, ErrorCode::MessageTooLarge);
     // `batch.size` has room for both records, so the first split keeps them together. The next one separates them.
-    let call = play.produced();
+    let call = play.take_produce_request();
     play.refuse(call, ErrorCode::MessageTooLarge);
-    let first = play.produced();
+    let first = play.take_produce_request();
     assert_eq!(sequences(&first.2), [(0, 0)]);
     play.acknowledge(first, 0);
-    let second = play.produced();
+    let second = play.take_produce_request();
     assert_eq!(sequences(&second.2), [(0, 1)]);
     play.acknowledge(second, 1);
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0)), (1, acknowledged(0, 1))]);

@@ -22,7 +22,7 @@ fn batch(offset: i64, timestamp_ms: i64) -> Rc<RecordBatch> {
     })
 }
 
-fn written(count: i64, policy: FlushPolicy) -> Log {
+fn log_with_records(count: i64, policy: FlushPolicy) -> Log {
     let mut log = Log::default();
     for offset in 0..count {
         log.append_and_flush(batch(offset, offset * 10), policy);
@@ -32,7 +32,7 @@ fn written(count: i64, policy: FlushPolicy) -> Log {
 
 #[test]
 fn nothing_is_flushed_by_default() {
-    let mut log = written(5, NEVER);
+    let mut log = log_with_records(5, NEVER);
     assert_eq!((log.end_offset(), log.flushed_to), (5, 0));
     log.lose_power(None);
     assert_eq!(log.end_offset(), 0);
@@ -41,22 +41,22 @@ fn nothing_is_flushed_by_default() {
 #[test]
 fn flush_messages_limits_the_records_not_yet_flushed() {
     let policy = FlushPolicy { messages: 2, ..NEVER };
-    assert_eq!(written(5, policy).flushed_to, 4);
-    assert_eq!(written(5, FlushPolicy { messages: 1, ..NEVER }).flushed_to, 5);
+    assert_eq!(log_with_records(5, policy).flushed_to, 4);
+    assert_eq!(log_with_records(5, FlushPolicy { messages: 1, ..NEVER }).flushed_to, 5);
 }
 
 #[test]
 fn a_segment_is_flushed_when_the_next_one_begins() {
     let bytes = i64::from(batch(0, 0).size_bytes());
     // Two batches fill a segment, so the third and the fifth begin new ones.
-    assert_eq!(written(5, FlushPolicy { segment_bytes: 2 * bytes, ..NEVER }).flushed_to, 4);
+    assert_eq!(log_with_records(5, FlushPolicy { segment_bytes: 2 * bytes, ..NEVER }).flushed_to, 4);
     // Records come every 10 ms, so the one at 30 ms is too late for the first segment.
-    assert_eq!(written(5, FlushPolicy { segment_ms: 25, ..NEVER }).flushed_to, 3);
+    assert_eq!(log_with_records(5, FlushPolicy { segment_ms: 25, ..NEVER }).flushed_to, 3);
 }
 
 #[test]
-fn a_power_loss_keeps_what_it_is_told_and_the_epoch_checkpoint() {
-    let mut log = written(5, NEVER);
+fn a_power_loss_keeps_the_specified_records_and_the_epoch_checkpoint() {
+    let mut log = log_with_records(5, NEVER);
     log.epochs.assign(1, 4);
     log.lose_power(Some(3));
     assert_eq!((log.end_offset(), log.epochs.entries().len()), (3, 2));
@@ -66,7 +66,7 @@ fn a_power_loss_keeps_what_it_is_told_and_the_epoch_checkpoint() {
 
 #[test]
 fn truncation_lowers_the_flushed_offset() {
-    let mut log = written(5, FlushPolicy { messages: 1, ..NEVER });
+    let mut log = log_with_records(5, FlushPolicy { messages: 1, ..NEVER });
     log.truncate_to(2);
     assert_eq!(log.flushed_to, 2);
     log.append_and_flush(batch(2, 100), NEVER);

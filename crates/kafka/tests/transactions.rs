@@ -15,7 +15,7 @@ use std::rc::Rc;
 const ID: &str = "copier";
 
 /// A coordinator whose log acknowledges every write immediately. Markers stay pending until the test calls `write_markers`.
-struct Bench {
+struct TransactionHarness {
     now: Micros,
     coordinator: TransactionCoordinator,
     next_id: i64,
@@ -44,22 +44,22 @@ fn end(producer: ProducerIdAndEpoch, commit: bool, bumps_epoch: bool) -> Transac
     TransactionRequest::EndTxn { id: ID.into(), producer, commit, bumps_epoch }
 }
 
-impl Bench {
-    fn new() -> Bench {
+impl TransactionHarness {
+    fn new() -> TransactionHarness {
         let mut coordinator = TransactionCoordinator::new(TransactionConfig::default());
         for partition in 0..50 {
             coordinator.load(partition, 0, std::iter::empty(), &mut TransactionEffects::default());
         }
-        Bench { now: EPOCH, coordinator, next_id: 1000, answers: VecDeque::new(), markers: Vec::new() }
+        TransactionHarness { now: EPOCH, coordinator, next_id: 1000, answers: VecDeque::new(), markers: Vec::new() }
     }
 
-    fn take(&mut self, out: TransactionEffects) {
+    fn apply_effects(&mut self, out: TransactionEffects) {
         self.answers.extend(out.answers.into_iter().map(|(_, answer)| answer));
         self.markers.extend(out.markers);
         for append in out.appends {
             let mut out = TransactionEffects::default();
             self.coordinator.append_done(self.now, append.id, &mut out);
-            self.take(out);
+            self.apply_effects(out);
         }
     }
 
@@ -71,7 +71,7 @@ impl Bench {
             Some(*next_id)
         };
         self.coordinator.on_request(self.now, Ticket::default(), request, &mut fresh_id, &mut out);
-        self.take(out);
+        self.apply_effects(out);
         self.answers.pop_front().expect("an answer")
     }
 
@@ -84,7 +84,7 @@ impl Bench {
         }
     }
 
-    fn added(&mut self, request: &TransactionRequest) -> (ErrorCode, Vec<TopicPartition>) {
+    fn add_partitions(&mut self, request: &TransactionRequest) -> (ErrorCode, Vec<TopicPartition>) {
         match self.ask(request) {
             TransactionResponse::AddPartitions { error, missing } => (error, missing),
             other => panic!("{other:?} adds no partitions"),
@@ -95,7 +95,7 @@ impl Bench {
         for markers in std::mem::take(&mut self.markers) {
             let mut out = TransactionEffects::default();
             self.coordinator.markers_written(self.now, &markers, &markers.partitions, &mut out);
-            self.take(out);
+            self.apply_effects(out);
         }
     }
 
@@ -108,10 +108,10 @@ impl Bench {
 fn producers_older_than_4_0_keep_their_epoch() {
     // Why: EndTxn below version 5 doesn't return a new epoch. Most clients use those versions, and an epoch bump would fence them at their
     // own first commit.
-    let mut bench = Bench::new();
+    let mut bench = TransactionHarness::new();
     let producer = bench.producer(&init(None)).expect("an id");
     for commit in [true, false, true] {
-        assert_eq!(bench.added(&add(producer, false, &[0, 1])).0, ErrorCode::None);
+        assert_eq!(bench.add_partitions(&add(producer, false, &[0, 1])).0, ErrorCode::None);
         assert_eq!(bench.producer(&end(producer, commit, false)), Ok(producer));
         assert_eq!(bench.markers[0].producer, producer);
         assert_eq!(bench.producer(&end(producer, commit, false)), Err(ErrorCode::ConcurrentTransactions), "it repeats its request");
@@ -125,35 +125,35 @@ fn producers_older_than_4_0_keep_their_epoch() {
 #[test]
 fn producers_since_4_0_get_a_new_epoch_with_each_transaction() {
     // Why: the new epoch distinguishes late records and markers from those of the next transaction (KIP-890).
-    let mut bench = Bench::new();
+    let mut bench = TransactionHarness::new();
     let producer = bench.producer(&init(None)).expect("an id");
-    bench.added(&add(producer, false, &[0]));
+    bench.add_partitions(&add(producer, false, &[0]));
     let next = bench.producer(&end(producer, true, true)).expect("the next epoch");
     assert_eq!(next, ProducerIdAndEpoch { epoch: producer.epoch + 1, ..producer });
     assert!(bench.markers[0].bumps_epoch);
     bench.write_markers();
-    assert_eq!(bench.added(&add(producer, false, &[0])).0, ErrorCode::ProducerFenced);
+    assert_eq!(bench.add_partitions(&add(producer, false, &[0])).0, ErrorCode::ProducerFenced);
 }
 
 #[test]
 fn leaders_verify_what_older_producers_have_added() {
     // Why: a record that arrives after the end of its transaction would start a hanging transaction.
-    let mut bench = Bench::new();
+    let mut bench = TransactionHarness::new();
     let producer = bench.producer(&init(None)).expect("an id");
-    bench.added(&add(producer, false, &[0]));
-    assert_eq!(bench.added(&add(producer, true, &[0, 1])), (ErrorCode::None, vec![partition(1)]));
+    bench.add_partitions(&add(producer, false, &[0]));
+    assert_eq!(bench.add_partitions(&add(producer, true, &[0, 1])), (ErrorCode::None, vec![partition(1)]));
     bench.producer(&end(producer, true, false)).expect("a commit");
-    assert_eq!(bench.added(&add(producer, true, &[0])).0, ErrorCode::ConcurrentTransactions);
+    assert_eq!(bench.add_partitions(&add(producer, true, &[0])).0, ErrorCode::ConcurrentTransactions);
     bench.write_markers();
-    assert_eq!(bench.added(&add(producer, true, &[0])), (ErrorCode::None, vec![partition(0)]));
+    assert_eq!(bench.add_partitions(&add(producer, true, &[0])), (ErrorCode::None, vec![partition(0)]));
     assert_eq!(bench.state(), TransactionState::CompleteCommit, "verification does not start a transaction");
 }
 
 #[test]
-fn a_producer_goes_on_with_its_id_after_an_error() {
+fn a_producer_keeps_its_id_after_an_error() {
     // Why: the producer sends its current id and epoch, so that it can neither fence a newer instance nor be fenced by its own retry
     // (KIP-360).
-    let mut bench = Bench::new();
+    let mut bench = TransactionHarness::new();
     let first = bench.producer(&init(None)).expect("an id");
     let second = bench.producer(&init(Some(first))).expect("the next epoch");
     assert_eq!(second.epoch, first.epoch + 1);
@@ -167,30 +167,30 @@ fn a_producer_goes_on_with_its_id_after_an_error() {
 #[test]
 fn a_transaction_may_not_last_longer_than_the_broker_allows() {
     // Why: an open transaction blocks all `read_committed` consumers. Clients report this error by its name.
-    let mut bench = Bench::new();
+    let mut bench = TransactionHarness::new();
     let ask = |timeout_ms| TransactionRequest::InitProducerId { id: ID.into(), timeout_ms, known: None };
     assert_eq!(bench.producer(&ask(900_001)), Err(ErrorCode::InvalidTransactionTimeout));
     assert_eq!(bench.producer(&ask(0)), Err(ErrorCode::InvalidTransactionTimeout));
     let producer = bench.producer(&ask(10_000)).expect("an id");
-    bench.added(&add(producer, false, &[0]));
+    bench.add_partitions(&add(producer, false, &[0]));
     bench.now += 11 * SECOND;
     let mut out = TransactionEffects::default();
     bench.coordinator.abort_timed_out(bench.now, &mut out);
-    bench.take(out);
+    bench.apply_effects(out);
     assert_eq!(bench.producer(&end(producer, true, false)), Err(ErrorCode::ProducerFenced));
 }
 
 #[test]
-fn a_log_takes_markers_in_the_epoch_of_their_transaction_only_from_older_producers() {
+fn a_log_accepts_markers_without_an_epoch_bump_only_for_older_producers() {
     // Why: since 4.2 a marker in its transaction's epoch is rejected as late (KIP-1228), but the markers of older producers always have
     // that epoch.
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
     let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None };
     let batch =
         RecordBatch { producer_id: 1, producer_epoch: 0, base_sequence: 0, kind: BatchKind::Transactional, ..RecordBatch::new([record]) };
-    let mut states = ProducerStates::rebuilt([&batch]);
-    assert_eq!(states.refuses_marker(producer, 0, true), Some(ErrorCode::InvalidProducerEpoch));
-    assert_eq!(states.refuses_marker(producer, 0, false), None);
+    let mut states = ProducerStates::from_batches([&batch]);
+    assert_eq!(states.marker_error(producer, 0, true), Some(ErrorCode::InvalidProducerEpoch));
+    assert_eq!(states.marker_error(producer, 0, false), None);
     let marker = CoordinatorRecord::EndMarker { producer_id: 1, commit: true, coordinator_epoch: 0 };
     let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: Some(Rc::new(marker)) };
     let (producer_id, producer_epoch) = (1, 0);

@@ -9,7 +9,7 @@ use kafka_lab::kafka::protocol::Request;
 use kafka_lab::kafka::record::{Record, RecordBatch, TopicPartition};
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::change::Change;
-use kafka_lab::lab::pair::Pair;
+use kafka_lab::lab::pair::TwinPair;
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{EPOCH, SECOND, SortedMap};
 use kafka_lab::world::World;
@@ -26,7 +26,7 @@ struct Load {
     /// How many events to measure.
     events: u64,
     /// The target throughput in events per second, or 0 if there is no target.
-    least: u64,
+    target_rate: u64,
 }
 
 fn loads() -> Vec<Load> {
@@ -44,11 +44,16 @@ fn loads() -> Vec<Load> {
         format!("cluster brokers={brokers} seed=1\ntopic t partitions={partitions} replication=3\n{more}wait 10s\n")
     };
     vec![
-        Load { name: "3 brokers, 4 partitions, load", scenario: scenario(3, 4, plain.into()), events: 1_000_000, least: 3_000_000 },
-        Load { name: "the same with groups", scenario: scenario(3, 4, clients(2, 200)), events: 500_000, least: 0 },
-        Load { name: "10 brokers, 50 partitions, load", scenario: scenario(10, 50, clients(5, 200)), events: 500_000, least: 0 },
-        Load { name: "100 brokers, 1000 partitions, idle", scenario: scenario(100, 1_000, String::new()), events: 200_000, least: 0 },
-        Load { name: "100 brokers, 1000 partitions, load", scenario: scenario(100, 1_000, clients(10, 500)), events: 200_000, least: 0 },
+        Load { name: "3 brokers, 4 partitions, load", scenario: scenario(3, 4, plain.into()), events: 1_000_000, target_rate: 3_000_000 },
+        Load { name: "the same with groups", scenario: scenario(3, 4, clients(2, 200)), events: 500_000, target_rate: 0 },
+        Load { name: "10 brokers, 50 partitions, load", scenario: scenario(10, 50, clients(5, 200)), events: 500_000, target_rate: 0 },
+        Load { name: "100 brokers, 1000 partitions, idle", scenario: scenario(100, 1_000, String::new()), events: 200_000, target_rate: 0 },
+        Load {
+            name: "100 brokers, 1000 partitions, load",
+            scenario: scenario(100, 1_000, clients(10, 500)),
+            events: 200_000,
+            target_rate: 0,
+        },
     ]
 }
 
@@ -108,8 +113,11 @@ fn speed() {
         });
         let time = best.min().unwrap_or_default();
         let rate = per_second(load.events, time);
-        let ratio =
-            if load.least == 0 { String::new() } else { format!("{}.{:02}", rate / load.least, rate % load.least * 100 / load.least) };
+        let ratio = if load.target_rate == 0 {
+            String::new()
+        } else {
+            format!("{}.{:02}", rate / load.target_rate, rate % load.target_rate * 100 / load.target_rate)
+        };
         println!("{:<38} {rate:>12} {:>7} ns  {ratio:>12}", load.name, time.as_nanos() / u128::from(load.events));
     }
 }
@@ -126,7 +134,7 @@ fn outside() {
         _ = world.apply(&Command::Outside(Outside::Connect { connection: 1, client: "checkout".into(), broker: 1, library: None }));
         let began = Instant::now();
         for call in 0..REQUESTS {
-            let Ok(batch) = RecordBatch::sent(bytes.clone(), 0) else { return };
+            let Ok(batch) = RecordBatch::from_bytes(bytes.clone(), 0) else { return };
             let request = Request::Produce {
                 transactional_id: None,
                 adds_partitions: false,
@@ -176,7 +184,7 @@ fn seeks() {
         .collect();
     println!("random seek: p50 {} µs, p99 {} µs", percentile(&mut times, 50).as_micros(), percentile(&mut times, 99).as_micros());
     lab.seek(end);
-    let mut pair = Pair::new(&lab, Change::setting("acks=all")).unwrap_or_else(|| panic!("no producer"));
+    let mut pair = TwinPair::new(&lab, Change::setting("acks=all")).unwrap_or_else(|| panic!("no producer"));
     while pair.follow(&lab, usize::MAX) {}
     let mut times: Vec<Duration> = (0..200)
         .map(|_| {

@@ -47,5 +47,5 @@ pub use {
     lab::{Lab, player::Player},
     sim::{EPOCH, MILLISECOND, Micros, SECOND},
     world::error::{LineError, ScenarioError},
-    world::{Cluster, World, apply::Refusal, command::Command, grammar::ParseError, trace::Entry},
+    world::{Cluster, World, apply::Refusal, command::Command, grammar::ParseError, trace::TraceEntry},
 };

@@ -62,17 +62,17 @@ fn replayed(lab: &Lab, at: Micros) -> Lab {
 fn the_golden_run_is_the_same_everywhere() {
     let world = golden::golden_world().expect("the golden run must reach its end");
     assert!(world.step > 20_000, "the run must be long: {} steps", world.step);
-    assert_eq!(canon::fingerprint(&world), golden::golden_run(), "two runs must be equal");
+    assert_eq!(canon::fingerprint(&world), golden::golden_fingerprint(), "two runs must be equal");
     assert_eq!(
-        golden::golden_run(),
-        golden::GOLDEN,
+        golden::golden_fingerprint(),
+        golden::GOLDEN_FINGERPRINT,
         "the run has changed; if the rules or the canonical lines did, set GOLDEN to 0x{:016x}",
-        golden::golden_run()
+        golden::golden_fingerprint()
     );
 }
 
 #[test]
-fn the_fingerprint_tells_runs_apart() {
+fn the_fingerprint_changes_with_a_step() {
     let mut lab = busy_lab();
     let before = canon::fingerprint(lab.world());
     assert!(lab.step());
@@ -91,7 +91,7 @@ fn seeking_anywhere_equals_a_replay() {
         assert_eq!(lab.now(), at);
         assert_eq!((lab.world().step, lab.applied()), (fresh.world().step, fresh.applied()), "at {at}");
         assert_eq!(hash(lab.world()), hash(fresh.world()), "the world at {at}");
-        assert!(lab.all_facts().iter().take(lab.happened()).eq(fresh.all_facts()), "the facts up to {at}");
+        assert!(lab.all_facts().iter().take(lab.fact_count_at_playhead()).eq(fresh.all_facts()), "the facts up to {at}");
     }
     lab.seek(end.0);
     assert_eq!(hash(lab.world()), end.1, "the end is unchanged after seeking");
@@ -172,13 +172,13 @@ fn undo_removes_the_last_command() {
 
 // One click can fail a whole rack with several commands. Undoing only the last command used to leave the brokers dead.
 #[test]
-fn undo_takes_back_all_commands_of_one_act() {
+fn undo_reverts_all_commands_of_one_act() {
     let mut lab = busy_lab();
     let (at, first) = (lab.now(), lab.commands().len());
     for line in ["kill 1", "kill 2", "after 10s start 1", "after 10s start 2"] {
         lab.apply(&command(line)).unwrap_or_else(|refusal| panic!("{line}: {refusal:?}"));
     }
-    lab.was_one_act(first);
+    lab.group_for_undo(first);
     lab.advance_to(at + 30 * SECOND, usize::MAX);
     assert!(lab.undo(0).is_some());
     assert_eq!((lab.now(), lab.commands().len()), (at, first));
@@ -229,7 +229,7 @@ fn observing_changes_no_hash() {
 
 // Pausing, playing slowly and playing fast must show the same run.
 #[test]
-fn frames_of_any_length_live_the_same_run() {
+fn frame_length_does_not_change_the_run() {
     let mut slow = Player::open(include_str!("../../../tests/busy.txt")).expect("a scene with traffic");
     let mut fast = slow.clone();
     for _ in 0..600 {
@@ -239,6 +239,6 @@ fn frames_of_any_length_live_the_same_run() {
         let left = slow.lab.now() - fast.lab.now();
         fast.frame(left.min(100_000), REAL_TIME);
     }
-    assert_eq!(slow.lab.happened(), fast.lab.happened());
+    assert_eq!(slow.lab.fact_count_at_playhead(), fast.lab.fact_count_at_playhead());
     assert_eq!(slow.lab.world().step, fast.lab.world().step);
 }

@@ -2,27 +2,27 @@
 //!
 //! Why: a test that kills a broker "after two seconds" is flaky. Once in a hundred runs it fails for a reason unrelated to its purpose.
 
-use crate::stock_clients::{ASK, Server, partition, produce};
+use crate::stock_clients::{API_VERSIONS_REQUEST, TestServer, partition, produce};
 use kafka_lab::kafka::errors::ErrorCode;
 use kafka_lab::kafka::fact::Fact;
-use kafka_lab::kafka::fault::errors_of;
+use kafka_lab::kafka::fault::injectable_errors;
 use kafka_lab::kafka::log::Log;
 use kafka_lab::kafka::protocol::Api;
 use kafka_lab::kafka::protocol::Response;
 use kafka_lab::lab::link;
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::runner::{Outcome, run};
-use kafka_lab::lab::why::{Question, What, why};
+use kafka_lab::lab::runner::{ScenarioResult, run};
+use kafka_lab::lab::why::{CauseKind, WhyTarget, why};
 use kafka_lab::sim::{MILLISECOND, SECOND};
 use kafka_lab::world::command::Command;
-use kafka_lab::world::{Reply, canon};
+use kafka_lab::world::{OutsideReply, canon};
 use std::collections::BTreeSet;
 
 /// A cluster with one producer, in which broker 1 leads `orders-0`.
 const SCENE: &str = "cluster brokers=3 seed=3\ntopic orders replicas=1,2,3/2,3,1 min.insync.replicas=2\nproducer p1\n";
 
 /// Runs `lines` after `SCENE`. Returns the result and the output of those lines, joined with ` | `.
-fn played(lines: &str) -> (Outcome, String) {
+fn run_after_scene(lines: &str) -> (ScenarioResult, String) {
     let outcome = run(&format!("{SCENE}{lines}"));
     assert_eq!(outcome.stopped, None, "{lines}");
     let answers = outcome.answers.iter().skip(SCENE.lines().count()).filter(|answer| !answer.is_empty());
@@ -31,14 +31,14 @@ fn played(lines: &str) -> (Outcome, String) {
 }
 
 /// Counts the facts with this variant name.
-fn count(outcome: &Outcome, name: &str) -> usize {
+fn count(outcome: &ScenarioResult, name: &str) -> usize {
     outcome.facts.iter().filter(|entry| <&str>::from(&entry.fact) == name).count()
 }
 
 // Why: exact timing is the purpose of `on`. Broker 1 never stores the third record, because it dies before it handles the request.
 #[test]
-fn a_command_is_given_exactly_when_a_request_arrives() {
-    let (outcome, answers) = played(
+fn a_command_is_applied_exactly_when_a_request_arrives() {
+    let (outcome, answers) = run_after_scene(
         "on Produce orders-0 nth=3 kill 1
          produce p1 orders partition=0 value=a count=4
          describe log orders-0",
@@ -49,8 +49,8 @@ fn a_command_is_given_exactly_when_a_request_arrives() {
 }
 
 #[test]
-fn events_are_waited_for_by_what_they_are_about() {
-    let (outcome, _) = played(
+fn event_triggers_match_on_their_subject() {
+    let (outcome, _) = run_after_scene(
         "topic other replicas=1,2,3
          on LeaderElected other-0 disk 2 latency=5ms
          on IsrShrink orders-0 config orders retention.ms=60000
@@ -69,8 +69,8 @@ fn events_are_waited_for_by_what_they_are_about() {
 
 // Why: a broker that responds with an injected error must not process the request. The producer retries if the error is retriable.
 #[test]
-fn an_error_stands_in_the_answer_and_nothing_is_done() {
-    let (outcome, answers) = played(
+fn an_injected_error_is_returned_and_the_request_is_not_processed() {
+    let (outcome, answers) = run_after_scene(
         "on Produce orders-0 times=2 error NOT_ENOUGH_REPLICAS
          produce p1 orders partition=0 value=a
          on Produce orders-0 error TOPIC_AUTHORIZATION_FAILED
@@ -85,23 +85,23 @@ fn an_error_stands_in_the_answer_and_nothing_is_done() {
 
 // Why: a lost response is how duplicates arise in real clusters. Only an idempotent producer prevents them.
 #[test]
-fn a_lost_response_makes_a_client_send_again() {
+fn a_lost_response_makes_the_client_retry() {
     let lost = "on Produce orders-0 lose response\nproduce PRODUCER orders partition=0 value=a\ndescribe log orders-0";
-    let (outcome, answers) = played(&lost.replace("PRODUCER", "p1"));
+    let (outcome, answers) = run_after_scene(&lost.replace("PRODUCER", "p1"));
     assert!(answers.contains("2 start=0 end=1 epochs=0:0 | 0e0 -=a"), "{answers}");
     assert_eq!(count(&outcome, "DuplicateFound"), 1);
-    let (outcome, answers) = played(&format!("producer p2 enable.idempotence=false\n{}", lost.replace("PRODUCER", "p2")));
+    let (outcome, answers) = run_after_scene(&format!("producer p2 enable.idempotence=false\n{}", lost.replace("PRODUCER", "p2")));
     assert!(answers.contains("0e0 -=a · 1e0 -=a"), "{answers}");
     assert_eq!(count(&outcome, "DuplicateFound"), 0);
-    let (_, answers) = played(&lost.replace("PRODUCER", "p1").replace("response", "request"));
+    let (_, answers) = run_after_scene(&lost.replace("PRODUCER", "p1").replace("response", "request"));
     assert!(answers.contains("2 start=0 end=1 epochs=0:0 | 0e0 -=a"), "{answers}");
 }
 
 // Why: a delayed request must delay both the append and the ack, while a delayed response must delay only the ack.
 #[test]
-fn messages_come_late() {
+fn requests_and_responses_can_be_delayed() {
     let late = |part: &str| {
-        let (outcome, _) = played(&format!(
+        let (outcome, _) = run_after_scene(&format!(
             "produce p1 orders partition=0 value=first
              on Produce orders-0 delay {part} 2s
              produce p1 orders partition=0 value=a"
@@ -118,8 +118,8 @@ fn messages_come_late() {
 
 // Why: incremental requests in a fetch session don't list their partitions, and followers use the same Fetch API as consumers.
 #[test]
-fn the_fetches_of_one_client_can_be_met() {
-    let (outcome, answers) = played(
+fn a_fault_can_target_the_fetches_of_one_client() {
+    let (outcome, answers) = run_after_scene(
         "consumer c1 topics=orders group=g auto.offset.reset=earliest
          consumer c2 topics=orders group=h auto.offset.reset=earliest
          wait 6s
@@ -140,8 +140,8 @@ fn the_fetches_of_one_client_can_be_met() {
 }
 
 #[test]
-fn a_groups_commit_can_be_met() {
-    let (outcome, answers) = played(
+fn a_fault_can_target_the_commits_of_one_group() {
+    let (outcome, answers) = run_after_scene(
         "consumer c1 topics=orders group=g enable.auto.commit=false
          wait 6s
          on OffsetCommit g error UNKNOWN_MEMBER_ID
@@ -155,11 +155,11 @@ fn a_groups_commit_can_be_met() {
 
 // Why: losing a message is modeled as a broken connection, after which the producer retries the record.
 #[test]
-fn messages_in_hand_can_be_lost_and_delayed() {
+fn in_flight_messages_can_be_lost_and_delayed() {
     for (line, is_duplicate) in
         [("lose request", false), ("lose response", true), ("delay request 1s", false), ("delay response 1s", false)]
     {
-        let (outcome, answers) = played(&format!(
+        let (outcome, answers) = run_after_scene(&format!(
             "produce p1 orders partition=0 value=first
              send p1 orders partition=0 value=a
              wait 6ms
@@ -184,10 +184,10 @@ fn messages_in_hand_can_be_lost_and_delayed() {
 // Why: the page offers these commands for the message that the user has selected, which may be one of several similar messages.
 #[test]
 fn a_selected_message_has_its_commands() {
-    let (outcome, _) = played("produce p1 orders partition=0 value=a\nsend p1 orders partition=0 value=b\nwait 6ms");
+    let (outcome, _) = run_after_scene("produce p1 orders partition=0 value=a\nsend p1 orders partition=0 value=b\nwait 6ms");
     let world = outcome.world;
     let (flight, ..) = world.messages().find(|(_, request, _)| request.api() == Api::Produce).expect("a request in flight");
-    let in_hand = world.in_hand(flight.id).expect("commands");
+    let in_hand = world.fault_commands_for(flight.id).expect("commands");
     let duplicate = in_hand.duplicate.expect("it gets a response").to_string();
     assert_eq!(
         [in_hand.lose.to_string(), in_hand.delay.to_string(), duplicate],
@@ -197,8 +197,8 @@ fn a_selected_message_has_its_commands() {
 
 // Why: `on` commands that trigger each other must not loop forever at one instant.
 #[test]
-fn no_lines_can_stop_time() {
-    let (outcome, _) = played(
+fn mutually_triggering_commands_do_not_stop_time() {
+    let (outcome, _) = run_after_scene(
         "on Killed 2 times=always start 2
          on Started 2 times=always kill 2
          producer p0 acks=0
@@ -213,26 +213,30 @@ fn no_lines_can_stop_time() {
 // Why: a test in any language can arm a fault, let its application trigger it, inspect the result, and then resume the cluster.
 #[test]
 fn a_test_can_pause_the_cluster_at_an_exact_point() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
-    server.give("on Produce orders-0 nth=2 pause 1");
-    server.give("wait on");
-    let waiting = server.world.waiting();
+    server.apply_line("on Produce orders-0 nth=2 pause 1");
+    server.apply_line("wait on");
+    let waiting = server.world.pending_command_count();
     server.request(1, 1, produce(1, &["a"]));
     server.run(SECOND);
-    assert_eq!((server.told().as_str(), server.world.waiting()), ("1:1", waiting));
+    assert_eq!((server.take_reply_summary().as_str(), server.world.pending_command_count()), ("1:1", waiting));
     server.request(1, 2, produce(1, &["b"]));
     server.run(SECOND);
-    assert_eq!((server.told().as_str(), server.world.waiting()), ("", waiting - 1), "the broker is paused, and `wait on` has completed");
-    server.give("resume 1");
+    assert_eq!(
+        (server.take_reply_summary().as_str(), server.world.pending_command_count()),
+        ("", waiting - 1),
+        "the broker is paused, and `wait on` has completed"
+    );
+    server.apply_line("resume 1");
     server.run(SECOND);
-    assert_eq!(server.told(), "1:2");
+    assert_eq!(server.take_reply_summary(), "1:2");
 }
 
 // Why: stock clients react differently to an error, a missing response and a closed connection.
 #[test]
-fn clients_from_outside_meet_the_same_faults() {
-    let mut server = Server::new();
+fn faults_also_apply_to_stock_clients() {
+    let mut server = TestServer::new();
     for (connection, line) in (1..).zip([
         "on Produce orders from=checkout error NOT_LEADER_OR_FOLLOWER",
         "on Produce orders from=checkout lose request",
@@ -242,17 +246,17 @@ fn clients_from_outside_meet_the_same_faults() {
     ]) {
         server.connect(connection, "checkout", 1);
         server.connect(connection + 100, "billing", 1);
-        server.give(line);
-        let stored = |server: &Server| server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).map(Log::end_offset);
+        server.apply_line(line);
+        let stored = |server: &TestServer| server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).map(Log::end_offset);
         let before = stored(&server);
-        server.request(connection + 100, 1, ASK);
+        server.request(connection + 100, 1, API_VERSIONS_REQUEST);
         server.request(connection, 1, produce(1, &["a"]));
         server.run(SECOND);
         let error = server.replies.iter().find_map(|reply| match reply {
-            Reply::Response { response: Response::Produce(produced), .. } => Some(produced[0].error),
+            OutsideReply::Response { response: Response::Produce(produced), .. } => Some(produced[0].error),
             _ => None,
         });
-        let told = server.told();
+        let told = server.take_reply_summary();
         let now = format!("{}:1 ", connection + 100);
         let (expected, is_stored) = match connection {
             1 => (format!("{now}1:1"), false),
@@ -264,38 +268,40 @@ fn clients_from_outside_meet_the_same_faults() {
         assert_eq!(error, (connection == 1).then_some(ErrorCode::NotLeaderOrFollower));
         server.run(2 * SECOND);
         let later = if connection > 3 { format!("{connection}:1") } else { String::new() };
-        assert_eq!(server.told(), later, "{line}");
+        assert_eq!(server.take_reply_summary(), later, "{line}");
     }
     assert_eq!(server.replay().state_hash(), server.world.state_hash(), "replaying the recording gives the same cluster");
 }
 
 // Why: a paused process can't respond, so a queued request gets its injected error only after the broker resumes.
 #[test]
-fn a_paused_broker_refuses_later() {
-    let mut server = Server::new();
+fn a_paused_broker_returns_the_error_after_resuming() {
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
-    server.give("pause 1");
-    server.give("on Produce orders error MESSAGE_TOO_LARGE");
+    server.apply_line("pause 1");
+    server.apply_line("on Produce orders error MESSAGE_TOO_LARGE");
     server.request(1, 1, produce(1, &["a"]));
     server.run(SECOND);
-    assert_eq!(server.told(), "");
-    server.give("resume 1");
+    assert_eq!(server.take_reply_summary(), "");
+    server.apply_line("resume 1");
     server.run(SECOND);
-    let [Reply::Response { response: Response::Produce(produced), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
+    let [OutsideReply::Response { response: Response::Produce(produced), .. }] = &server.replies[..] else {
+        panic!("{:?}", server.replies)
+    };
     assert_eq!(produced[0].error, ErrorCode::MessageTooLarge);
 }
 
 // Why: a user who sees an injected error must be able to find out that it was injected, and by which command.
 #[test]
-fn why_leads_to_the_line() {
+fn why_traces_an_injected_error_to_its_command() {
     let line = "on Produce orders-0 error INVALID_RECORD";
     let player = Player::open(&format!("{SCENE}{line}\nproduce p1 orders partition=0 value=a")).expect("a run");
     let (failed, _) = player.lab.facts().since(0).find(|(_, entry)| matches!(entry.fact, Fact::RecordFailed { .. })).expect("a failure");
-    let told: Vec<String> = why(&player.lab, &Question::Fact(failed))
+    let told: Vec<String> = why(&player.lab, &WhyTarget::Fact(failed))
         .iter()
         .map(|moment| match &moment.what {
-            What::Command(command) => command.to_string(),
-            What::Fact(entry) => canon::fact(player.lab.world(), &entry.fact),
+            CauseKind::Command(command) => command.to_string(),
+            CauseKind::Fact(entry) => canon::fact(player.lab.world(), &entry.fact),
             other => format!("{other:?}"),
         })
         .collect();
@@ -322,7 +328,7 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     assert_eq!((opened.ends_as_linked, opened.player.lab.world().state_hash()), (true, state));
     let mut back = player.clone();
     back.lab.seek(player.lab.now() - 15 * SECOND);
-    back.lab.seek_place(player.lab.place());
+    back.lab.seek_position(player.lab.playhead_position());
     assert_eq!(back.lab.world().state_hash(), state, "a snapshot includes the pending triggers");
 }
 
@@ -342,7 +348,7 @@ fn every_request_can_be_waited_for() {
     }
     assert!(names.len() >= 6 && names.iter().all(|name| Api::awaitable_named(name).is_some()), "{names:?}");
     for api in Api::awaitable() {
-        for error in errors_of(api) {
+        for error in injectable_errors(api) {
             assert!(Command::parse(&format!("on {api} error {error}")).is_ok(), "{api} {error}");
         }
     }

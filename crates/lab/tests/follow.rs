@@ -11,21 +11,21 @@ use kafka_lab::world::script::Script;
 const RUN: &str = include_str!("../../../tests/clients/cut-off.txt");
 
 /// The data that a server streams for a run: the initial scenario, then an update every fixed number of steps.
-struct Stream {
-    begin: String,
-    more: Vec<String>,
+struct ServerStream {
+    initial: String,
+    updates: Vec<String>,
     /// The server's world at the end of the run.
     world: World,
 }
 
-impl Stream {
-    fn of(run: &str, steps: u64) -> Stream {
+impl ServerStream {
+    fn of(run: &str, steps: u64) -> ServerStream {
         let script = Script::parse(run).expect("a recording");
-        let set_up: String = script.steps[..script.opening()].iter().map(|step| format!("{}\n", step.command)).collect();
+        let set_up: String = script.steps[..script.setup_len()].iter().map(|step| format!("{}\n", step.command)).collect();
         let mut world = Player::open(&set_up).expect("a cluster").lab.world().clone();
         let begin = format!("{set_up}{}\n", world.when());
         let (mut more, mut lines) = (Vec::new(), String::new());
-        let rest = script.steps.iter().skip(script.opening()).map(|step| (step.when, Some(&step.command)));
+        let rest = script.steps.iter().skip(script.setup_len()).map(|step| (step.when, Some(&step.command)));
         for (when, command) in rest.chain([(script.end, None)]) {
             let when = when.expect("an instant");
             while world.is_due_before(when) {
@@ -37,31 +37,31 @@ impl Stream {
             }
             world.idle_to(when.at);
             if let Some(command) = command {
-                lines += &format!("{} {}\n", world.when(), world.recorded(command));
+                lines += &format!("{} {}\n", world.when(), world.for_recording(command));
                 world.apply(command).expect("a command that was accepted");
             }
         }
         more.push(format!("{lines}{}\n", world.when()));
-        Stream { begin, more, world }
+        ServerStream { initial: begin, updates: more, world }
     }
 }
 
-fn follow(stream: &Stream) -> Player {
-    Player::follow(&stream.begin).expect("a scenario")
+fn follow(stream: &ServerStream) -> Player {
+    Player::follow(&stream.initial).expect("a scenario")
 }
 
-fn is_the_same(lab: &Lab, recorded: &Lab) {
+fn assert_same_run(lab: &Lab, recorded: &Lab) {
     assert!(lab.all_facts() == recorded.all_facts(), "{} facts, not {}", lab.all_facts().len(), recorded.all_facts().len());
-    assert_eq!(lab.end().state_hash(), recorded.end().state_hash());
+    assert_eq!(lab.world_at_end().state_hash(), recorded.world_at_end().state_hash());
     assert_eq!(lab.scenario(), recorded.scenario());
 }
 
 #[test]
-fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
+fn a_followed_run_equals_the_recording_wherever_the_playhead_is() {
     // Why: the page shows a user's real application, so it must show exactly the recorded run, even while the user has rewound.
     let recorded = Player::open(RUN).expect("a recording").lab;
-    let stream = Stream::of(RUN, 40);
-    assert!(stream.more.len() > 10, "{} pieces", stream.more.len());
+    let stream = ServerStream::of(RUN, 40);
+    assert!(stream.updates.len() > 10, "{} pieces", stream.updates.len());
     let moves: [fn(&mut Player, usize); 4] = [
         |_, _| {},
         |player, _| player.playing = false,
@@ -73,30 +73,30 @@ fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
     ];
     for go in moves {
         let mut player = follow(&stream);
-        for (piece, lines) in stream.more.iter().enumerate() {
-            player.lab.hear(lines);
+        for (piece, lines) in stream.updates.iter().enumerate() {
+            player.lab.on_remote_lines(lines);
             // Some updates take more than one frame to process.
             player.catch_up(30);
             go(&mut player, piece);
         }
         player.catch_up(usize::MAX);
-        is_the_same(&player.lab, &recorded);
+        assert_same_run(&player.lab, &recorded);
         let at = player.lab.now();
         player.lab.seek(EPOCH + 3 * SECOND);
         player.lab.seek(at);
-        is_the_same(&player.lab, &recorded);
+        assert_same_run(&player.lab, &recorded);
     }
 }
 
 #[test]
 fn the_playhead_stays_at_the_end_or_in_the_past() {
     // Why: in live mode the playhead follows the end of the run, but when paused in the past it must stay there as updates arrive.
-    let stream = Stream::of(RUN, 40);
+    let stream = ServerStream::of(RUN, 40);
     let mut player = follow(&stream);
-    let (first, rest) = stream.more.split_at(stream.more.len() / 2);
+    let (first, rest) = stream.updates.split_at(stream.updates.len() / 2);
     let catch_up = |player: &mut Player, more: &[String]| {
         for lines in more {
-            player.lab.hear(lines);
+            player.lab.on_remote_lines(lines);
             player.catch_up(usize::MAX);
         }
     };
@@ -104,9 +104,9 @@ fn the_playhead_stays_at_the_end_or_in_the_past() {
     assert!(player.is_live());
     assert_eq!(player.lab.now(), player.lab.end_at());
     player.playing = false;
-    let (at, facts) = (player.lab.now(), player.lab.happened());
+    let (at, facts) = (player.lab.now(), player.lab.fact_count_at_playhead());
     catch_up(&mut player, rest);
-    assert_eq!((player.lab.now(), player.lab.happened()), (at, facts));
+    assert_eq!((player.lab.now(), player.lab.fact_count_at_playhead()), (at, facts));
     assert!(player.lab.is_in_past() && player.lab.all_facts().len() > facts, "later updates are still recorded");
     // Playback from here stops at the latest instant that the server has reached.
     player.playing = true;
@@ -120,14 +120,14 @@ fn the_playhead_stays_at_the_end_or_in_the_past() {
 }
 
 #[test]
-fn another_state_is_noticed() {
+fn a_state_hash_mismatch_is_detected() {
     // Why: the page must report it if its state differs from the server's cluster.
-    let stream = Stream::of(RUN, 40);
+    let stream = ServerStream::of(RUN, 40);
     let (end, hash) = (stream.world.when(), stream.world.state_hash());
     for (line, differs) in [(format!("{end} {hash:016x}"), false), (format!("{end} {:016x}", hash ^ 1), true), ("nonsense".into(), true)] {
         let mut player = follow(&stream);
-        stream.more.iter().for_each(|lines| player.lab.hear(lines));
-        player.lab.hear_state(&line);
+        stream.updates.iter().for_each(|lines| player.lab.on_remote_lines(lines));
+        player.lab.on_remote_state_hash(&line);
         player.catch_up(usize::MAX);
         assert_eq!(player.lab.differs_since().is_some(), differs, "{line}");
     }
@@ -137,16 +137,16 @@ fn another_state_is_noticed() {
 fn a_long_run_forgets_its_beginning() {
     // Why: a page that follows a busy cluster for days must discard old client requests, and still keep following correctly.
     let (run, _) = RUN.trim_end().rsplit_once('\n').expect("the last line says where it ends");
-    let stream = Stream::of(&format!("{run}\n@120\n"), 40);
+    let stream = ServerStream::of(&format!("{run}\n@120\n"), 40);
     let mut player = follow(&stream);
-    let (first, rest) = stream.more.split_at(stream.more.len() * 3 / 4);
+    let (first, rest) = stream.updates.split_at(stream.updates.len() * 3 / 4);
     let hear = |player: &mut Player, more: &[String]| {
-        more.iter().for_each(|lines| player.lab.hear(lines));
+        more.iter().for_each(|lines| player.lab.on_remote_lines(lines));
         player.catch_up(usize::MAX);
     };
     hear(&mut player, first);
     let (known, now) = (player.lab.commands().len(), player.lab.world().when());
-    player.lab.hear_forgotten(&now.to_string());
+    player.lab.on_remote_history_dropped(&now.to_string());
     assert!(player.lab.commands().len() < known / 2, "{} of {known} commands are left", player.lab.commands().len());
     hear(&mut player, rest);
     let end = stream.world.state_hash();
@@ -159,11 +159,11 @@ fn a_long_run_forgets_its_beginning() {
 }
 
 #[test]
-fn acting_leaves_the_outside_clients_behind() {
+fn acting_forks_the_run_and_disconnects_stock_clients() {
     // Why: a real application can't be rewound. The forked simulation continues without it, and the live run is unaffected.
-    let stream = Stream::of(RUN, 40);
+    let stream = ServerStream::of(RUN, 40);
     let mut player = follow(&stream);
-    stream.more.iter().for_each(|lines| player.lab.hear(lines));
+    stream.updates.iter().for_each(|lines| player.lab.on_remote_lines(lines));
     player.catch_up(usize::MAX);
     let live = player.lab.clone();
     player.lab.seek(EPOCH + 5 * SECOND);
@@ -178,6 +178,6 @@ fn acting_leaves_the_outside_clients_behind() {
     // The fork replays from its scenario like any other run.
     player.lab.seek(at + 20 * SECOND);
     let again = Player::open(&player.lab.scenario()).expect("a scenario").lab;
-    is_the_same(&player.lab, &again);
-    is_the_same(&live, &Player::open(RUN).expect("a recording").lab);
+    assert_same_run(&player.lab, &again);
+    assert_same_run(&live, &Player::open(RUN).expect("a recording").lab);
 }

@@ -17,7 +17,7 @@ const SEEDS: u64 = 40;
 fn storms_break_no_invariant_and_the_cluster_recovers() {
     let (mut steps, mut promised) = (0, 0);
     for seed in 0..SEEDS {
-        let storm = storm::run(seed, storm::STEPS).unwrap_or_else(|why| panic!("{why}"));
+        let storm = storm::run(seed, storm::DEFAULT_FAULT_STEPS).unwrap_or_else(|why| panic!("{why}"));
         steps += storm.steps;
         promised += storm.promised;
     }
@@ -51,7 +51,7 @@ fn the_checker_sees_a_lost_record() {
 }
 
 #[test]
-fn the_checker_sees_an_offset_that_nobody_has_reached() {
+fn the_checker_sees_a_committed_offset_beyond_the_log() {
     let mut storm = Storm::new(0).unwrap_or_else(|e| panic!("{e}"));
     for line in ["wait 10s", "seek c1 t-0 99999"] {
         storm.command(line).unwrap_or_else(|e| panic!("{e}"));

@@ -1,6 +1,6 @@
 //! Tests that a run that is printed, linked or saved opens to the same world, at whatever instants the user applied commands.
 
-use kafka_lab::lab::player::{OPENING, Player, REAL_TIME};
+use kafka_lab::lab::player::{DEFAULT_SCENARIO, Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, export, link, runner};
 use kafka_lab::sim::rng::Rng;
@@ -43,7 +43,7 @@ fn random_run(seed: u64) -> Lab {
             4..=6 => (0..rng.below(40)).for_each(|_| _ = lab.step()),
             7 => lab.seek(lab.now() - rng.below(3_000_000) as Micros),
             8 => lab.step_back(),
-            _ => _ = lab.undo(lab.opening()),
+            _ => _ = lab.undo(lab.setup_len()),
         }
         for _ in 0..rng.below(3) {
             let line = if rng.ratio(1, 4) { "produce all t value=x count=3".to_owned() } else { storm.fault() };
@@ -62,7 +62,7 @@ fn any_run_opens_from_its_text_to_the_same_world() {
         let text = lab.scenario();
         let again = open(&text);
         assert_eq!(again.scenario(), text, "seed {seed}");
-        assert_eq!(difference(&state(again.world().clone()), &state(lab.end())), None, "seed {seed}:\n{text}");
+        assert_eq!(difference(&state(again.world().clone()), &state(lab.world_at_end())), None, "seed {seed}:\n{text}");
         assert_eq!(again.commands(), lab.commands(), "seed {seed}");
         within_an_instant += text.lines().filter(|line| line.starts_with('@') && line.contains('+')).count();
         // Rewinding does not change the run's scenario.
@@ -78,19 +78,19 @@ fn any_run_opens_from_its_text_to_the_same_world() {
 // A command applied during the setup keeps the setup commands before it and discards the rest.
 #[test]
 fn a_branch_in_the_set_up_keeps_its_beginning() {
-    let mut lab = open(OPENING);
+    let mut lab = open(DEFAULT_SCENARIO);
     lab.seek(EPOCH + 5 * SECOND);
     lab.apply(&Command::parse("kill 1").expect("a command")).expect("it runs");
     let text = lab.scenario();
     assert!(text.contains("\nwait 8s\n@5 kill 1\n@5"), "{text}");
     let again = open(&text);
-    assert_eq!((again.opening(), again.scenario()), (7, text));
+    assert_eq!((again.setup_len(), again.scenario()), (7, text));
     assert_eq!(difference(&state(again.world().clone()), &state(lab.world().clone())), None);
 }
 
 /// Generates a run of `acts` clicks on the page: mostly Send, sometimes a broker's power button or a network cut.
-fn clicked(acts: u64) -> Lab {
-    let mut player = Player::open(OPENING).expect("the opening scene");
+fn run_of_clicks(acts: u64) -> Lab {
+    let mut player = Player::open(DEFAULT_SCENARIO).expect("the opening scene");
     let mut rng = Rng::stream(7, "clicks");
     for number in 1..=acts {
         (0..10 + rng.below(180)).for_each(|_| _ = player.frame(16_667, REAL_TIME));
@@ -113,7 +113,7 @@ fn clicked(acts: u64) -> Lab {
 #[test]
 fn links_are_short() {
     for (acts, most) in [(0, 120), (20, 320), (100, 1_100)] {
-        let lab = clicked(acts);
+        let lab = run_of_clicks(acts);
         let link = link::link(&lab, "", "");
         println!("{acts} acts: {} characters, {} of text", link.len(), lab.scenario().len());
         assert!(link.len() <= most, "{acts} acts: {} characters", link.len());
@@ -130,7 +130,7 @@ fn a_link_opens_where_its_playhead_was() {
         let opened = link::open(&link).unwrap_or_else(|error| panic!("{back} back: {error}"));
         let again = opened.player.lab;
         assert_eq!(difference(&state(again.world().clone()), &state(lab.world().clone())), None, "{back} back");
-        assert_eq!((again.place(), again.applied()), (lab.place(), lab.applied()));
+        assert_eq!((again.playhead_position(), again.applied()), (lab.playhead_position(), lab.applied()));
         assert!(opened.ends_as_linked && link::link(&again, &opened.title, &opened.view) == link, "{back} back");
     }
 }
@@ -155,8 +155,8 @@ fn every_link_ever_made_opens() {
 
 // Chats and mail programs cut links short or add to them.
 #[test]
-fn a_broken_link_says_where() {
-    let link = link::link(&clicked(20), "", "");
+fn a_broken_link_reports_the_position_of_the_damage() {
+    let link = link::link(&run_of_clicks(20), "", "");
     let error = |link: &str| link::open(link).expect_err("it is broken").to_string();
     assert_eq!(error("7.5.abc"), "It has version \"7\", but this page reads version \"1\".");
     assert_eq!(link::read(&format!("{link}).")), link::read(&link));
@@ -186,7 +186,7 @@ fn a_link_cannot_ask_for_endless_work() {
 // Perfetto silently drops events that don't follow the Trace Event Format.
 #[test]
 fn a_trace_follows_the_format() {
-    let mut lab = clicked(5);
+    let mut lab = run_of_clicks(5);
     lab.seek(lab.now() + SECOND);
     let trace: Value = serde_json::from_str(&export::trace(&lab)).expect("JSON");
     let events = trace["traceEvents"].as_array().expect("a list of events");

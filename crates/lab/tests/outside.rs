@@ -3,7 +3,9 @@
 //! A stock client must see the behaviour of a real cluster: everything it has sent takes effect, a closed connection is reported
 //! immediately, and an unreachable machine is never reported. Every replay must reproduce the client's actions.
 
-use crate::stock_clients::{ASK, Server, batch, compressed, fetch, fetch_all, log, partition, produce, produce_to, seal};
+use crate::stock_clients::{
+    API_VERSIONS_REQUEST, TestServer, batch, compressed, fetch, fetch_all, log, partition, produce, produce_to, seal,
+};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kafka_lab::kafka::errors::ErrorCode;
@@ -12,45 +14,45 @@ use kafka_lab::kafka::metadata::ConfigResource;
 use kafka_lab::kafka::protocol::group::{ConsumerGroupHeartbeat, GroupRequest, GroupResponse};
 use kafka_lab::kafka::protocol::share::ShareRequest;
 use kafka_lab::kafka::protocol::{AdminRequest, AlterConfigOp, Request, Response};
-use kafka_lab::kafka::record::format::HEADER;
-use kafka_lab::kafka::record::{Closed, RecordBatch, TopicPartition};
+use kafka_lab::kafka::record::format::HEADER_BYTES;
+use kafka_lab::kafka::record::{RecordBatch, RecordsUnavailable, TopicPartition};
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::why::{CauseStep, Question, What, why};
+use kafka_lab::lab::why::{CauseKind, CauseStep, WhyTarget, why};
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{MILLISECOND, NodeId, SECOND};
 use kafka_lab::world::command::{Command, Library, Outside};
-use kafka_lab::world::{Answered, Reply, Trouble, canon};
+use kafka_lab::world::{OutsideFailure, OutsideReply, OutsideWriteResult, canon};
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::rc::Rc;
 
 // Why: clients pipeline requests, and match responses to requests by their order.
 #[test]
-fn answers_come_in_the_order_of_the_requests_on_a_connection() {
-    let mut server = Server::new();
+fn responses_come_in_request_order_on_a_connection() {
+    let mut server = TestServer::new();
     server.connect(7, "checkout", 1);
     server.connect(8, "checkout", 1);
     server.request(7, 1, fetch(&server, 0));
     server.request(7, 2, produce(-1, &["a", "b"]));
-    server.request(7, 3, ASK);
-    server.request(8, 1, ASK);
+    server.request(7, 3, API_VERSIONS_REQUEST);
+    server.request(8, 1, API_VERSIONS_REQUEST);
     server.run(SECOND);
-    assert_eq!(server.told(), "8:1 7:1 7:2 7:3", "the fetch waits for records, and holds back its own connection only");
+    assert_eq!(server.take_reply_summary(), "8:1 7:1 7:2 7:3", "the fetch waits for records, and holds back its own connection only");
     server.request(8, 2, fetch(&server, 0));
     server.run(SECOND);
-    let [Reply::Response { response: Response::Fetch(read), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
+    let [OutsideReply::Response { response: Response::Fetch(read), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
     assert_eq!((read[0].error, read[0].batches.len(), read[0].high_watermark), (ErrorCode::None, 1, 2));
 }
 
 // Why: a client that expects no response would mistake one for the response to its next request.
 #[test]
-fn a_produce_request_with_acks_0_gets_no_answer() {
-    let mut server = Server::new();
+fn a_produce_request_with_acks_0_gets_no_response() {
+    let mut server = TestServer::new();
     server.connect(1, "careless", 1);
     server.request(1, 1, produce(0, &["a"]));
     server.close(1);
     server.run(SECOND);
-    assert_eq!(server.told(), "");
+    assert_eq!(server.take_reply_summary(), "");
     let log = server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
     assert_eq!(log.end_offset(), 1, "a request sent before the connection closed is still processed");
 }
@@ -58,100 +60,104 @@ fn a_produce_request_with_acks_0_gets_no_answer() {
 // Why: clients find another broker when a connection closes, and wait for their own timeout when it doesn't.
 #[test]
 fn a_killed_broker_closes_its_connections_and_one_without_power_falls_silent() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     for (connection, broker) in [(1, 1), (2, 2), (3, 3)] {
         server.connect(connection, "checkout", broker);
     }
-    server.give("kill 1");
-    server.give("power-loss 2");
-    (1..=3).for_each(|connection| server.request(connection, 1, ASK));
+    server.apply_line("kill 1");
+    server.apply_line("power-loss 2");
+    (1..=3).for_each(|connection| server.request(connection, 1, API_VERSIONS_REQUEST));
     server.run(30 * SECOND);
-    assert_eq!(server.told(), "1:closed 3:1", "broker 2 does not respond");
+    assert_eq!(server.take_reply_summary(), "1:closed 3:1", "broker 2 does not respond");
     server.connect(4, "checkout", 1);
     server.connect(5, "checkout", 2);
-    server.request(5, 1, ASK);
+    server.request(5, 1, API_VERSIONS_REQUEST);
     server.run(SECOND);
-    assert_eq!(server.told(), "4:closed", "broker 1 refuses connections, and a machine without power ignores new connections");
-    server.give("start 2");
+    assert_eq!(
+        server.take_reply_summary(),
+        "4:closed",
+        "broker 1 refuses connections, and a machine without power ignores new connections"
+    );
+    server.apply_line("start 2");
     server.run(200 * SECOND);
-    assert_eq!(server.told(), "5:closed 2:closed", "a restarted machine resets unknown connections");
+    assert_eq!(server.take_reply_summary(), "5:closed 2:closed", "a restarted machine resets unknown connections");
 }
 
 // Why: the kernel accepts connections for a paused process. A real client then sends its requests, and would wait forever if they were
 // lost.
 #[test]
-fn what_is_sent_to_a_paused_broker_waits_for_it() {
-    let mut server = Server::new();
+fn requests_to_a_paused_broker_are_queued() {
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
-    server.give("pause 1");
+    server.apply_line("pause 1");
     server.connect(2, "checkout", 1);
-    server.request(1, 1, ASK);
-    server.request(2, 1, ASK);
+    server.request(1, 1, API_VERSIONS_REQUEST);
+    server.request(2, 1, API_VERSIONS_REQUEST);
     server.request(2, 2, produce(1, &["a"]));
     server.run(2 * SECOND);
-    assert_eq!(server.told(), "");
-    server.give("resume 1");
+    assert_eq!(server.take_reply_summary(), "");
+    server.apply_line("resume 1");
     server.run(SECOND);
-    assert_eq!(server.told(), "1:1 2:1 2:2");
+    assert_eq!(server.take_reply_summary(), "1:1 2:1 2:2");
 }
 
 // Why: a user who cuts off one client wants to see how that client reacts, with the other clients unaffected.
 #[test]
 fn a_cut_link_affects_one_client() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     server.connect(2, "checkout", 2);
     server.connect(3, "billing", 1);
-    server.give("cut 1 checkout");
-    (1..=3).for_each(|connection| server.request(connection, 1, ASK));
+    server.apply_line("cut 1 checkout");
+    (1..=3).for_each(|connection| server.request(connection, 1, API_VERSIONS_REQUEST));
     server.run(SECOND);
-    assert_eq!(server.told(), "2:1 3:1");
-    server.give("heal");
+    assert_eq!(server.take_reply_summary(), "2:1 3:1");
+    server.apply_line("heal");
     server.run(10 * SECOND);
-    assert_eq!(server.told(), "1:1", "TCP retransmits the data once the link is healed");
-    server.give("slow 1 checkout latency=100ms");
-    server.request(1, 2, ASK);
+    assert_eq!(server.take_reply_summary(), "1:1", "TCP retransmits the data once the link is healed");
+    server.apply_line("slow 1 checkout latency=100ms");
+    server.request(1, 2, API_VERSIONS_REQUEST);
     server.run(199 * MILLISECOND);
-    assert_eq!(server.told(), "");
+    assert_eq!(server.take_reply_summary(), "");
     server.run(MILLISECOND);
-    assert_eq!(server.told(), "1:2");
+    assert_eq!(server.take_reply_summary(), "1:2");
 }
 
 // Why: these are the client faults that a user can inject from the page, without touching the client's process.
 #[test]
 fn a_client_can_be_frozen_and_killed() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     server.connect(2, "checkout", 2);
-    server.give("freeze checkout");
-    server.request(1, 1, ASK);
+    server.apply_line("freeze checkout");
+    server.request(1, 1, API_VERSIONS_REQUEST);
     server.run(SECOND);
-    assert_eq!(server.told(), "", "the cluster receives nothing from a frozen client");
-    server.give("thaw checkout");
+    assert_eq!(server.take_reply_summary(), "", "the cluster receives nothing from a frozen client");
+    server.apply_line("thaw checkout");
     server.run(SECOND);
-    assert_eq!(server.told(), "1:1");
-    server.give("kill checkout");
-    assert_eq!(server.told(), "1:closed 2:closed");
-    server.request(1, 2, ASK);
+    assert_eq!(server.take_reply_summary(), "1:1");
+    server.apply_line("kill checkout");
+    assert_eq!(server.take_reply_summary(), "1:closed 2:closed");
+    server.request(1, 2, API_VERSIONS_REQUEST);
     server.connect(3, "checkout", 1);
-    server.request(3, 1, ASK);
+    server.request(3, 1, API_VERSIONS_REQUEST);
     server.run(SECOND);
-    assert_eq!(server.told(), "3:1", "a closed connection is ignored, and the client may reconnect");
+    assert_eq!(server.take_reply_summary(), "3:1", "a closed connection is ignored, and the client may reconnect");
 }
 
 // Why: admin tools change list settings item by item, restore defaults, and validate a change without applying it.
 #[test]
-fn administrators_can_ask_for_what_no_command_does() {
-    let mut server = Server::new();
+fn admin_requests_support_operations_that_have_no_command() {
+    let mut server = TestServer::new();
     server.connect(1, "tool", 2);
     let mut call = 0;
-    let mut ask = |server: &mut Server, request: AdminRequest| {
+    let mut ask = |server: &mut TestServer, request: AdminRequest| {
         call += 1;
         server.request(1, call, Request::Admin(request));
         server.run(SECOND);
         match server.replies.pop() {
-            Some(Reply::Response { response: Response::Admin, .. }) => ErrorCode::None,
-            Some(Reply::Response { response: Response::Refused(refused), .. }) => refused.error,
+            Some(OutsideReply::Response { response: Response::Admin, .. }) => ErrorCode::None,
+            Some(OutsideReply::Response { response: Response::Refused(refused), .. }) => refused.error,
             other => panic!("{other:?}"),
         }
     };
@@ -159,7 +165,7 @@ fn administrators_can_ask_for_what_no_command_does() {
         let resource = ConfigResource::Topic("orders".into());
         AdminRequest::AlterConfigs { resource, configs: vec![(name.into(), op)] }
     };
-    let config = |server: &Server, name: &str| {
+    let config = |server: &TestServer, name: &str| {
         let metadata = server.world.metadata().expect("metadata");
         metadata.topic_config(&"orders".into(), name).map_or("default".to_owned(), |value| value.to_string())
     };
@@ -173,7 +179,8 @@ fn administrators_can_ask_for_what_no_command_does() {
     assert_eq!(ask(&mut server, alter("retention.ms", AlterConfigOp::Append("5".into()))), ErrorCode::InvalidConfig, "it is not a list");
 
     let more = |replicas: Option<Vec<Vec<i32>>>| AdminRequest::CreatePartitions { topic: "orders".into(), count: 3, replicas };
-    let partitions = |server: &Server| server.world.metadata().expect("metadata").topics.get("orders").expect("the topic").partitions.len();
+    let partitions =
+        |server: &TestServer| server.world.metadata().expect("metadata").topics.get("orders").expect("the topic").partitions.len();
     assert_eq!(ask(&mut server, AdminRequest::Validate(Box::new(more(None)))), ErrorCode::None);
     assert_eq!(partitions(&server), 2, "the request was only validated");
     assert_eq!(ask(&mut server, more(Some(vec![vec![1, 2]]))), ErrorCode::InvalidReplicaAssignment, "the others have three replicas");
@@ -184,8 +191,8 @@ fn administrators_can_ask_for_what_no_command_does() {
 
 // Why: a cluster runs for days, and many tests give their clients a new name each time.
 #[test]
-fn programs_that_have_ended_are_forgotten() {
-    let mut server = Server::new();
+fn disconnected_clients_are_evicted() {
+    let mut server = TestServer::new();
     server.connect(0, "checkout", 1);
     for connection in 1..1_500 {
         server.connect(connection, &format!("test-{connection}"), 1);
@@ -193,35 +200,35 @@ fn programs_that_have_ended_are_forgotten() {
     }
     assert_eq!(server.world.clients.len(), 1 + 1_001);
     assert!(server.world.client("test-1").is_none() && server.world.client("test-1499").is_some());
-    server.request(0, 1, ASK);
+    server.request(0, 1, API_VERSIONS_REQUEST);
     server.run(SECOND);
-    assert_eq!(server.told(), "0:1", "a connected client is kept");
+    assert_eq!(server.take_reply_summary(), "0:1", "a connected client is kept");
 }
 
 #[test]
-fn share_groups_can_be_deleted_once_nobody_reads() {
+fn share_groups_can_be_deleted_once_they_are_empty() {
     // Why: a share group's offsets are spread over share coordinators. A later group with the same name must not inherit them.
-    let mut server = Server::new();
-    server.give("share s1 topics=orders group=work");
+    let mut server = TestServer::new();
+    server.apply_line("share s1 topics=orders group=work");
     server.run(10 * SECOND);
     let coordinator = server.world.coordinator("work").expect("a coordinator");
     server.connect(1, "tool", coordinator);
     let mut call = 0;
-    let mut delete = |server: &mut Server, topic: Option<&str>| {
+    let mut delete = |server: &mut TestServer, topic: Option<&str>| {
         call += 1;
         let request = ShareRequest::DeleteOffsets { group: "work".into(), topic: topic.map(Into::into) };
         server.request(1, call, Request::Share(request));
         server.run(SECOND);
         match server.replies.pop() {
-            Some(Reply::Response { response: Response::Share(_), .. }) => ErrorCode::None,
-            Some(Reply::Response { response: Response::Error(error), .. }) => error,
+            Some(OutsideReply::Response { response: Response::Share(_), .. }) => ErrorCode::None,
+            Some(OutsideReply::Response { response: Response::Error(error), .. }) => error,
             other => panic!("{other:?}"),
         }
     };
-    let known = |server: &Server| server.world.brokers.values().flat_map(|broker| broker.share.coordinator.states("work")).count();
+    let known = |server: &TestServer| server.world.brokers.values().flat_map(|broker| broker.share.coordinator.states("work")).count();
     assert_eq!(known(&server), 2);
     assert_eq!(delete(&mut server, None), ErrorCode::NonEmptyGroup);
-    server.give("close s1");
+    server.apply_line("close s1");
     server.run(SECOND);
     assert_eq!(delete(&mut server, Some("clicks")), ErrorCode::UnknownTopicOrPartition);
     assert_eq!(delete(&mut server, Some("orders")), ErrorCode::None);
@@ -234,7 +241,7 @@ fn share_groups_can_be_deleted_once_nobody_reads() {
 // replaces.
 #[test]
 fn a_static_member_need_not_repeat_its_instance() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "billing", 1);
     server.request(1, 0, Request::Group(GroupRequest::FindCoordinator { group: "billing".into() }));
     server.run(5 * SECOND);
@@ -256,7 +263,7 @@ fn a_static_member_need_not_repeat_its_instance() {
         server.request(2, 0, Request::Group(GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat))));
         server.run(SECOND);
         match server.replies.pop() {
-            Some(Reply::Response { response: Response::Group(response), .. }) => match *response {
+            Some(OutsideReply::Response { response: Response::Group(response), .. }) => match *response {
                 GroupResponse::ConsumerGroupHeartbeat { error, epoch, .. } => (error, epoch),
                 other => panic!("{other:?}"),
             },
@@ -272,15 +279,15 @@ fn a_static_member_need_not_repeat_its_instance() {
 
 // Why: clients choose their names freely, and commands must be able to refer to every client.
 #[test]
-fn a_client_has_a_name_that_commands_can_say() {
-    let mut server = Server::new();
-    server.give("producer p1");
+fn client_names_are_sanitized_for_use_in_commands() {
+    let mut server = TestServer::new();
+    server.apply_line("producer p1");
     let names = ["p1", "", "my app", "7", "broker-1", "zk", "주문"];
     for (connection, name) in (1..).zip(names) {
         server.connect(connection, name, 1);
     }
     for name in ["p1-2", "client", "my_app", "client-7", "client-broker-1", "client-zk", "주문"] {
-        server.give(&format!("cut 1 {name}"));
+        server.apply_line(&format!("cut 1 {name}"));
         assert!(server.world.client(name).is_some_and(|node| server.world.is_up(node)), "{name}");
     }
 }
@@ -288,7 +295,7 @@ fn a_client_has_a_name_that_commands_can_say() {
 // Why: headers, timestamps and compression are up to the producer. Consumers must get exactly the bytes that it sent.
 #[test]
 fn a_batch_comes_back_as_it_was_sent_but_for_offset_and_epoch() {
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     server.request(1, 1, produce(-1, &["a=1", "b=2"]));
     server.request(1, 2, produce(-1, &["c=3", "d=4"]));
@@ -296,7 +303,7 @@ fn a_batch_comes_back_as_it_was_sent_but_for_offset_and_epoch() {
     server.replies.clear();
     server.request(1, 3, fetch(&server, 3));
     server.run(SECOND);
-    let [Reply::Response { response: Response::Fetch(read), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
+    let [OutsideReply::Response { response: Response::Fetch(read), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
     let (first, rest) = read[0].batches[0].to_bytes(0).expect("the bytes");
     let sent = batch(&["c=3", "d=4"]);
     assert_eq!(first, [&2_i64.to_be_bytes(), &sent[8..12], &0_i32.to_be_bytes()].concat()[..], "offset 2, leader epoch 0");
@@ -337,10 +344,10 @@ fn records_can_be_read_whatever_their_compression() {
         compressed(plain, 4, zstd),
     ];
     for sent in all {
-        let mut server = Server::new();
+        let mut server = TestServer::new();
         server.connect(1, "checkout", 1);
         server.request(1, 1, produce_to("orders", -1, sent));
-        server.give("consumer c1 assign=orders-0 auto.offset.reset=earliest");
+        server.apply_line("consumer c1 assign=orders-0 auto.offset.reset=earliest");
         server.run(2 * SECOND);
         assert_eq!(log(&mut server.world, "orders"), "0e0 a=apple · 1e0 b=null · 2e0 c=0x0001");
         let id = server.world.apply(&Command::parse("read c1").expect("a command")).expect("an answer");
@@ -358,7 +365,7 @@ fn damaged_batches_are_refused_and_never_break_anything() {
         batch[at] = to;
         batch
     };
-    let error = |batch: &[u8]| RecordBatch::sent(batch.to_vec().into(), 0).err();
+    let error = |batch: &[u8]| RecordBatch::from_bytes(batch.to_vec().into(), 0).err();
     assert_eq!(error(&good), None);
     assert_eq!(error(&changed(70, 9)), Some(ErrorCode::CorruptMessage), "the checksum is wrong");
     assert_eq!(error(&good[..70]), Some(ErrorCode::CorruptMessage), "it is cut off");
@@ -375,13 +382,13 @@ fn damaged_batches_are_refused_and_never_break_anything() {
         for _ in 0..2_000 {
             let mut batch = good.clone();
             for _ in 0..1 + rng.below(4) {
-                let at = HEADER + rng.below((batch.len() - HEADER) as u64) as usize;
+                let at = HEADER_BYTES + rng.below((batch.len() - HEADER_BYTES) as u64) as usize;
                 batch[at] = rng.draw() as u8;
             }
             batch[22] = codec;
             seal(&mut batch);
-            let batch = RecordBatch::sent(batch.into(), 0).expect("the records are not decoded yet");
-            assert!(batch.open().map_or_else(|why| matches!(why, Closed::Unreadable(_)), |records| records.len() == 2));
+            let batch = RecordBatch::from_bytes(batch.into(), 0).expect("the records are not decoded yet");
+            assert!(batch.decode().map_or_else(|why| matches!(why, RecordsUnavailable::Unreadable(_)), |records| records.len() == 2));
         }
     }
 }
@@ -389,13 +396,13 @@ fn damaged_batches_are_refused_and_never_break_anything() {
 // Why: a compacted topic keeps the last value of each key with its original headers, no matter which client wrote it.
 #[test]
 fn compaction_looks_into_the_records_of_stock_clients() {
-    let mut server = Server::new();
-    server.give("topic prices replicas=1,2,3 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01");
+    let mut server = TestServer::new();
+    server.apply_line("topic prices replicas=1,2,3 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01");
     server.run(SECOND);
     server.connect(1, "checkout", 1);
     server.request(1, 1, produce_to("prices", -1, batch(&["no key"])));
     server.run(SECOND);
-    let [Reply::Response { response: Response::Produce(refused), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
+    let [OutsideReply::Response { response: Response::Produce(refused), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
     assert_eq!(refused[0].error, ErrorCode::InvalidRecord);
     for (call, records) in [["a=1", "b=1"], ["a=2", "c=1"], ["b=2", "d=1"]].iter().enumerate() {
         let mut sent = batch(records);
@@ -411,34 +418,34 @@ fn compaction_looks_into_the_records_of_stock_clients() {
 
 // Why: a user wants to know which requests a real application still waits for. The application's own log only says that a connection broke.
 #[test]
-fn what_became_of_a_clients_requests_is_known() {
-    let mut server = Server::new();
+fn the_results_of_a_clients_requests_are_tracked() {
+    let mut server = TestServer::new();
     let library = Some(Library { name: "apache-kafka-java".into(), version: "4.4.0".into() });
     for (connection, broker) in [(1, 1), (2, 2)] {
         server.apply(Command::Outside(Outside::Connect { connection, client: "checkout".into(), broker, library: library.clone() }));
     }
-    let first = |server: &Server| {
+    let first = |server: &TestServer| {
         let node = server.world.client("checkout").expect("the client");
         let checkout = server.world.outside_client(node).expect("it is outside");
         let write = checkout.writes.get(&partition()).expect("it has written");
-        (write.answer, write.waits_since, checkout.last_ack)
+        (write.last_result, write.waits_since, checkout.last_ack)
     };
     server.request(1, 1, produce(-1, &["a", "b"]));
     server.run(SECOND);
     let (answer, waits, acked) = first(&server);
-    assert_eq!((answer, waits), (Some(Answered::Acknowledged(1)), None));
+    assert_eq!((answer, waits), (Some(OutsideWriteResult::Acknowledged(1)), None));
     assert!(acked.is_some());
 
     let (sent_at, lost) = (server.world.now, produce(-1, &["c"]));
     server.request(1, 2, lost.clone());
-    server.give("kill 1");
+    server.apply_line("kill 1");
     server.run(SECOND);
-    assert_eq!(first(&server), (Some(Answered::Failed(Trouble::Disconnected)), Some(sent_at), acked));
+    assert_eq!(first(&server), (Some(OutsideWriteResult::Failed(OutsideFailure::Disconnected)), Some(sent_at), acked));
     server.run(30 * SECOND);
     server.request(2, 1, lost);
     server.run(SECOND);
     let (answer, waits, _) = first(&server);
-    assert_eq!((answer, waits), (Some(Answered::Acknowledged(2)), None));
+    assert_eq!((answer, waits), (Some(OutsideWriteResult::Acknowledged(2)), None));
     let facts: Vec<String> = server.world.facts.iter().map(|entry| format!("{:?}", entry.fact)).collect();
     assert!(facts.iter().any(|fact| fact.starts_with("BatchRetried") && fact.contains("NetworkException")), "it sent the same batch again");
 
@@ -450,8 +457,8 @@ fn what_became_of_a_clients_requests_is_known() {
     let node = server.world.client("checkout").expect("the client");
     let read = server.world.outside_client(node).and_then(|checkout| checkout.reads.get(&partition())).expect("it has read");
     assert_eq!(
-        (read.next, read.trouble),
-        (Some(3), Some(Trouble::GivenUp)),
+        (read.next, read.failure),
+        (Some(3), Some(OutsideFailure::GivenUp)),
         "a client closes the connection when it has waited long enough"
     );
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
@@ -460,25 +467,25 @@ fn what_became_of_a_clients_requests_is_known() {
 // Why: a client that has lost a connection may close its other connections before it retries. The timing is a race, and must not change the
 // cause that a test report gives.
 #[test]
-fn a_batch_that_comes_again_is_known_although_its_client_was_gone_in_between() {
+fn a_retry_is_recognized_even_if_the_client_disconnected_in_between() {
     let reasons = |closes_in_between: bool| {
-        let mut server = Server::new();
-        server.give("on Produce orders-0 lose response");
+        let mut server = TestServer::new();
+        server.apply_line("on Produce orders-0 lose response");
         server.connect(1, "checkout", 2);
         server.connect(2, "checkout", 1);
         server.request(2, 1, produce(-1, &["a"]));
         server.run(SECOND);
-        assert_eq!(server.told(), "2:closed");
+        assert_eq!(server.take_reply_summary(), "2:closed");
         if closes_in_between {
             server.close(1);
         }
         server.connect(3, "checkout", 1);
         server.request(3, 1, produce(-1, &["a"]));
         server.run(SECOND);
-        let lab = server.opened();
+        let lab = server.open_recording();
         let again = lab.all_facts().iter().rposition(|entry| matches!(entry.fact, Fact::Appended { .. })).expect("it is stored again");
-        let fact = |step: CauseStep| if let What::Fact(entry) = step.what { Some(entry.fact.clone()) } else { None };
-        why(&lab, &Question::Fact(again as u64)).into_iter().filter_map(fact).collect::<Vec<_>>()
+        let fact = |step: CauseStep| if let CauseKind::Fact(entry) = step.what { Some(entry.fact.clone()) } else { None };
+        why(&lab, &WhyTarget::Fact(again as u64)).into_iter().filter_map(fact).collect::<Vec<_>>()
     };
     let stayed = reasons(false);
     assert!(matches!(stayed[..], [Fact::FaultInjected { .. }, Fact::BatchRetried { .. }, Fact::Appended { .. }]), "{stayed:?}");
@@ -528,8 +535,8 @@ fn damaged_requests_in_a_recording_are_errors() {
 // in their requests, and a response may have room only for the first.
 #[test]
 fn no_partition_starves_when_a_response_is_full() {
-    let mut server = Server::new();
-    server.give("topic wide replicas=1/1/1");
+    let mut server = TestServer::new();
+    server.apply_line("topic wide replicas=1/1/1");
     server.run(SECOND);
     server.connect(1, "checkout", 1);
     let large = "x".repeat(600_000);
@@ -546,7 +553,7 @@ fn no_partition_starves_when_a_response_is_full() {
         let order = [first, (first + 1) % 3, (first + 2) % 3];
         server.request(1, 10 + first, fetch_all(&server, "wide", &order, 0));
         server.run(SECOND);
-        let Some(Reply::Response { response: Response::Fetch(read), .. }) = server.replies.pop() else { panic!("an answer") };
+        let Some(OutsideReply::Response { response: Response::Fetch(read), .. }) = server.replies.pop() else { panic!("an answer") };
         let full: Vec<i32> = read.iter().filter(|p| !p.batches.is_empty()).map(|p| p.partition.partition).collect();
         assert_eq!(full, [first], "in the order of the request");
     }
@@ -556,9 +563,10 @@ fn no_partition_starves_when_a_response_is_full() {
 #[test]
 fn the_clocks_of_clients_and_cluster_agree() {
     const START_MS: i64 = 1_766_448_000_000;
-    let mut server = Server::with(&format!("cluster brokers=3 seed=5 start={START_MS} latency=200us log.retention.check.interval.ms=1000"));
+    let mut server =
+        TestServer::with(&format!("cluster brokers=3 seed=5 start={START_MS} latency=200us log.retention.check.interval.ms=1000"));
     server.connect(1, "checkout", 1);
-    let ahead_ms = server.world.ahead_ms();
+    let ahead_ms = server.world.outside_clock_offset_ms();
     let now_ms = ahead_ms + server.world.now / MILLISECOND;
     assert!((START_MS..START_MS + 10_000).contains(&now_ms), "{now_ms}");
     let mut sent = batch(&["a=1", "b=2", "c=3"]);
@@ -567,17 +575,17 @@ fn the_clocks_of_clients_and_cluster_agree() {
     seal(&mut sent);
     let mut request = produce_to("orders", -1, sent.clone());
     if let Request::Produce { batches, .. } = &mut request {
-        batches[0].1 = RecordBatch::sent(sent.clone().into(), ahead_ms).expect("a batch");
+        batches[0].1 = RecordBatch::from_bytes(sent.clone().into(), ahead_ms).expect("a batch");
     }
     server.request(1, 1, request);
     server.run(2 * MILLISECOND);
-    assert_eq!(server.told(), "1:1", "with 0.2 ms between brokers, acks=all takes less than 2 ms");
+    assert_eq!(server.take_reply_summary(), "1:1", "with 0.2 ms between brokers, acks=all takes less than 2 ms");
     server.run(60 * SECOND);
     let log = server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
     assert_eq!(log.start_offset(), 0, "the records are new, so they stay");
-    assert_eq!(log.first_since(0, now_ms + 1 - ahead_ms), Some((1, now_ms + 1 - ahead_ms)));
+    assert_eq!(log.find_by_timestamp(0, now_ms + 1 - ahead_ms), Some((1, now_ms + 1 - ahead_ms)));
     assert_eq!(
-        log.youngest(log.end_offset()),
+        log.find_max_timestamp(log.end_offset()),
         Some((2, now_ms + 2 - ahead_ms, log.latest_epoch())),
         "the max-timestamp lookup of Kafka's tools"
     );
@@ -590,7 +598,7 @@ fn the_clocks_of_clients_and_cluster_agree() {
 #[test]
 fn a_million_records_take_less_than_100_kb() {
     const RECORDS: i64 = 3_400;
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     let value = "x".repeat(100);
     let sent = batch(&vec![value.as_str(); RECORDS as usize]);
@@ -609,8 +617,8 @@ fn a_million_records_take_less_than_100_kb() {
     let log = again.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
     assert_eq!(log.end_offset(), 300 * RECORDS);
     let batch = log.batches(0, 1).next().expect("a batch");
-    assert_eq!(batch.open(), Err(Closed::LeftOut));
-    server.forget();
+    assert_eq!(batch.decode(), Err(RecordsUnavailable::LeftOut));
+    server.truncate_recording();
     assert!(server.recording.len() < 20_000, "{} bytes", server.recording.len());
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
@@ -621,7 +629,7 @@ fn a_million_records_take_less_than_100_kb() {
 fn random_clients_and_faults_replay_to_the_byte() {
     for seed in 0..12 {
         let mut rng = Rng::stream(seed, "outside");
-        let mut server = Server::new();
+        let mut server = TestServer::new();
         // The pending requests of each connection.
         let mut open: BTreeMap<u64, Vec<i32>> = BTreeMap::new();
         let (mut connections, mut answered) = (0, 0);
@@ -649,32 +657,34 @@ fn random_clients_and_faults_replay_to_the_byte() {
                         2 => "power-loss",
                         _ => "cut checkout",
                     };
-                    server.give(&format!("{fault} {broker}"));
+                    server.apply_line(&format!("{fault} {broker}"));
                 }
-                (4, _) => server.give("heal"),
+                (4, _) => server.apply_line("heal"),
                 (action, Some(connection)) => {
                     let request = match action {
                         5 => fetch(&server, 0),
                         6 => produce(1, &["x"]),
                         7 => produce(-1, &["y", "z"]),
-                        _ => ASK,
+                        _ => API_VERSIONS_REQUEST,
                     };
                     open.entry(connection).or_default().push(call);
                     server.request(connection, call, request);
                 }
             }
             if rng.ratio(1, 150) {
-                server.forget();
+                server.truncate_recording();
             }
             server.run(rng.up_to(300 * MILLISECOND));
             for reply in std::mem::take(&mut server.replies) {
                 match reply {
-                    Reply::Response { connection, call, .. } => {
+                    OutsideReply::Response { connection, call, .. } => {
                         let calls = open.get_mut(&connection).expect("an answer on an open connection");
                         assert_eq!(calls.remove(0), call, "seed {seed}: connection {connection} is answered in order");
                         answered += 1;
                     }
-                    Reply::Closed { connection } => assert!(open.remove(&connection).is_some(), "seed {seed}: {connection} closes once"),
+                    OutsideReply::Closed { connection } => {
+                        assert!(open.remove(&connection).is_some(), "seed {seed}: {connection} closes once")
+                    }
                 }
             }
         }

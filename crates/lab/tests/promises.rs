@@ -1,13 +1,13 @@
 //! Tests promises, the guarantees that a run is checked against. Users fail their builds on them, so a promise must be reported as broken
 //! exactly when it is violated.
 
-use crate::stock_clients::{Server, batch, fetch, produce, produce_to, seal};
+use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
 use kafka_lab::kafka::protocol::Request;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::review::Review;
 use kafka_lab::sim::{MILLISECOND, SECOND};
-use kafka_lab::world::account::Client;
-use kafka_lab::world::promise::Verdict;
+use kafka_lab::world::account::ReportedClient;
+use kafka_lab::world::promise::PromiseVerdict;
 
 /// Runs a scenario and evaluates its promises.
 fn review(scenario: &str) -> Review {
@@ -15,7 +15,7 @@ fn review(scenario: &str) -> Review {
 }
 
 /// Runs `scenario` with `promise` inserted after its `cluster` line, and returns the verdict.
-fn judged(promise: &str, scenario: &str) -> Verdict {
+fn verdict_for(promise: &str, scenario: &str) -> PromiseVerdict {
     let (cluster, rest) = scenario.split_once('\n').expect("a cluster");
     let mut verdicts = review(&format!("{cluster}\npromise {promise}\n{rest}")).verdicts;
     assert_eq!(verdicts.len(), 1);
@@ -32,11 +32,11 @@ fn acknowledged_records_that_are_lost_break_a_promise() {
              send p1 orders value=b\nwait 1s\nsend p1 orders value=c\nwait 10s\nheal\nwait 30s"
         )
     };
-    let broken = judged("nothing-lost", &scenario("1"));
+    let broken = verdict_for("nothing-lost", &scenario("1"));
     let worst = broken.worst.as_ref().expect("a record");
     assert_eq!((broken.is_kept, broken.records, worst.offset), (false, 2, 1), "{broken:?}");
     assert!(broken.fact().is_some());
-    let kept = judged("nothing-lost", &scenario("all"));
+    let kept = verdict_for("nothing-lost", &scenario("all"));
     assert_eq!((kept.is_kept, kept.records, kept.worst), (true, 3, None));
 }
 
@@ -50,15 +50,15 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
              cut 1 -> p1\nsend p1 orders value=b\nwait 1500ms\nheal\nwait 20s"
         )
     };
-    let broken = judged("stored-once", &scenario("false"));
+    let broken = verdict_for("stored-once", &scenario("false"));
     assert!(!broken.is_kept && broken.records > 0, "{broken:?}");
     assert!(broken.worst.as_ref().is_some_and(|worst| worst.offset > 1) && broken.fact().is_some(), "{broken:?}");
-    let kept = judged("stored-once", &scenario("true"));
+    let kept = verdict_for("stored-once", &scenario("true"));
     assert!(kept.is_kept && kept.records > 0, "it was sent again, and stored once: {kept:?}");
 }
 
 #[test]
-fn the_order_of_a_key_is_followed() {
+fn reordered_records_of_a_key_break_a_promise() {
     // Why: a newly elected leader can reject the first of several in-flight requests, accept the second, and then accept the retry of the
     // first.
     let scenario = |in_flight: u32| {
@@ -69,13 +69,13 @@ fn the_order_of_a_key_is_followed() {
              send p1 orders key=apple value=paid\nwait 5s"
         )
     };
-    let (broken, kept) = (judged("key-order", &scenario(5)), judged("key-order", &scenario(1)));
+    let (broken, kept) = (verdict_for("key-order", &scenario(5)), verdict_for("key-order", &scenario(1)));
     assert!(!broken.is_kept && broken.at().is_some(), "{broken:?}");
     assert!(kept.is_kept, "{kept:?}");
 }
 
 #[test]
-fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
+fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
     // Why: "paid" without "created" is not reordered, but still wrong. However, a record that timed out may have been stored anyway.
     let scenario = |fault: &str, key: &str, apart: &str| {
         format!(
@@ -85,12 +85,12 @@ fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
         )
     };
     let refused = "error NOT_ENOUGH_REPLICAS";
-    let broken = judged("key-order", &scenario(refused, "apple", "10ms"));
+    let broken = verdict_for("key-order", &scenario(refused, "apple", "10ms"));
     assert!(!broken.is_kept && broken.has_holes && broken.fact().is_some(), "{broken:?}");
     assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
-    assert!(judged("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
-    assert!(judged("key-order", &scenario(refused, "apple", "1s")).is_kept, "the failure was reported before the next send");
-    assert!(judged("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
+    assert!(verdict_for("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
+    assert!(verdict_for("key-order", &scenario(refused, "apple", "1s")).is_kept, "the failure was reported before the next send");
+    assert!(verdict_for("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
 }
 
 #[test]
@@ -103,10 +103,10 @@ fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
              producer p1 acks=0\nconsumer c1 assign=orders-0\nwait 2s\nstop 2\nsend p1 orders value=a\nwait 2s\nkill 1\nwait 5s\nstart 2\nwait 5s"
         )
     };
-    let broken = judged("nothing-read-lost", &scenario(true));
+    let broken = verdict_for("nothing-read-lost", &scenario(true));
     assert!(!broken.is_kept && broken.records == 1 && broken.fact().is_some(), "{broken:?}");
-    assert!(judged("nothing-lost", &scenario(true)).is_kept);
-    assert!(judged("nothing-read-lost", &scenario(false)).is_kept);
+    assert!(verdict_for("nothing-lost", &scenario(true)).is_kept);
+    assert!(verdict_for("nothing-read-lost", &scenario(false)).is_kept);
 }
 
 #[test]
@@ -114,30 +114,30 @@ fn records_have_to_be_read_in_time() {
     // Why: a consumer that is cut off keeps its partitions until its session expires, and the first symptom is that records are read late.
     let scenario = "cluster brokers=3 seed=5\ntopic orders partitions=2 replication=3\nproducer p1\nconsumer c1 topics=orders group=g
          consumer c2 topics=orders group=g\nwait 8s\nrate p1 orders 5/s key=a,b,c,d\nwait 5s\ncut 1 c2\ncut 2 c2\ncut 3 c2\nwait 70s\n";
-    let broken = judged("read-within 20s", scenario);
+    let broken = verdict_for("read-within 20s", scenario);
     let worst = broken.worst.clone().expect("the longest wait");
-    assert!(!broken.is_kept && (40..60).contains(&(worst.lasts() / SECOND)), "{broken:?}");
-    assert_eq!(worst.reader, Some(Client::Group("g".into())));
+    assert!(!broken.is_kept && (40..60).contains(&(worst.duration() / SECOND)), "{broken:?}");
+    assert_eq!(worst.reader, Some(ReportedClient::Group("g".into())));
     assert!(worst.from < worst.at() && worst.at() < worst.to, "while it waits");
-    assert!(judged("read-within 60s", scenario).is_kept);
+    assert!(verdict_for("read-within 60s", scenario).is_kept);
     // Records that are still unread at the end of the run count as late.
     let frozen = scenario.replace("wait 70s\n", "freeze c1\nfreeze c2\nwait 30s\n");
-    assert!(!judged("read-within 20s", &frozen).is_kept);
+    assert!(!verdict_for("read-within 20s", &frozen).is_kept);
     // A group that has read everything and then closes is not expected to read later records.
     let closed =
         scenario.replace("cut 1 c2\ncut 2 c2\ncut 3 c2\n", "rate p1 off\nwait 2s\nclose c1\nclose c2\nwait 1s\nrate p1 orders 5/s\n");
-    assert!(judged("read-within 20s", &closed).is_kept);
+    assert!(verdict_for("read-within 20s", &closed).is_kept);
 }
 
 #[test]
 fn partitions_have_to_be_back_in_time() {
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1\nwait 3s\nkill 1\nwait 30s\nstart 1\nwait 10s";
-    let broken = judged("online-within 10s", scenario);
+    let broken = verdict_for("online-within 10s", scenario);
     let worst = broken.worst.clone().expect("the time without a leader");
     // The controller notices after nine seconds.
-    assert!(!broken.is_kept && (15..30).contains(&(worst.lasts() / SECOND)), "{broken:?}");
-    assert!(judged("online-within 30s", scenario).is_kept);
-    assert!(!judged("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "the partition still has no leader at the end");
+    assert!(!broken.is_kept && (15..30).contains(&(worst.duration() / SECOND)), "{broken:?}");
+    assert!(verdict_for("online-within 30s", scenario).is_kept);
+    assert!(!verdict_for("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "the partition still has no leader at the end");
 }
 
 #[test]
@@ -146,24 +146,24 @@ fn work_that_is_done_twice_breaks_a_promise() {
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3\nproducer p1
          consumer c1 topics=orders group=g session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=60000
          wait 8s\nproduce p1 orders value=a count=3\nwait 1s\nkill c1\nconsumer c2 topics=orders group=g auto.offset.reset=earliest\nwait 20s";
-    let broken = judged("read-once", scenario);
+    let broken = verdict_for("read-once", scenario);
     let again = broken.again.clone().expect("the records that were read again");
     assert_eq!((broken.is_kept, broken.records, again.first, again.last), (false, 3, 0, 2), "{broken:?}");
-    assert!(judged("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).is_kept);
+    assert!(verdict_for("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).is_kept);
 }
 
 #[test]
-fn a_promise_can_be_any_answer() {
+fn a_promise_can_match_the_output_of_a_command() {
     // Why: users must be able to express application-specific guarantees in the scenario language.
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3/2,3,1\nwait 1s";
     let promise = r#"describe topic orders answer="orders-0 leader=1 * isr=1,2,3\norders-1 * isr=1,2,3""#;
-    assert!(judged(promise, scenario).is_kept);
-    let broken = judged(promise, &format!("{scenario}\nkill 3\nwait 15s"));
+    assert!(verdict_for(promise, scenario).is_kept);
+    let broken = verdict_for(promise, &format!("{scenario}\nkill 3\nwait 15s"));
     assert!(!broken.is_kept && broken.answer.len() == 2, "{broken:?}");
 }
 
 #[test]
-fn a_run_without_promises_has_the_usual_ones() {
+fn a_run_without_promises_gets_the_default_promises() {
     let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a");
     let promises: Vec<String> = review.verdicts.iter().map(|verdict| verdict.promise.to_string()).collect();
     assert_eq!(promises, ["promise nothing-lost", "promise stored-once", "promise key-order"]);
@@ -171,7 +171,7 @@ fn a_run_without_promises_has_the_usual_ones() {
 }
 
 /// Builds a Produce request whose records have a timestamp `milliseconds` after the current time.
-fn at(server: &Server, records: &[&str], milliseconds: i64) -> Request {
+fn produce_with_timestamp(server: &TestServer, records: &[&str], milliseconds: i64) -> Request {
     let mut sent = batch(records);
     let created = (server.world.now / MILLISECOND + milliseconds).to_be_bytes();
     sent[27..35].copy_from_slice(&created);
@@ -181,48 +181,52 @@ fn at(server: &Server, records: &[&str], milliseconds: i64) -> Request {
 }
 
 #[test]
-fn what_stock_clients_send_again_is_found_in_the_log() {
+fn duplicates_from_stock_clients_are_detected() {
     // Why: a batch has no retry flag, and a recording has no record bytes to compare, so duplicates must be detected from the batch
     // headers.
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
-    let (first, second, third) = (at(&server, &["a=1"], 0), at(&server, &["a=2"], 1), at(&server, &["b=3"], 2));
+    let (first, second, third) = (
+        produce_with_timestamp(&server, &["a=1"], 0),
+        produce_with_timestamp(&server, &["a=2"], 1),
+        produce_with_timestamp(&server, &["b=3"], 2),
+    );
     // The responses are lost with the connection, and the client retries the first batch.
-    server.give("cut 1 -> checkout");
+    server.apply_line("cut 1 -> checkout");
     server.request(1, 1, first.clone());
     server.request(1, 2, second);
     server.run(SECOND);
     server.close(1);
-    server.give("heal");
+    server.apply_line("heal");
     server.connect(2, "checkout", 1);
     server.request(2, 1, first);
     server.run(SECOND);
     server.request(2, 2, third);
     server.run(SECOND);
-    let (live, opened) = (server.world.ledger.stored_again().count(), server.opened());
+    let (live, opened) = (server.world.ledger.stored_again().count(), server.open_recording());
     assert_eq!((live, opened.world().ledger.stored_again().count()), (1, 1), "the recording says the same");
     let review = opened.review();
     let broken: Vec<String> =
         review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();
     assert_eq!(broken, ["promise stored-once"]);
-    assert_eq!(review.report.all(|tally| tally.acknowledged), 2, "the other records were never acknowledged");
+    assert_eq!(review.report.total(|tally| tally.acknowledged), 2, "the other records were never acknowledged");
 }
 
 #[test]
-fn what_stock_clients_send_again_behind_later_records_breaks_the_order() {
+fn a_stock_clients_retry_after_later_records_breaks_key_order() {
     // Why: with several requests in flight, the first can fail while the second succeeds. If both have the same key, "shipped" is stored
     // before "paid".
     let run = |later: &str| {
-        let mut server = Server::new();
+        let mut server = TestServer::new();
         server.connect(1, "checkout", 1);
         server.connect(2, "checkout", 2);
-        let (first, second) = (at(&server, &["apple=paid"], 0), at(&server, &[later], 5));
+        let (first, second) = (produce_with_timestamp(&server, &["apple=paid"], 0), produce_with_timestamp(&server, &[later], 5));
         server.request(2, 1, first.clone());
         server.request(1, 1, second);
         server.run(SECOND);
         server.request(1, 2, first);
         server.run(SECOND);
-        server.opened().review()
+        server.open_recording().review()
     };
     let (broken, kept) = (run("apple=shipped"), run("lemon=shipped"));
     assert_eq!(broken.worst().map(|verdict| (verdict.promise.to_string(), verdict.records)), Some(("promise key-order".to_owned(), 1)));
@@ -230,31 +234,31 @@ fn what_stock_clients_send_again_behind_later_records_breaks_the_order() {
 }
 
 #[test]
-fn two_batches_of_the_same_millisecond_are_two_batches() {
+fn equal_batches_in_the_same_millisecond_are_not_duplicates() {
     // Why: under load, a client without idempotence sends many identical batches at once without any of them being a retry.
-    let mut server = Server::new();
+    let mut server = TestServer::new();
     server.connect(1, "load", 1);
     for call in 0..20 {
-        server.request(1, call, at(&server, &["x"], 0));
+        server.request(1, call, produce_with_timestamp(&server, &["x"], 0));
     }
     server.run(SECOND);
-    assert!(server.opened().review().is_passed());
+    assert!(server.open_recording().review().is_passed());
 }
 
 #[test]
-fn a_group_from_outside_that_reads_nothing_is_found_out() {
+fn a_stock_consumer_that_stops_fetching_is_detected() {
     // Why: users test for a worker that hangs before its first record, and such a worker reports no error itself.
-    let mut server = Server::new();
-    server.give("promise read-within 5s");
+    let mut server = TestServer::new();
+    server.apply_line("promise read-within 5s");
     server.connect(1, "worker", 1);
     server.request(1, 1, fetch(&server, 0));
     server.run(SECOND);
     server.connect(2, "checkout", 1);
     server.request(2, 1, produce(-1, &["a"]));
     server.run(3 * SECOND);
-    assert!(server.opened().review().is_passed());
+    assert!(server.open_recording().review().is_passed());
     server.run(17 * SECOND);
-    let review = server.opened().review();
+    let review = server.open_recording().review();
     let worst = review.worst().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");
-    assert_eq!((worst.offset, worst.lasts() / SECOND), (0, 20), "{review:?}");
+    assert_eq!((worst.offset, worst.duration() / SECOND), (0, 20), "{review:?}");
 }

@@ -9,23 +9,25 @@ use kafka_lab::sim::NodeId;
 use kafka_lab::world::World;
 use kafka_lab::world::check::Checker;
 use kafka_lab::world::command::Command;
-use kafka_lab::world::trace::Entry;
+use kafka_lab::world::trace::TraceEntry;
 
-struct Run {
+struct QuorumHarness {
     world: World,
     checker: Checker,
-    facts: Vec<Entry>,
+    facts: Vec<TraceEntry>,
 }
 
-impl Run {
-    fn new(seed: u64) -> Run {
-        let mut run = Run { world: World::new(), checker: Checker::new(), facts: Vec::new() };
-        run.give(&format!("cluster brokers=3 controllers=3 seed={seed} broker.session.timeout.ms=4000 broker.heartbeat.interval.ms=500"));
-        run.give("topic t replicas=1,2,3");
+impl QuorumHarness {
+    fn new(seed: u64) -> QuorumHarness {
+        let mut run = QuorumHarness { world: World::new(), checker: Checker::new(), facts: Vec::new() };
+        run.apply_line(&format!(
+            "cluster brokers=3 controllers=3 seed={seed} broker.session.timeout.ms=4000 broker.heartbeat.interval.ms=500"
+        ));
+        run.apply_line("topic t replicas=1,2,3");
         run
     }
 
-    fn give(&mut self, line: &str) -> Vec<String> {
+    fn apply_line(&mut self, line: &str) -> Vec<String> {
         let command = Command::parse_line(line).expect("a line").expect("a command");
         let id = self.world.apply(&command).unwrap_or_else(|e| panic!("{line}: {e}"));
         loop {
@@ -56,12 +58,12 @@ impl Run {
     fn until_active(&mut self) -> i64 {
         let began = self.world.now;
         while self.world.active_controller().is_none() {
-            self.give("wait 10ms");
+            self.apply_line("wait 10ms");
         }
         (self.world.now - began) / 1_000
     }
 
-    fn assert_agreed(&mut self) {
+    fn assert_voters_agree(&mut self) {
         let ends: Vec<i64> = self.world.controllers.values().map(|c| c.log().end_offset()).collect();
         assert!(ends.iter().all(|end| *end == ends[0]), "{ends:?}");
         let images: Vec<_> = self.world.controllers.values().map(|c| c.committed()).collect();
@@ -75,18 +77,18 @@ impl Run {
 #[test]
 fn a_returning_voter_does_not_disrupt_the_leader() {
     for seed in 1..6 {
-        let mut run = Run::new(seed);
+        let mut run = QuorumHarness::new(seed);
         let (active, epoch) = (run.active(), run.epoch());
         let lonely = run.others()[0];
         for other in run.world.controllers.keys().copied().filter(|id| *id != lonely).collect::<Vec<_>>() {
-            run.give(&format!("cut {lonely} {other}"));
+            run.apply_line(&format!("cut {lonely} {other}"));
         }
-        run.give("wait 60s");
+        run.apply_line("wait 60s");
         assert_eq!(run.world.controllers.get(&lonely).map(|c| c.quorum.epoch), Some(epoch), "it must not start an epoch of its own");
-        run.give("heal");
-        run.give("wait 60s");
+        run.apply_line("heal");
+        run.apply_line("wait 60s");
         assert_eq!((run.active(), run.epoch()), (active, epoch));
-        run.assert_agreed();
+        run.assert_voters_agree();
     }
 }
 
@@ -95,18 +97,18 @@ fn a_returning_voter_does_not_disrupt_the_leader() {
 fn an_isolated_leaders_decisions_take_no_effect() {
     let mut dropped = 0;
     for seed in 1..9 {
-        let mut run = Run::new(seed);
+        let mut run = QuorumHarness::new(seed);
         let (zombie, epoch) = (run.active(), run.epoch());
-        run.give(&format!("pause {zombie}"));
-        run.give("wait 10s");
+        run.apply_line(&format!("pause {zombie}"));
+        run.apply_line("wait 10s");
         assert!(run.active() != zombie && run.epoch() > epoch);
-        run.give("kill 1");
-        run.give("wait 10s");
+        run.apply_line("kill 1");
+        run.apply_line("wait 10s");
         // When the old leader resumes, all broker sessions look expired to it, so it fences brokers until it learns of the new leader.
-        run.give(&format!("resume {zombie}"));
-        run.give("wait 10s");
-        run.assert_agreed();
-        assert_eq!(run.give("describe brokers"), ["1 fenced", "2 active", "3 active"]);
+        run.apply_line(&format!("resume {zombie}"));
+        run.apply_line("wait 10s");
+        run.assert_voters_agree();
+        assert_eq!(run.apply_line("describe brokers"), ["1 fenced", "2 active", "3 active"]);
         dropped += run.facts.iter().filter(|e| matches!(e.fact, Fact::MetadataTruncated { .. })).count();
     }
     assert!(dropped > 0, "at least one old leader must have written records that were truncated");
@@ -115,15 +117,15 @@ fn an_isolated_leaders_decisions_take_no_effect() {
 // `KafkaRaftClient` resigns when a majority of the voters stops fetching, so that brokers look for another leader.
 #[test]
 fn a_leader_without_followers_resigns() {
-    let mut run = Run::new(3);
+    let mut run = QuorumHarness::new(3);
     let alone = run.active();
     for other in run.others() {
-        run.give(&format!("cut {alone} {other}"));
+        run.apply_line(&format!("cut {alone} {other}"));
     }
-    run.give("wait 4s");
+    run.apply_line("wait 4s");
     let role = run.world.controllers.get(&alone).map(|c| c.quorum.role);
     assert!(role.is_some_and(|r| r != QuorumRole::Leader), "{role:?}");
-    run.give("wait 4s");
+    run.apply_line("wait 4s");
     assert!(run.active() != alone);
     for broker in run.world.brokers.values() {
         assert_eq!(broker.quorum.leader, Some(run.active()), "broker {} must follow the new leader", broker.id);
@@ -134,15 +136,15 @@ fn a_leader_without_followers_resigns() {
 #[test]
 fn a_stopped_leader_is_replaced_quickly() {
     for seed in 1..6 {
-        let mut run = Run::new(seed);
+        let mut run = QuorumHarness::new(seed);
         let (stopped, epoch) = (run.active(), run.epoch());
-        run.give(&format!("stop {stopped}"));
+        run.apply_line(&format!("stop {stopped}"));
         let took = run.until_active();
         assert!(took < 1_000, "{took} ms");
         assert!(run.epoch() > epoch);
         assert!(!run.world.is_up(NodeId(stopped)));
-        let mut killed = Run::new(seed);
-        killed.give(&format!("kill {}", killed.active()));
+        let mut killed = QuorumHarness::new(seed);
+        killed.apply_line(&format!("kill {}", killed.active()));
         let took = killed.until_active();
         assert!((1_000..8_000).contains(&took), "a killed leader is replaced after a fetch timeout: {took} ms");
     }
@@ -151,39 +153,39 @@ fn a_stopped_leader_is_replaced_quickly() {
 // A leader must have every committed record. A voter that lags may vote, but must not win.
 #[test]
 fn a_voter_that_lags_is_not_elected() {
-    let mut run = Run::new(4);
+    let mut run = QuorumHarness::new(4);
     let others = run.others();
-    run.give(&format!("kill {}", others[0]));
-    run.give("topic u replicas=1,2,3");
-    run.give(&format!("kill {}", run.active()));
-    run.give(&format!("start {}", others[0]));
-    run.give("wait 20s");
+    run.apply_line(&format!("kill {}", others[0]));
+    run.apply_line("topic u replicas=1,2,3");
+    run.apply_line(&format!("kill {}", run.active()));
+    run.apply_line(&format!("start {}", others[0]));
+    run.apply_line("wait 20s");
     assert_eq!(run.active(), others[1]);
-    assert_eq!(run.give("describe topic u"), ["u-0 leader=1 leaderEpoch=0 partitionEpoch=0 replicas=1,2,3 isr=1,2,3"]);
+    assert_eq!(run.apply_line("describe topic u"), ["u-0 leader=1 leaderEpoch=0 partitionEpoch=0 replicas=1,2,3 isr=1,2,3"]);
 }
 
 // A broker shuts down if it can't register within `initial.broker.registration.timeout.ms`.
 #[test]
 fn a_broker_that_cannot_register_shuts_down() {
-    let mut run = Run::new(2);
+    let mut run = QuorumHarness::new(2);
     for id in run.others() {
-        run.give(&format!("kill {id}"));
+        run.apply_line(&format!("kill {id}"));
     }
-    run.give("kill 1");
-    run.give("start 1");
+    run.apply_line("kill 1");
+    run.apply_line("start 1");
     assert!(run.world.is_up(NodeId(1)));
-    run.give("wait 45s");
+    run.apply_line("wait 45s");
     assert!(!run.world.is_up(NodeId(1)));
     assert!(run.facts.iter().any(|e| matches!(e.fact, Fact::RegistrationTimedOut { broker: 1 })));
 }
 
 #[test]
 fn describe_quorum_shows_every_node() {
-    let mut run = Run::new(7);
+    let mut run = QuorumHarness::new(7);
     let (active, down) = (run.active(), run.others()[0]);
-    run.give(&format!("kill {down}"));
-    run.give("wait 2s");
-    let lines = run.give("describe quorum");
+    run.apply_line(&format!("kill {down}"));
+    run.apply_line("wait 2s");
+    let lines = run.apply_line("describe quorum");
     assert_eq!(lines.len(), 6);
     let (epoch, end) = (run.epoch(), run.world.controllers.get(&active).map_or(0, |c| c.log().end_offset()));
     assert!(lines.contains(&format!("{active} leader epoch={epoch} leader={active} end={end} hw={end}")), "{lines:?}");

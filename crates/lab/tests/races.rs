@@ -6,9 +6,9 @@ use kafka_lab::sim::rng::Rng;
 use std::path::PathBuf;
 
 /// The maximum number of seeds tried to reproduce all outcomes of one race.
-const RUNS: u64 = 200;
+const MAX_RUNS: u64 = 200;
 /// The possible pauses between commands, in milliseconds. On a real cluster, running a command takes time.
-const PAUSES: &[u64] = &[2, 5, 10, 20, 40, 80, 150];
+const PAUSES_MS: &[u64] = &[2, 5, 10, 20, 40, 80, 150];
 
 /// Returns the scenario with `uneven=on` and a random pause after each send and each fault.
 fn uneven(scenario: &str, seed: u64) -> String {
@@ -18,14 +18,14 @@ fn uneven(scenario: &str, seed: u64) -> String {
         text += line;
         text.push('\n');
         if ["send", "kill", "stop", "start", "pause", "resume", "cut", "heal"].contains(&line.split(' ').next().unwrap_or_default()) {
-            text += &format!("wait {}ms\n", PAUSES[rng.below(PAUSES.len() as u64) as usize]);
+            text += &format!("wait {}ms\n", PAUSES_MS[rng.below(PAUSES_MS.len() as u64) as usize]);
         }
     }
     text
 }
 
 /// Returns the output from the last `describe topic` on: the leaders, the ISRs and the contents of every log.
-fn end(text: &str) -> &str {
+fn final_state(text: &str) -> &str {
     text[text.rfind("describe topic").expect("a description at the end")..].trim()
 }
 
@@ -37,15 +37,15 @@ fn races_can_end_as_on_real_clusters() {
         let file = entry.expect("an entry").path();
         let text = std::fs::read_to_string(&file).expect("a race");
         let (scenario, outcomes) = text.split_once("\n==== ").expect("a scenario and its outcomes");
-        let mut missing: Vec<&str> = outcomes.split("\n==== ").map(end).collect();
-        for seed in 0..RUNS {
+        let mut missing: Vec<&str> = outcomes.split("\n==== ").map(final_state).collect();
+        for seed in 0..MAX_RUNS {
             if missing.is_empty() {
                 break;
             }
             let outcome = runner::run(&uneven(scenario, seed));
             let printed = outcome.script.expect("a scenario").print(&outcome.answers);
-            missing.retain(|wanted| *wanted != end(&printed));
+            missing.retain(|wanted| *wanted != final_state(&printed));
         }
-        assert!(missing.is_empty(), "{}: not in {RUNS} runs:\n{}", file.display(), missing.join("\n\n"));
+        assert!(missing.is_empty(), "{}: not in {MAX_RUNS} runs:\n{}", file.display(), missing.join("\n\n"));
     }
 }

@@ -8,7 +8,7 @@ use kafka_lab::sim::{NodeId, SECOND};
 use kafka_lab::world::World;
 
 /// Applies the routine's commands one after another, and calls `look` after each step. Returns the commands as text.
-fn give(player: &mut Player, mut routine: Routine, mut look: impl FnMut(&World)) -> Vec<String> {
+fn apply_routine(player: &mut Player, mut routine: Routine, mut look: impl FnMut(&World)) -> Vec<String> {
     let mut given = Vec::new();
     while let Some(command) = routine.next(player.lab.world()) {
         given.push(command.to_string());
@@ -32,7 +32,7 @@ fn a_rolling_restart_never_has_two_brokers_out_of_sync() {
         "cluster brokers=3\ntopic orders partitions=3 replication=3 min.insync.replicas=2\nproducer p1\nrate p1 orders 50/s\nwait 5s\n",
     );
     let routine = Routine::rolling_restart(player.lab.world(), &Vec::new());
-    let given = give(&mut player, routine, |world| {
+    let given = apply_routine(&mut player, routine, |world| {
         let topics = world.metadata().into_iter().flat_map(|image| image.topics.values());
         let smallest = topics.flat_map(|topic| &topic.partitions).map(|partition| partition.isr.len()).min();
         assert!(smallest >= Some(2), "an ISR has {smallest:?} replicas at {}", world.now);
@@ -47,7 +47,7 @@ fn a_static_configuration_restarts_its_broker_alone() {
     // Why: changing the rack of one broker once restarted the whole cluster and moved every broker to that rack.
     let mut player = run("cluster brokers=3\ntopic orders partitions=3 replication=3\nwait 5s\n");
     let configs: Configs = vec![("broker.rack".into(), "b".into())];
-    let given = give(&mut player, Routine::restart(2, &configs), |_| {});
+    let given = apply_routine(&mut player, Routine::restart(2, &configs), |_| {});
     assert_eq!(given, ["stop 2", "start 2 broker.rack=b"]);
     let racks = player.lab.world().metadata().expect("metadata").brokers.values().map(|broker| broker.rack.clone());
     assert_eq!(racks.collect::<Vec<_>>(), [None, Some("b".into()), None]);
@@ -59,7 +59,7 @@ fn a_rack_that_fails_comes_back() {
     // Why: "fail this rack for two minutes" includes the recovery, which must also happen in a link that is created during the outage.
     let mut player = run("cluster brokers=6 racks=a,b,c\ntopic orders partitions=6 replication=3\nwait 5s\n");
     let routine = Routine::rack_outage(player.lab.world(), "b", 120 * SECOND);
-    let given = give(&mut player, routine, |_| {});
+    let given = apply_routine(&mut player, routine, |_| {});
     assert_eq!(given, ["kill 2", "kill 5", "after 2m start 2", "after 2m start 5"]);
     let running = |player: &Player| (1..=6).filter(|id| player.lab.world().is_up(NodeId(*id))).collect::<Vec<_>>();
     let mut linked = link::open(&link::link(&player.lab, "", "")).expect("a link").player;

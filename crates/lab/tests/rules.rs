@@ -1,11 +1,11 @@
 //! Tests the rules of the core that the facts recorded from Kafka's classes don't cover.
 
-use kafka_lab::kafka::clients::consumer::assignor::{Assignment, Assignor, Subscriber, Topics, sticky};
+use kafka_lab::kafka::clients::consumer::assignor::{AssignmentByMember, Assignor, Subscriber, TopicRacks, sticky};
 use kafka_lab::kafka::clients::producer::partitioner::available_order;
 use kafka_lab::kafka::controller::partition_change::{
     self, ElectionRules, IsrProposal, broker_fenced, broker_unfenced, broker_unregistered, check_alter_partition,
 };
-use kafka_lab::kafka::controller::placement::{Chance, StripedReplicaPlacer, UsableBroker, check_manual_assignment};
+use kafka_lab::kafka::controller::placement::{RandomSource, StripedReplicaPlacer, UsableBroker, check_manual_assignment};
 use kafka_lab::kafka::controller::reassignment;
 use kafka_lab::kafka::errors::ErrorCode;
 use kafka_lab::kafka::log::producer_state::{AppendCheck, ProducerStates};
@@ -17,9 +17,9 @@ use kafka_lab::sim::rng::Rng;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-struct Draws(Rng);
+struct SeededRandom(Rng);
 
-impl Chance for Draws {
+impl RandomSource for SeededRandom {
     fn below(&mut self, n: u32) -> u32 {
         self.0.below(u64::from(n)) as u32
     }
@@ -176,7 +176,7 @@ fn manual_assignments_are_checked_as_kafka_checks_them() {
 #[test]
 fn every_cluster_gets_complete_placements() {
     // A placer that loses count after a shuffle would loop forever or return too few replicas.
-    let mut chance = Draws(Rng::stream(1, "placement"));
+    let mut chance = SeededRandom(Rng::stream(1, "placement"));
     for round in 0..300 {
         let count = 1 + chance.below(9) as i32;
         let brokers: Vec<UsableBroker> = (0..count)
@@ -203,7 +203,7 @@ fn every_assignor_gives_each_partition_once_and_becomes_stable() {
     let mut rng = Rng::stream(2, "assignors");
     let names = ["alpha", "beta", "gamma", "delta"];
     for round in 0..400 {
-        let topics: Topics = (0..1 + rng.below(4))
+        let topics: TopicRacks = (0..1 + rng.below(4))
             .map(|i| {
                 let racks = |rng: &mut Rng| (0..rng.below(3)).map(|_| Rc::from(["x", "y", "z"][rng.below(3) as usize])).collect();
                 (Topic::from(names[i as usize]), (0..1 + rng.below(7)).map(|_| racks(&mut rng)).collect())
@@ -243,7 +243,7 @@ fn every_assignor_gives_each_partition_once_and_becomes_stable() {
             }
         }
         for assignor in [Assignor::Sticky, Assignor::CooperativeSticky] {
-            let mut last = Assignment::default();
+            let mut last = AssignmentByMember::default();
             for generation in 10..14 {
                 last = assignor.assign(&topics, &members);
                 for member in &mut members {
@@ -291,7 +291,7 @@ fn profiles_differ_as_kafkas_versions_did() {
 }
 
 #[test]
-fn an_empty_key_is_none_to_librdkafkas_default() {
+fn librdkafkas_default_partitioner_treats_an_empty_key_as_no_key() {
     // Why: Java's partitioner sends all records with an empty key to one partition. A user who migrates a producer must see that librdkafka
     // spread them.
     let partitions = |partitioner: &str, key: &str| {
@@ -308,7 +308,7 @@ fn an_empty_key_is_none_to_librdkafkas_default() {
 }
 
 #[test]
-fn subscriptions_and_assignments_are_the_bytes_of_kafkas_own_consumers() {
+fn subscriptions_and_assignments_are_encoded_as_in_kafka() {
     // Why: a simulated consumer and a stock one can be in the same group, and either may lead it. The bytes are from `ConsumerProtocol` and
     // `StickyAssignor` of Kafka 4.4.0.
     let bytes = |hex: &str| (0..hex.len() / 2).map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap()).collect::<Vec<u8>>();

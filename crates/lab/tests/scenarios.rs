@@ -1,7 +1,7 @@
 //! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. `SCENARIO_DIR` selects another
 //! folder.
 
-use kafka_lab::lab::runner::{self, Runner, Target};
+use kafka_lab::lab::runner::{self, Runner, ScenarioTarget};
 use kafka_lab::sim::Micros;
 use kafka_lab::world::World;
 use kafka_lab::world::apply::{CommandId, Refusal};
@@ -30,13 +30,13 @@ fn recorded() -> Vec<PathBuf> {
 }
 
 /// A world whose invariants are checked after every step.
-struct Checked {
+struct CheckedWorld {
     world: World,
     checker: Checker,
     broken: Option<String>,
 }
 
-impl Target for Checked {
+impl ScenarioTarget for CheckedWorld {
     fn world(&self) -> &World {
         &self.world
     }
@@ -62,13 +62,13 @@ impl Target for Checked {
 }
 
 /// Runs a scenario. Describes the first mismatch in its output or the first violated invariant, or returns `None` if there is neither.
-fn differs(text: &str) -> Option<String> {
+fn first_mismatch(text: &str) -> Option<String> {
     let script = match Script::parse(text) {
         Ok(script) => script,
         Err(ScenarioError { line, cause: why }) => return Some(format!("line {line}: {why}")),
     };
-    let checked = Checked { world: World::new(), checker: Checker::new(), broken: None };
-    let mut runner = Runner::new(checked, runner::STEPS);
+    let checked = CheckedWorld { world: World::new(), checker: Checker::new(), broken: None };
+    let mut runner = Runner::new(checked, runner::DEFAULT_STEP_BUDGET);
     let stopped = runner.run(&script).err();
     for (step, answer) in script.steps.iter().zip(&runner.answers) {
         let expected = step.expected.clone().unwrap_or_default();
@@ -92,7 +92,7 @@ fn recorded_scenarios_hold() {
             continue;
         }
         let text = std::fs::read_to_string(file).expect("a scenario");
-        match differs(&text) {
+        match first_mismatch(&text) {
             None => held += 1,
             Some(why) => wrong.push(format!("{name}: {why}")),
         }
@@ -111,7 +111,7 @@ fn own_scenarios_hold() {
         for file in files {
             let text = std::fs::read_to_string(&file).expect("a scenario");
             assert!(text.starts_with("# "), "{} must begin with a comment that says why it exists", file.display());
-            assert_eq!(differs(&text), None, "{}", file.display());
+            assert_eq!(first_mismatch(&text), None, "{}", file.display());
         }
     }
 }
@@ -128,7 +128,7 @@ fn quorum_scenarios_hold_whichever_controller_is_active() {
         }
         for seed in 1..=8 {
             let seeded = text.replacen("\ncluster ", &format!("\ncluster seed={seed} "), 1);
-            assert_eq!(differs(&seeded), None, "{} with seed {seed}", file.display());
+            assert_eq!(first_mismatch(&seeded), None, "{} with seed {seed}", file.display());
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Tests parsing, running and printing scenario files. Printing updates the command output and leaves the rest of the file unchanged.
 
 use kafka_lab::kafka::record::is_internal;
-use kafka_lab::lab::draft::{Draft, DraftTopic};
+use kafka_lab::lab::draft::{ClusterDraft, DraftTopic};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run_within;
 use kafka_lab::world::command::When;
@@ -14,7 +14,7 @@ fn lines(text: &[&str]) -> Vec<String> {
 
 // Recorded output has a `*` where two runs of a real cluster differ.
 #[test]
-fn a_star_stands_for_any_text_within_a_line() {
+fn a_star_matches_any_text_within_a_line() {
     let matches = |expected: &str, actual: &str| answer_matches(&lines(&[expected]), &lines(&[actual]));
     assert!(matches("t-0@*", "t-0@17"));
     assert!(matches("t-0 leader=* isr=1,* hw", "t-0 leader=1 isr=1,2 hw"));
@@ -54,7 +54,7 @@ fn an_empty_answer_is_kept() {
 
 // A misplaced separator must be an error, and must not turn the next command into expected output.
 #[test]
-fn says_which_line_cannot_be_read() {
+fn a_parse_error_names_its_line() {
     let error = Script::parse("cluster brokers=1\nproducre p1\n").expect_err("a typo");
     assert!(error.line == 2 && error.to_string().ends_with("Did you mean \"producer\"?"), "{error}");
     let ScenarioError { line, .. } = Script::parse("----\n1 active\n").expect_err("an answer to nothing");
@@ -95,9 +95,9 @@ fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
     // Why: a user who fills in the form can't know which numbers are compatible, and has no scenario text to correct.
     let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
     let drafts = [
-        Draft::default(),
-        Draft { brokers: 1, racks: 9, controllers: 0, topics: vec![topic("orders"), topic("")], producers: 3, consumers: 1 },
-        Draft { topics: Vec::new(), ..Draft::default() },
+        ClusterDraft::default(),
+        ClusterDraft { brokers: 1, racks: 9, controllers: 0, topics: vec![topic("orders"), topic("")], producers: 3, consumers: 1 },
+        ClusterDraft { topics: Vec::new(), ..ClusterDraft::default() },
     ];
     for draft in drafts {
         let scenario = draft.scenario();
@@ -108,11 +108,11 @@ fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
 }
 
 #[test]
-fn a_typed_cluster_takes_the_place_of_the_one_before() {
+fn a_cluster_command_replaces_the_current_cluster() {
     // Why: the console, scripts and pasted text all go through `Player::line`, and must behave the same.
     let mut player = Player::open("cluster brokers=3\ntopic orders partitions=1\n").expect("a scenario");
-    player.line("# two brokers\ncluster brokers=2\ntopic small partitions=1\n").expect("a cluster");
+    player.execute_line("# two brokers\ncluster brokers=2\ntopic small partitions=1\n").expect("a cluster");
     assert_eq!(player.lab.world().brokers.len(), 2);
-    player.line("kill 2").expect("a command");
-    assert!(player.line("cluster brokers=many").is_err() && player.lab.world().brokers.len() == 2);
+    player.execute_line("kill 2").expect("a command");
+    assert!(player.execute_line("cluster brokers=many").is_err() && player.lab.world().brokers.len() == 2);
 }

@@ -2,16 +2,16 @@
 
 use kafka_lab::world::command::Command;
 use kafka_lab::world::grammar::COMMANDS;
-use kafka_lab::world::shell_scripts::{Block, Note, ShellScripts};
+use kafka_lab::world::shell_scripts::{ExportNote, ShellBlock, ShellScripts};
 
-fn blocks(lines: &[&str]) -> Vec<Block> {
+fn blocks(lines: &[&str]) -> Vec<ShellBlock> {
     let mut scripts = ShellScripts::default();
     lines.iter().filter_map(|line| scripts.block(0, &Command::parse(line).unwrap_or_else(|e| panic!("{line}: {e}")))).collect()
 }
 
-fn last(lines: &[&str]) -> (String, Note) {
+fn last_block(lines: &[&str]) -> (String, ExportNote) {
     let block = blocks(lines).pop().expect("a block");
-    (block.to_copy(), block.note)
+    (block.to_text(), block.note)
 }
 
 // Creating, configuring and reassigning were run against a real 4.1.1 cluster; the other options are spelled as in the scripts' `--help`.
@@ -43,7 +43,7 @@ fn scripts_use_kafkas_options() {
         ("describe group g", "bin/kafka-consumer-groups.sh --bootstrap-server $B --describe \\\n  --group g"),
     ];
     for (line, script) in cases {
-        assert_eq!(last(&[line]), (script.to_owned(), Note::None), "{line}");
+        assert_eq!(last_block(&[line]), (script.to_owned(), ExportNote::None), "{line}");
     }
 }
 
@@ -51,32 +51,32 @@ fn scripts_use_kafkas_options() {
 // preserved.
 #[test]
 fn a_record_keeps_its_key_value_and_configuration() {
-    let (text, _) = last(&["producer p1 acks=1", "produce p1 orders key=apple value=1"]);
+    let (text, _) = last_block(&["producer p1 acks=1", "produce p1 orders key=apple value=1"]);
     assert_eq!(
         text,
         "echo apple=1 | bin/kafka-console-producer.sh --bootstrap-server $B \\\n  --topic orders --producer-property acks=1 \\\n  --property parse.key=true --property key.separator=="
     );
-    let (text, _) = last(&["producer p1", "produce p1 orders key=a=b"]);
+    let (text, _) = last_block(&["producer p1", "produce p1 orders key=a=b"]);
     assert!(text.starts_with("echo a=b:NULL | ") && text.contains("key.separator=:") && text.contains("null.marker=NULL"), "{text}");
-    let (text, _) = last(&["producer p1", "produce p1 orders value=\"it's\""]);
+    let (text, _) = last_block(&["producer p1", "produce p1 orders value=\"it's\""]);
     assert!(text.starts_with("echo 'it'\\''s' | "), "{text}");
-    let (text, note) = last(&["producer p1", "produce p1 orders partition=2 value=1"]);
-    assert_eq!((text.as_str(), note), ("produce p1 orders partition=2 value=1", Note::Nothing), "no script can choose a partition");
+    let (text, note) = last_block(&["producer p1", "produce p1 orders partition=2 value=1"]);
+    assert_eq!((text.as_str(), note), ("produce p1 orders partition=2 value=1", ExportNote::Nothing), "no script can choose a partition");
 }
 
 // Values that only the user knows must be marked, because a script that looks complete but isn't would do harm.
 #[test]
 fn commands_without_a_script_say_so() {
     let block = blocks(&["kill 1"]).remove(0);
-    assert_eq!((block.to_copy().as_str(), &block.note), ("kill -9 PID", &Note::OnHost("1".into())));
-    assert!(block.text.iter().any(|piece| piece.to_fill && piece.text == "PID"));
-    assert_eq!(last(&["pause 2"]).0, "kill -STOP PID");
-    assert!(last(&["cut 1 2"]).0.contains("iptables -A INPUT -j DROP -s HOST_OF_1"));
-    let (healed, _) = last(&["cut 1 -> 2", "heal"]);
+    assert_eq!((block.to_text().as_str(), &block.note), ("kill -9 PID", &ExportNote::OnHost("1".into())));
+    assert!(block.text.iter().any(|piece| piece.is_placeholder && piece.text == "PID"));
+    assert_eq!(last_block(&["pause 2"]).0, "kill -STOP PID");
+    assert!(last_block(&["cut 1 2"]).0.contains("iptables -A INPUT -j DROP -s HOST_OF_1"));
+    let (healed, _) = last_block(&["cut 1 -> 2", "heal"]);
     assert_eq!(healed, "sudo iptables -D INPUT -j DROP -s HOST_OF_1  # on the host of 2", "only the cut direction is healed");
     assert!(blocks(&["heal"]).is_empty(), "nothing was cut");
     for line in ["begin p1", "disk 1 latency=50ms", "fail 1 orders-0", "power-loss 1 keep=orders-0:3"] {
-        assert_eq!(last(&[line]), (line.to_owned(), Note::Nothing));
+        assert_eq!(last_block(&[line]), (line.to_owned(), ExportNote::Nothing));
     }
     assert!(blocks(&["wait 5s", "producer p1", "await p1", "read c1"]).is_empty());
 }
@@ -138,7 +138,7 @@ fn every_command_has_a_block() {
     }
     let blocks = blocks(&tried);
     assert_eq!(blocks.len(), tried.len());
-    assert!(blocks.iter().all(|block| !block.to_copy().is_empty() && block.to_copy().lines().all(|line| !line.is_empty())));
-    assert!(blocks[0].to_copy().contains("node.id=8 broker.rack=b"), "{}", blocks[0].to_copy());
-    assert!(blocks.iter().any(|block| block.to_copy().contains("--include 'a|b\\.c' --group g")));
+    assert!(blocks.iter().all(|block| !block.to_text().is_empty() && block.to_text().lines().all(|line| !line.is_empty())));
+    assert!(blocks[0].to_text().contains("node.id=8 broker.rack=b"), "{}", blocks[0].to_text());
+    assert!(blocks.iter().any(|block| block.to_text().contains("--include 'a|b\\.c' --group g")));
 }

@@ -1,7 +1,7 @@
 //! A test driver that sends the requests of stock clients to a world, as the server does.
 
 use kafka_lab::kafka::protocol::{FetchPartition, FetchRequest, Inquiry, Isolation, Request};
-use kafka_lab::kafka::record::format::HEADER;
+use kafka_lab::kafka::record::format::HEADER_BYTES;
 use kafka_lab::kafka::record::{Record, RecordBatch, TopicPartition};
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;
@@ -9,39 +9,39 @@ use kafka_lab::lab::runner::run;
 use kafka_lab::sim::{MILLISECOND, Micros, SECOND, SortedMap};
 use kafka_lab::world::command::{Command, Outside};
 use kafka_lab::world::store::pack;
-use kafka_lab::world::{Reply, World};
+use kafka_lab::world::{OutsideReply, World};
 use std::rc::Rc;
 
 /// A test double for the server that stock clients connect to. Applies their requests immediately and collects the replies.
-pub(crate) struct Server {
+pub(crate) struct TestServer {
     pub(crate) world: World,
     /// The run so far, as scenario text.
     pub(crate) recording: String,
-    pub(crate) replies: Vec<Reply>,
+    pub(crate) replies: Vec<OutsideReply>,
 }
 
-impl Server {
+impl TestServer {
     /// Creates a cluster with the topic `orders`, in which broker 1 leads partition 0.
-    pub(crate) fn new() -> Server {
-        Server::with("cluster brokers=3 seed=5")
+    pub(crate) fn new() -> TestServer {
+        TestServer::with("cluster brokers=3 seed=5")
     }
 
-    pub(crate) fn with(cluster: &str) -> Server {
-        let mut server = Server { world: World::new(), recording: String::new(), replies: Vec::new() };
-        server.give(cluster);
+    pub(crate) fn with(cluster: &str) -> TestServer {
+        let mut server = TestServer { world: World::new(), recording: String::new(), replies: Vec::new() };
+        server.apply_line(cluster);
         server.run(3 * SECOND);
-        server.give("topic orders replicas=1,2,3/2,3,1 min.insync.replicas=2");
+        server.apply_line("topic orders replicas=1,2,3/2,3,1 min.insync.replicas=2");
         server.run(SECOND);
         server
     }
 
     pub(crate) fn apply(&mut self, command: Command) {
-        self.recording += &format!("{} {}\n", self.world.when(), self.world.recorded(&command));
+        self.recording += &format!("{} {}\n", self.world.when(), self.world.for_recording(&command));
         self.world.apply(&command).expect("a valid command");
         self.replies.extend(self.world.take_replies());
     }
 
-    pub(crate) fn give(&mut self, line: &str) {
+    pub(crate) fn apply_line(&mut self, line: &str) {
         self.apply(Command::parse(line).expect("a line that parses"));
     }
 
@@ -68,21 +68,21 @@ impl Server {
 
     /// Takes the replies since the last call, as text: `7:1` is a response to request 1 on connection 7, and `7:closed` is the closing of
     /// connection 7.
-    pub(crate) fn told(&mut self) -> String {
-        let one = |reply: Reply| match reply {
-            Reply::Response { connection, call, .. } => format!("{connection}:{call}"),
-            Reply::Closed { connection } => format!("{connection}:closed"),
+    pub(crate) fn take_reply_summary(&mut self) -> String {
+        let one = |reply: OutsideReply| match reply {
+            OutsideReply::Response { connection, call, .. } => format!("{connection}:{call}"),
+            OutsideReply::Closed { connection } => format!("{connection}:closed"),
         };
         self.replies.drain(..).map(one).collect::<Vec<_>>().join(" ")
     }
 
     /// Opens the recording in a `Lab`, as a recipient of the recording would.
-    pub(crate) fn opened(&self) -> Lab {
+    pub(crate) fn open_recording(&self) -> Lab {
         Player::open(&format!("{}{}\n", self.recording, self.world.when())).expect("a run that reaches its end").lab
     }
 
     /// Discards the history, so that the recording begins with a snapshot of the current world.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn truncate_recording(&mut self) {
         self.world.drain_facts();
         self.recording = format!("world {}\n", pack(&self.world.store()));
     }
@@ -113,7 +113,7 @@ pub(crate) fn batch(records: &[&str]) -> Vec<u8> {
 
 /// Compresses the records of an encoded batch, and sets its codec attribute.
 pub(crate) fn compressed(mut batch: Vec<u8>, codec: u8, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Vec<u8> {
-    let records = compress(&batch.split_off(HEADER));
+    let records = compress(&batch.split_off(HEADER_BYTES));
     batch.extend(records);
     batch[22] |= codec;
     seal(&mut batch);
@@ -139,15 +139,18 @@ pub(crate) fn produce_to(topic: &str, acks: i16, batch: Vec<u8>) -> Request {
         acks,
         timeout: 30 * SECOND,
         topic_ids: SortedMap::new(),
-        batches: vec![(TopicPartition::new(&topic.into(), 0), RecordBatch::sent(batch.into(), 0).expect("a batch as clients send it"))],
+        batches: vec![(
+            TopicPartition::new(&topic.into(), 0),
+            RecordBatch::from_bytes(batch.into(), 0).expect("a batch as clients send it"),
+        )],
     }
 }
 
-pub(crate) fn fetch(server: &Server, offset: i64) -> Request {
+pub(crate) fn fetch(server: &TestServer, offset: i64) -> Request {
     fetch_all(server, "orders", &[0], offset)
 }
 
-pub(crate) fn fetch_all(server: &Server, topic: &str, partitions: &[i32], offset: i64) -> Request {
+pub(crate) fn fetch_all(server: &TestServer, topic: &str, partitions: &[i32], offset: i64) -> Request {
     let topic_id = server.world.metadata().expect("metadata").topics.get(topic).expect("the topic").id;
     let asked = |partition: &i32| FetchPartition {
         partition: TopicPartition::new(&topic.into(), *partition),
@@ -179,4 +182,4 @@ pub(crate) fn log(world: &mut World, topic: &str) -> String {
     lines[0].split_once('|').expect("records").1.trim().to_owned()
 }
 
-pub(crate) const ASK: Request = Request::Inquiry(Inquiry::ApiVersions);
+pub(crate) const API_VERSIONS_REQUEST: Request = Request::Inquiry(Inquiry::ApiVersions);

@@ -8,7 +8,7 @@ use kafka_lab::world::apply::Refusal;
 use kafka_lab::world::command::Command;
 use kafka_lab::world::error::LineError;
 use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::store::{Unreadable, pack};
+use kafka_lab::world::store::{LoadWorldError, pack};
 use kafka_lab::world::{World, canon};
 use std::fs;
 use std::path::Path;
@@ -38,7 +38,7 @@ fn stored() -> String {
     fs::read_to_string(file).expect("the file").trim_end().to_owned()
 }
 
-fn text(world: &World) -> String {
+fn world_command(world: &World) -> String {
     format!("world {}", pack(&world.store()))
 }
 
@@ -57,14 +57,14 @@ fn refused(text: &str) -> Refusal {
 
 // Why: a user who opens the last minutes of a run must see exactly what happened, including every fact and its cause.
 #[test]
-fn a_stored_world_goes_on_as_the_one_that_it_was() {
+fn a_restored_world_continues_like_the_original() {
     for seed in 0..12 {
         let mut storm = Storm::new(seed).unwrap_or_else(|why| panic!("{why}"));
         for steps in 1..4 {
             storm.inject_faults(steps * 1_500 + seed * 41).unwrap_or_else(|why| panic!("{why}"));
             let mut world = storm.world.clone();
             world.drain_facts();
-            let mut again = read(&text(&world));
+            let mut again = read(&world_command(&world));
             assert_eq!(again.state_hash(), world.state_hash(), "seed {seed}");
             assert!(again.store() == world.store(), "seed {seed}: the whole state is restored");
             for _ in 0..1_000 {
@@ -83,9 +83,9 @@ fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     let before = run(SCENARIO);
     assert_eq!(before.stopped, None);
     let began = before.world.now;
-    let mut player = Player::open(&format!("{}\n", text(&before.world))).expect("a run");
+    let mut player = Player::open(&format!("{}\n", world_command(&before.world))).expect("a run");
     player.lab.advance_to(began + 2 * SECOND, usize::MAX);
-    player.line("kill 1").expect("a command");
+    player.execute_line("kill 1").expect("a command");
     player.lab.advance_to(began + 60 * SECOND, usize::MAX);
     let end = canon::state(player.lab.world());
     player.lab.seek(began + SECOND);
@@ -107,21 +107,21 @@ fn a_damaged_world_is_refused() {
         let other = if whole.as_bytes()[at] == b'A' { "B" } else { "A" };
         let damaged = format!("{}{other}{}", &whole[..at], &whole[at + 1..]);
         assert!(matches!(refused(&damaged), Refusal::World(_)), "at {at}");
-        assert_eq!(refused(&whole[..at]), Refusal::World(Unreadable::Damaged), "cut at {at}");
+        assert_eq!(refused(&whole[..at]), Refusal::World(LoadWorldError::Damaged), "cut at {at}");
     }
-    assert_eq!(refused("world DATA"), Refusal::World(Unreadable::Damaged));
+    assert_eq!(refused("world DATA"), Refusal::World(LoadWorldError::Damaged));
     assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at(2)));
 }
 
 // Why: a world that was stored by a build with different state types must be rejected instead of being misread.
 #[test]
-fn the_version_of_stored_worlds_grows_with_their_types() {
+fn the_store_version_changes_with_the_state_types() {
     let mut world = World::new();
     let same = match world.apply(&Command::parse(&stored()).expect("a command")) {
-        Ok(_) => text(&world) == stored(),
+        Ok(_) => world_command(&world) == stored(),
         Err(_) => false,
     };
-    let new = text(&run(SCENARIO).world);
+    let new = world_command(&run(SCENARIO).world);
     assert!(
         same,
         "a type of the state has changed: increase VERSION in crates/lab/src/world/store.rs, then write this into tests/stored.txt:\n{new}"

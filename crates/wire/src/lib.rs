@@ -52,7 +52,7 @@ impl Request {
     /// # Errors
     /// Fails if the version is unsupported, or if the body is malformed or too large.
     pub fn decode(header: &RequestHeader, body: Bytes) -> Result<Self> {
-        Self::decode_body(header.api, &mut Reader::of(header.api, header.version, body)?)
+        Self::decode_body(header.api, &mut Reader::for_version(header.api, header.version, body)?)
     }
 
     /// Encodes the request as a frame, including the length prefix. `header.api` must match this request's API.
@@ -75,10 +75,10 @@ impl Response {
     /// # Errors
     /// Fails if the version is unsupported, the correlation id does not match, or the frame is malformed or too large.
     pub fn decode(request: &RequestHeader, frame: Bytes) -> Result<Self> {
-        let mut from = Reader::of(request.api, request.version, frame)?;
+        let mut from = Reader::for_version(request.api, request.version, frame)?;
         let correlation_id = i32::decode(&mut from)?;
         if correlation_id != request.correlation_id {
-            return Err(Error::Correlation(correlation_id));
+            return Err(Error::CorrelationIdMismatch(correlation_id));
         }
         if request.api != ApiKey::ApiVersions {
             from.skip_tags()?;

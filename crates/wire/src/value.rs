@@ -19,9 +19,9 @@ pub enum Error {
     /// The decoded arrays would use more than 64 MiB of memory.
     TooLarge,
     /// A field is null, but is not nullable in this version.
-    Null,
+    UnexpectedNull,
     /// The response's correlation id, given here, differs from the request's.
-    Correlation(i32),
+    CorrelationIdMismatch(i32),
 }
 
 impl fmt::Display for Error {
@@ -31,8 +31,8 @@ impl fmt::Display for Error {
             Error::UnsupportedVersion(version) => write!(f, "version {version} is not supported"),
             Error::Ends(TryGetError { requested, available }) => write!(f, "found {available} remaining bytes, expected {requested}"),
             Error::TooLarge => write!(f, "a list has too many elements"),
-            Error::Null => write!(f, "found null, expected a value"),
-            Error::Correlation(id) => write!(f, "the response's correlation id {id} does not match the request"),
+            Error::UnexpectedNull => write!(f, "found null, expected a value"),
+            Error::CorrelationIdMismatch(id) => write!(f, "the response's correlation id {id} does not match the request"),
         }
     }
 }
@@ -43,35 +43,35 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 /// The memory limit for a frame's decoded arrays. One byte in a frame can decode to a hundred in memory, and no real client needs a million
 /// elements.
-const MOST_MEMORY: usize = 64 << 20;
+const MAX_DECODED_BYTES: usize = 64 << 20;
 
 pub(crate) struct Reader {
     pub(crate) left: Bytes,
     /// How many more bytes the decoded arrays may allocate.
-    memory: usize,
+    memory_budget: usize,
     pub(crate) version: i16,
     pub(crate) flexible: bool,
 }
 
 impl Reader {
     pub(crate) fn new(left: Bytes) -> Self {
-        Reader { left, memory: MOST_MEMORY, version: 0, flexible: false }
+        Reader { left, memory_budget: MAX_DECODED_BYTES, version: 0, flexible: false }
     }
 
     /// Creates a reader for a message of this API and version. Fails if the version is unsupported.
-    pub(crate) fn of(api: ApiKey, version: i16, left: Bytes) -> Result<Self> {
+    pub(crate) fn for_version(api: ApiKey, version: i16, left: Bytes) -> Result<Self> {
         let is_supported = api.versions().contains(&version);
         let reader = Reader { version, flexible: api.is_flexible(version), ..Reader::new(left) };
         if is_supported { Ok(reader) } else { Err(Error::UnsupportedVersion(version)) }
     }
 
     fn take(&mut self, length: usize) -> Result<Bytes> {
-        self.check(length)?;
+        self.check_remaining(length)?;
         Ok(self.left.split_to(length))
     }
 
     /// Fails if fewer than `requested` bytes remain, so that no memory is allocated for a length past the end of the frame.
-    fn check(&self, requested: usize) -> Result<()> {
+    fn check_remaining(&self, requested: usize) -> Result<()> {
         let available = self.left.len();
         if requested > available { Err(Error::Ends(TryGetError { requested, available })) } else { Ok(()) }
     }
@@ -95,7 +95,7 @@ impl Reader {
             (false, true) => i16::decode(self)?.into(),
             (false, false) => i32::decode(self)?.into(),
         };
-        usize::try_from(length).ok().map(|length| self.check(length).map(|()| length)).transpose()
+        usize::try_from(length).ok().map(|length| self.check_remaining(length).map(|()| length)).transpose()
     }
 
     /// Calls `field` with the tag and a reader for each tagged field. The callback may ignore a field.
@@ -106,7 +106,7 @@ impl Reader {
             let left = self.take(length as usize)?;
             let mut inner = Reader { left, ..*self };
             field(tag, &mut inner)?;
-            self.memory = inner.memory;
+            self.memory_budget = inner.memory_budget;
         }
         Ok(())
     }
@@ -250,7 +250,7 @@ impl<T: Value> Sequence for Vec<T> {
     }
 
     fn decode_items(length: usize, from: &mut Reader) -> Result<Self> {
-        from.memory = from.memory.checked_sub(length * size_of::<T>()).ok_or(Error::TooLarge)?;
+        from.memory_budget = from.memory_budget.checked_sub(length * size_of::<T>()).ok_or(Error::TooLarge)?;
         (0..length).map(|_| T::decode(from)).collect()
     }
 
@@ -261,7 +261,7 @@ impl<T: Value> Sequence for Vec<T> {
 
 impl<T: Sequence> Value for T {
     fn decode(from: &mut Reader) -> Result<Self> {
-        Option::decode(from)?.ok_or(Error::Null)
+        Option::decode(from)?.ok_or(Error::UnexpectedNull)
     }
 
     fn encode(&self, to: &mut Writer) {

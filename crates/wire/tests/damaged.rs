@@ -11,9 +11,9 @@ use std::alloc::System;
 static MEMORY: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
 /// A deterministic pseudo-random number generator (xorshift64).
-struct Dice(u64);
+struct XorShift(u64);
 
-impl Dice {
+impl XorShift {
     fn below(&mut self, end: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -33,11 +33,11 @@ impl Dice {
 }
 
 #[test]
-fn a_frame_takes_no_more_memory_than_it_can_fill() {
+fn decoding_allocates_memory_in_proportion_to_the_frame_size() {
     // Why: frames are untrusted. Allocating for a bogus length would crash the process, and the cluster with it, for all clients.
     let frames = kafka::frames();
     let count = std::env::var("FRAMES").map_or(50_000, |count| count.parse().expect("a number"));
-    let (mut dice, mut accepted) = (Dice(42), 0);
+    let (mut dice, mut accepted) = (XorShift(42), 0);
     for _ in 0..count {
         let Frame { is_request, header, bytes } = &frames[dice.below(frames.len())];
         let mut bytes = bytes.to_vec();

@@ -20,7 +20,7 @@ fn rewrite(Frame { is_request, header, bytes }: &Frame, version: i16) -> Bytes {
 }
 
 #[test]
-fn frames_are_those_of_kafka() {
+fn frames_from_kafka_round_trip_byte_for_byte() {
     // Why: a single wrong byte makes a client drop the connection.
     let mut missing: BTreeSet<_> = ApiKey::ALL.iter().flat_map(|api| api.versions().map(|version| (*api, version))).collect();
     for frame in frames() {
@@ -44,7 +44,7 @@ fn any_message_can_be_written_in_any_version() {
 }
 
 #[test]
-fn what_follows_a_message_is_ignored() {
+fn trailing_bytes_are_ignored() {
     // Why: librdkafka sends three extra bytes with Metadata version 13.
     let request = Request::from(MetadataRequest::default());
     let mut frame = request.encode(&header(ApiKey::Metadata, 13)).split_off(4);
@@ -55,7 +55,7 @@ fn what_follows_a_message_is_ignored() {
 }
 
 #[test]
-fn a_newer_client_can_be_told_the_versions() {
+fn the_header_of_an_unsupported_version_is_decoded() {
     // Why: Kafka answers an ApiVersions request of an unknown version in version 0, and needs the correlation id to do so.
     let newer = header(ApiKey::ApiVersions, 99);
     let mut frame = Bytes::from(Request::from(MetadataRequest::default()).encode(&newer)).slice(4..);
@@ -64,7 +64,7 @@ fn a_newer_client_can_be_told_the_versions() {
 }
 
 #[test]
-fn a_name_that_is_no_text_is_accepted() {
+fn a_client_id_with_invalid_utf8_is_accepted() {
     // Why: Java replaces invalid UTF-8 instead of rejecting it.
     let mut frame = Bytes::from_static(b"\0\x03\0\0\0\0\0\x07\0\x02a\xff");
     let client_id = RequestHeader::decode(&mut frame).expect("a header").client_id;

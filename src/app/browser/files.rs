@@ -1,9 +1,9 @@
 //! Import and export: copies text to the clipboard, downloads it as a file, and opens a file as a run.
 
-use crate::app::act::{Act, Incident, Questions, Run};
+use crate::app::act::{Act, IncidentAct, QuestionAct, RunAct};
 use js_sys::Array;
 use kafka_playground::incident::{self, source::is_dump};
-use kafka_playground::question::{is_lesson, link_of};
+use kafka_playground::question::{is_lesson, lesson_link};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -44,11 +44,11 @@ pub(crate) fn open(file: File, on: Callback<Act>) {
         let name = name.strip_suffix(".txt").unwrap_or(&name);
         if is_dump(&text) {
             let files = vec![incident::File { path: file.name(), data: text.into_bytes() }];
-            return on.emit(Act::Incident(Incident::Read(name.into(), Rc::new(files))));
+            return on.emit(Act::Incident(IncidentAct::Read(name.into(), Rc::new(files))));
         }
         if is_lesson(&text) {
-            return on.emit(Act::Questions(Questions::Open(format!("{}/1", link_of(&text)).into())));
+            return on.emit(Act::Questions(QuestionAct::Open(format!("{}/1", lesson_link(&text)).into())));
         }
-        on.emit(Act::Run(Run::File(name.into(), text.into())));
+        on.emit(Act::Run(RunAct::File(name.into(), text.into())));
     });
 }

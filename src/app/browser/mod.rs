@@ -14,13 +14,13 @@ pub(crate) fn window_width() -> f64 {
 }
 
 /// Returns the value of a query parameter of the page's URL. A parameter without a value, such as `?embed`, yields an empty string.
-pub(crate) fn parameter(name: &str) -> Option<String> {
+pub(crate) fn query_parameter(name: &str) -> Option<String> {
     let query = web_sys::window()?.location().search().ok()?;
     let mut pairs = query.trim_start_matches('?').split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
     pairs.find(|(other, _)| *other == name).map(|(_, value)| value.to_owned())
 }
 
 /// Whether a media query matches.
-pub(crate) fn prefers(query: &str) -> bool {
+pub(crate) fn matches_media(query: &str) -> bool {
     web_sys::window().and_then(|w| w.match_media(query).ok().flatten()).is_some_and(|media| media.matches())
 }

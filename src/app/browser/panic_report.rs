@@ -3,74 +3,74 @@
 
 use crate::app::browser::storage;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::{Prefix, Recorded, scenario_of};
+use kafka_playground::lab::{CommandPrefix, RecordedCommand, scenario_of};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::world::command::When;
 use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
 /// How far the replay continues past the playhead. A frame lasts at most 100 ms, and playback runs at most 100 times as fast as real time.
-const BEYOND: Micros = 10 * SECOND;
+const REPLAY_EXTRA_DURATION: Micros = 10 * SECOND;
 /// A session storage key that is set from when a run is opened until the run has proved not to crash the program.
-const DOUBT: &str = "doubt";
+const SUSPECT_RUN_KEY: &str = "doubt";
 
 /// A copy of the run from before the current frame or action. The session itself can't be read after a panic, because the code that
 /// panicked has borrowed it.
 #[derive(Default)]
-struct Last {
-    commands: Vec<Recorded>,
+struct RunCopy {
+    commands: Vec<RecordedCommand>,
     in_turn: usize,
     playhead: When,
-    given: Option<String>,
+    pending_line: Option<String>,
 }
 
 thread_local! {
-    static LAST: RefCell<Last> = RefCell::default();
+    static LAST_RUN: RefCell<RunCopy> = RefCell::default();
     static IS_SHOWN: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Saves the commands and the playhead needed to replay the player's run.
 pub(crate) fn remember(player: &Player) {
     let commands = &player.lab.commands()[..player.lab.applied()];
-    LAST.with_borrow_mut(|last| {
+    LAST_RUN.with_borrow_mut(|last| {
         // Copy only the new commands: stock clients add hundreds per second.
         let known = last.commands.len().min(commands.len());
-        if !Prefix::of(&last.commands[..known]).begins(commands) {
+        if !CommandPrefix::of(&last.commands[..known]).is_prefix_of(commands) {
             last.commands.clear();
         }
         last.commands.truncate(known);
         last.commands.extend_from_slice(&commands[last.commands.len()..]);
-        last.in_turn = player.lab.in_turn();
+        last.in_turn = player.lab.sequential_len();
         last.playhead = player.lab.world().when();
-        last.given = None;
+        last.pending_line = None;
     });
 }
 
 /// Saves the command line that is about to be applied.
-pub(crate) fn about_to(line: &str) {
-    LAST.with_borrow_mut(|last| last.given = Some(line.to_owned()));
+pub(crate) fn remember_pending_line(line: &str) {
+    LAST_RUN.with_borrow_mut(|last| last.pending_line = Some(line.to_owned()));
 }
 
 /// Marks the current run as a possible cause of a crash. It should not be reopened automatically until [`clear_suspect`] is called.
-pub(crate) fn doubt() {
-    let _ = storage::tab().map(|tab| tab.set_item(DOUBT, "yes"));
+pub(crate) fn mark_suspect() {
+    let _ = storage::session_storage().map(|tab| tab.set_item(SUSPECT_RUN_KEY, "yes"));
 }
 
-pub(crate) fn is_doubted() -> bool {
-    storage::tab().is_some_and(|tab| tab.get_item(DOUBT).is_ok_and(|doubt| doubt.is_some()))
+pub(crate) fn is_suspect() -> bool {
+    storage::session_storage().is_some_and(|tab| tab.get_item(SUSPECT_RUN_KEY).is_ok_and(|doubt| doubt.is_some()))
 }
 
-pub(crate) fn trust() {
-    let _ = storage::tab().map(|tab| tab.remove_item(DOUBT));
+pub(crate) fn clear_suspect() {
+    let _ = storage::session_storage().map(|tab| tab.remove_item(SUSPECT_RUN_KEY));
 }
 
 /// Whether the program has panicked. Its state is unreliable from then on.
-pub(crate) fn is_here() -> bool {
+pub(crate) fn has_panicked() -> bool {
     IS_SHOWN.get()
 }
 
 /// Installs the hook that shows the panic report. Yew would otherwise install its own hook.
-pub(crate) fn watch() {
+pub(crate) fn install_hook() {
     yew::set_custom_panic_hook(Box::new(|panic| {
         let panic = panic.to_string();
         web_sys::console::error_1(&panic.as_str().into());
@@ -80,11 +80,11 @@ pub(crate) fn watch() {
 
 /// Returns the scenario that leads to the panic, as far as it was saved.
 fn replay() -> String {
-    LAST.with(|last| {
+    LAST_RUN.with(|last| {
         let Ok(last) = last.try_borrow() else { return String::new() };
         let script = scenario_of(&last.commands, last.in_turn);
-        let given = last.given.as_ref().map(|line| format!("{} {line}\n", last.playhead)).unwrap_or_default();
-        format!("{script}{given}{}\n", When { at: last.playhead.at + BEYOND, steps: None })
+        let given = last.pending_line.as_ref().map(|line| format!("{} {line}\n", last.playhead)).unwrap_or_default();
+        format!("{script}{given}{}\n", When { at: last.playhead.at + REPLAY_EXTRA_DURATION, steps: None })
     })
 }
 
@@ -94,7 +94,7 @@ pub fn trouble(why: &str) {
     if IS_SHOWN.replace(true) {
         return;
     }
-    doubt();
+    mark_suspect();
     let Some(document) = web_sys::window().and_then(|w| w.document()) else { return };
     let comment: String = why.lines().map(|line| format!("# {line}\n")).collect();
     if let Some(place) = document.get_element_by_id("trouble") {

@@ -23,7 +23,7 @@ pub(crate) fn is_on(name: &str, default: bool) -> bool {
 }
 
 /// Stores a boolean and returns it.
-pub(crate) fn switch(name: &str, is_on: bool) -> bool {
+pub(crate) fn set_flag(name: &str, is_on: bool) -> bool {
     _ = set(name, if is_on { "on" } else { "off" });
     is_on
 }
@@ -35,7 +35,7 @@ pub(crate) fn remove(name: &str) {
 }
 
 /// Reads all values whose keys start with `prefix`, skipping those that fail to deserialize.
-pub(crate) fn all<T: DeserializeOwned>(prefix: &str) -> Vec<T> {
+pub(crate) fn read_all<T: DeserializeOwned>(prefix: &str) -> Vec<T> {
     let Some(storage) = storage() else { return Vec::new() };
     let names = (0..storage.length().unwrap_or(0)).filter_map(|index| storage.key(index).ok()?);
     names.filter(|name| name.starts_with(prefix)).filter_map(|name| read(&name)).collect()
@@ -52,22 +52,22 @@ pub(crate) fn write<T: Serialize>(name: &str, value: &T) -> bool {
 }
 
 /// Reads a value stored by [`write_for_tab`]. Prefers this tab's value and falls back to the last value from any tab.
-pub(crate) fn read_own<T: DeserializeOwned>(name: &str) -> Option<T> {
-    let own = tab().and_then(|storage| storage.get_item(name).ok()?);
+pub(crate) fn read_for_tab<T: DeserializeOwned>(name: &str) -> Option<T> {
+    let own = session_storage().and_then(|storage| storage.get_item(name).ok()?);
     own.and_then(|text| parse(&text)).or_else(|| read(name))
 }
 
 /// Stores a value in this tab's session storage, and in local storage as the default for new tabs.
-pub(crate) fn write_own<T: Serialize>(name: &str, value: &T) -> bool {
+pub(crate) fn write_for_tab<T: Serialize>(name: &str, value: &T) -> bool {
     let Some(text) = json(value) else { return false };
-    if let Some(storage) = tab() {
+    if let Some(storage) = session_storage() {
         let _ = storage.set_item(name, &text);
     }
     set(name, &text)
 }
 
 /// The browser's session storage, which is private to this tab.
-pub(crate) fn tab() -> Option<Storage> {
+pub(crate) fn session_storage() -> Option<Storage> {
     web_sys::window()?.session_storage().ok()?
 }
 

@@ -35,7 +35,7 @@ impl Worker {
     }
 
     /// Posts a message to the worker.
-    pub(crate) fn tell(&self, word: &impl Serialize) {
+    pub(crate) fn send(&self, word: &impl Serialize) {
         let _ = serde_wasm_bindgen::to_value(word).map(|word| self.worker.post_message(&word));
     }
 }

@@ -2,40 +2,40 @@
 
 use crate::app::timeline::read::TimelineView;
 use kafka_playground::incident::Incident;
-use kafka_playground::incident::events::{Event, events};
-use kafka_playground::incident::replica::{ClusterHealth, standings};
-use kafka_playground::incident::report::Report;
-use kafka_playground::scene::timeline::{Axis, WIDTH};
+use kafka_playground::incident::events::{IncidentEvent, events};
+use kafka_playground::incident::replica::{ClusterHealth, health_history};
+use kafka_playground::incident::report::IncidentReport;
+use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
 use kafka_playground::text::Lang;
-use kafka_playground::text::incident::{self as text, Section};
+use kafka_playground::text::incident::{self as text, IncidentSection};
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 
 /// The width of a collapsed idle period in timeline units, regardless of its duration. All gaps together take at most 2/7 of the timeline.
-const GAP: u32 = 500;
+const GAP_WIDTH: u32 = 500;
 
 pub(super) struct Analysis {
     pub(super) incident: Rc<Incident>,
-    pub(super) report: Rc<Report>,
-    pub(super) events: Rc<Vec<Event>>,
+    pub(super) report: Rc<IncidentReport>,
+    pub(super) events: Rc<Vec<IncidentEvent>>,
     /// Whether the axis is linear in real time, with no collapsed gaps.
-    pub(super) is_even: bool,
-    pub(super) axis: Axis,
+    pub(super) is_linear: bool,
+    pub(super) axis: TimeAxis,
     /// Collapsed idle periods: start x, end x, and duration in milliseconds.
     pub(super) gaps: Vec<(u32, u32, i64)>,
     /// The cluster's health after each batch, with the number of moments up to that point.
-    standings: Rc<Vec<(usize, ClusterHealth)>>,
+    health_history: Rc<Vec<(usize, ClusterHealth)>>,
     /// The report in each language.
-    sections: [OnceCell<Rc<Vec<Section>>>; 2],
+    sections: [OnceCell<Rc<Vec<IncidentSection>>>; 2],
     timeline: RefCell<Option<(Lang, Rc<TimelineView>)>>,
 }
 
 /// An analysis as a component property. It is compared by pointer, because the same log is never read twice.
 #[derive(Clone)]
-pub(super) struct Shared(pub(super) Rc<Analysis>);
+pub(super) struct SharedAnalysis(pub(super) Rc<Analysis>);
 
-impl PartialEq for Shared {
-    fn eq(&self, other: &Shared) -> bool {
+impl PartialEq for SharedAnalysis {
+    fn eq(&self, other: &SharedAnalysis) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 }
@@ -47,40 +47,40 @@ fn us(ms: i64) -> i64 {
 
 impl Analysis {
     pub(super) fn new(incident: Incident) -> Analysis {
-        let report = Rc::new(Report::new(&incident));
+        let report = Rc::new(IncidentReport::new(&incident));
         let events = Rc::new(events(&incident));
-        let (axis, gaps) = folded(&incident, &events);
-        let standings = Rc::new(standings(&incident));
+        let (axis, gaps) = collapsed_axis(&incident, &events);
+        let standings = Rc::new(health_history(&incident));
         Analysis {
             incident: Rc::new(incident),
             report,
             events,
-            is_even: false,
+            is_linear: false,
             axis,
             gaps,
-            standings,
+            health_history: standings,
             sections: Default::default(),
             timeline: RefCell::default(),
         }
     }
 
     /// Returns a copy with either a linear axis or one that collapses idle periods.
-    pub(super) fn on_axis(&self, is_even: bool) -> Analysis {
+    pub(super) fn with_axis(&self, is_even: bool) -> Analysis {
         let (axis, gaps) = if is_even {
             let (from, to) = self.incident.times;
-            (Axis::new(vec![(us(from), 0), (us(to.max(from + 1)), WIDTH)]), Vec::new())
+            (TimeAxis::new(vec![(us(from), 0), (us(to.max(from + 1)), WIDTH)]), Vec::new())
         } else {
-            folded(&self.incident, &self.events)
+            collapsed_axis(&self.incident, &self.events)
         };
         let (incident, report, events) = (self.incident.clone(), self.report.clone(), self.events.clone());
         Analysis {
             incident,
             report,
             events,
-            is_even,
+            is_linear: is_even,
             axis,
             gaps,
-            standings: self.standings.clone(),
+            health_history: self.health_history.clone(),
             sections: Default::default(),
             timeline: RefCell::default(),
         }
@@ -97,8 +97,8 @@ impl Analysis {
     }
 
     /// The number of moments up to the x position on the timeline.
-    pub(super) fn after_x(&self, x: u32) -> usize {
-        self.incident.at_time(self.axis.at(x).div_euclid(1_000)).max(self.incident.given)
+    pub(super) fn moments_at_x(&self, x: u32) -> usize {
+        self.incident.at_time(self.axis.at(x).div_euclid(1_000)).max(self.incident.initial_moments)
     }
 
     /// The timestamp at the playhead, in milliseconds.
@@ -113,7 +113,7 @@ impl Analysis {
     }
 
     /// The report's text in `lang`, cached.
-    pub(super) fn sections(&self, lang: Lang) -> Rc<Vec<Section>> {
+    pub(super) fn sections(&self, lang: Lang) -> Rc<Vec<IncidentSection>> {
         self.sections[lang as usize].get_or_init(|| Rc::new(text::sections(lang, &self.incident, &self.report))).clone()
     }
 
@@ -122,13 +122,13 @@ impl Analysis {
         let mut kept = self.timeline.borrow_mut();
         match &*kept {
             Some((of, view)) if *of == lang && view.track == track => view.clone(),
-            _ => kept.insert((lang, Rc::new(super::dock::read(lang, self, track)))).1.clone(),
+            _ => kept.insert((lang, Rc::new(super::dock::timeline_view(lang, self, track)))).1.clone(),
         }
     }
 
-    pub(super) fn standing(&self, after: usize) -> ClusterHealth {
-        let known = self.standings.partition_point(|(moments, _)| *moments <= after);
-        known.checked_sub(1).and_then(|known| self.standings.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
+    pub(super) fn health_after(&self, after: usize) -> ClusterHealth {
+        let known = self.health_history.partition_point(|(moments, _)| *moments <= after);
+        known.checked_sub(1).and_then(|known| self.health_history.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
     }
 
     /// The number of moments up to the point when the most partitions had no leader, or else up to the first problem.
@@ -138,21 +138,22 @@ impl Analysis {
             let now = outages.iter().filter(|outage| outage.span.from <= time && time < outage.span.to);
             now.map(|outage| outage.partitions.len()).sum()
         };
-        let began = |began: Option<usize>| began.map_or(self.incident.given, |moment| self.incident.batch(moment).end);
+        let began = |began: Option<usize>| began.map_or(self.incident.initial_moments, |moment| self.incident.batch(moment).end);
         let worst = outages.iter().take(1_000).max_by_key(|outage| (without_leader(outage.span.from), -outage.span.from));
-        let first = self.report.short.first().map(|outage| outage.span).or(self.report.absences.first().map(|absence| absence.span));
+        let first =
+            self.report.under_min_isr.first().map(|outage| outage.span).or(self.report.absences.first().map(|absence| absence.span));
         worst.map(|outage| outage.span).or(first).map_or(self.incident.moments.len(), |span| began(span.began))
     }
 }
 
 /// Builds an axis on which all events have the same width, as do all idle periods. Also returns the gaps.
-fn folded(incident: &Incident, events: &[Event]) -> (Axis, Vec<(u32, u32, i64)>) {
+fn collapsed_axis(incident: &Incident, events: &[IncidentEvent]) -> (TimeAxis, Vec<(u32, u32, i64)>) {
     let (from, to) = incident.times;
     let leads = events.first().is_some_and(|event| event.times.0 > from);
     let count = events.len() as u64;
     let silences = count + u64::from(leads);
     let width = u64::from(WIDTH);
-    let gap = u64::from(GAP).min(width * 2 / 7 / silences.max(1));
+    let gap = u64::from(GAP_WIDTH).min(width * 2 / 7 / silences.max(1));
     let event = (width - gap * silences) / count.max(1);
     let (mut knots, mut gaps, mut x, mut last) = (vec![(us(from), 0)], Vec::new(), 0, from);
     for analysis in events {
@@ -170,5 +171,5 @@ fn folded(incident: &Incident, events: &[Event]) -> (Axis, Vec<(u32, u32, i64)>)
         gaps.push((x as u32, WIDTH, to - last));
     }
     knots.push((us(to).max(us(last) + 2), WIDTH));
-    (Axis::new(knots), gaps)
+    (TimeAxis::new(knots), gaps)
 }

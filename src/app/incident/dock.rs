@@ -1,40 +1,40 @@
 //! An incident's timeline: events with labels where they fit, collapsed idle periods, and the times when brokers or leaders were missing.
 
-use super::Shown;
+use super::LoadedIncident;
 use super::analysis::Analysis;
-use crate::app::act::{Act, Time};
+use crate::app::act::{Act, TimeAct};
 use crate::app::timeline::charts::ChartsView;
+use crate::app::timeline::mark_symbol;
 use crate::app::timeline::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
-use crate::app::timeline::sign;
 use crate::app::timeline::view::Timeline;
 use crate::app::ui::{Ui, aria, icon};
 use js_sys::Date;
-use kafka_playground::incident::events::{BrokerEvent, Event};
+use kafka_playground::incident::events::{BrokerEvent, IncidentEvent};
 use kafka_playground::incident::why::why;
 use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::text::{Lang, Word, incident as text, lasted, local_time, time_of_day};
+use kafka_playground::text::{Lang, Word, duration_from_ms, incident as text, local_time, time_of_day};
 use std::rc::Rc;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 /// The width of two letters on the timeline, and of a mark with its number.
-const LETTERS: u32 = 11;
-const MARK: u32 = 30;
+const TWO_LETTERS_PX: u32 = 11;
+const MARK_WIDTH_PX: u32 = 30;
 
-pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
-    let Shown { analysis, after, head, is_playing, .. } = shown;
+pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
+    let LoadedIncident { analysis, after, head, is_playing, .. } = shown;
     let now = analysis.time(*after, *head);
     let clock: Rc<str> = time_of_day(now).into();
     // An engineer's other logs are often in local time.
     let here = local_time(now, -Date::new(&JsValue::from_f64(now as f64)).get_timezone_offset() as i64);
     let (name, play) = if *is_playing { ("pause", Word::Pause) } else { ("play", Word::Play) };
-    let time = |name: &'static str, word: Word, time: Time| ui.icon_button(name, word, Act::Time(time));
-    let axis = |word: Word, is_on: bool, time: Time| {
+    let time = |name: &'static str, word: Word, time: TimeAct| ui.icon_button(name, word, Act::Time(time));
+    let axis = |word: Word, is_on: bool, time: TimeAct| {
         html! { <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={ui.act(Act::Time(time))}>{ ui.say(word) }</button> }
     };
     let steps = match shown.panel {
-        super::Panel::Why(id) => why(&analysis.incident, id, *after),
-        super::Panel::Report => Vec::new(),
+        super::IncidentPanel::Why(id) => why(&analysis.incident, id, *after),
+        super::IncidentPanel::Report => Vec::new(),
     };
     let why: Rc<Vec<(X, bool)>> = Rc::new(steps.iter().map(|step| (analysis.x(step.time), true)).collect());
     let track = if window < 560.0 { window - 24.0 } else { window - 112.0 }.max(200.0) as u32;
@@ -42,19 +42,19 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
         <footer class="dock incident-dock">
             <div class="transport">
                 <div class="transport-steps" role="group" aria-label={ui.say(Word::Transport)}>
-                    { time("prev", Word::PrevMark, Time::PreviousMark) }
-                    { time("stepb", Word::StepBack, Time::Steps(-1)) }
-                    <button type="button" class="transport-play" aria-label={ui.say(play)} title={ui.say(play)} onclick={ui.act(Act::Time(Time::Toggle))}>{ icon(name) }</button>
-                    { time("stepf", Word::Step, Time::Steps(1)) }
-                    { time("next", Word::NextMark, Time::NextMark) }
+                    { time("prev", Word::PrevMark, TimeAct::PreviousMark) }
+                    { time("stepb", Word::StepBack, TimeAct::Steps(-1)) }
+                    <button type="button" class="transport-play" aria-label={ui.say(play)} title={ui.say(play)} onclick={ui.act(Act::Time(TimeAct::Toggle))}>{ icon(name) }</button>
+                    { time("stepf", Word::Step, TimeAct::Steps(1)) }
+                    { time("next", Word::NextMark, TimeAct::NextMark) }
                 </div>
                 <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.say(Word::Clock)}>{ &*clock }<small>{ "UTC" }</small></div>
                 <div class="pace">
                     <div class="segmented" role="group" aria-label={ui.say(Word::Pacing)}>
-                        { axis(Word::Director, !analysis.is_even, Time::Director) }
-                        { axis(Word::Fixed, analysis.is_even, Time::Fixed(1)) }
+                        { axis(Word::Director, !analysis.is_linear, TimeAct::Director) }
+                        { axis(Word::Fixed, analysis.is_linear, TimeAct::Fixed(1)) }
                     </div>
-                    <span class="pace-why dim">{ ui.say(if analysis.is_even { Word::RealTime } else { Word::QuietFolded }) }</span>
+                    <span class="pace-why dim">{ ui.say(if analysis.is_linear { Word::RealTime } else { Word::QuietFolded }) }</span>
                     if let Some(here) = here {
                         <span class="dim num">{ here }</span>
                     }
@@ -78,7 +78,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
 pub(super) fn legend(ui: &Ui) -> Html {
     let signs = [
         (MarkKind::Fence, Word::SignFence),
-        (MarkKind::Back, Word::SignBack),
+        (MarkKind::BrokerRejoined, Word::SignBack),
         (MarkKind::Election, Word::SignElection),
         (MarkKind::Unclean, Word::SignUnclean),
         (MarkKind::IsrShrinks, Word::SignIsrShrinks),
@@ -86,16 +86,17 @@ pub(super) fn legend(ui: &Ui) -> Html {
     ];
     html! {
         <ul class="legend">
-            { for signs.map(|(kind, word)| html! { <li class="legend-entry"><svg class="incident-sign" viewBox="-7 37 14 14" aria-hidden="true">{ sign(kind) }</svg>{ ui.say(word) }</li> }) }
+            { for signs.map(|(kind, word)| html! { <li class="legend-entry"><svg class="incident-sign" viewBox="-7 37 14 14" aria-hidden="true">{ mark_symbol(kind) }</svg>{ ui.say(word) }</li> }) }
         </ul>
     }
 }
 
 /// Builds the timeline's labels and marks for a track that is `track` CSS pixels wide.
-pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView {
+pub(super) fn timeline_view(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView {
     let pixels = |count: u32| count * WIDTH / track;
-    let words = |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { LETTERS } else { LETTERS * 2 }).sum::<u32>() / 2 + 6);
-    let mut view = TimelineView { track, lived: WIDTH, ..TimelineView::default() };
+    let words =
+        |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { TWO_LETTERS_PX } else { TWO_LETTERS_PX * 2 }).sum::<u32>() / 2 + 6);
+    let mut view = TimelineView { track, simulated_until: WIDTH, ..TimelineView::default() };
     let starts: Vec<X> = analysis.events.iter().map(|event| analysis.x(event.times.0)).collect();
     let mut free = [0; 3];
     for (number, (event, &x)) in analysis.events.iter().zip(&starts).enumerate() {
@@ -107,17 +108,17 @@ pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView 
         }
         let title = text::event_title(lang, event);
         let gap = analysis.gaps.iter().find(|(from, ..)| *from >= x).map_or(WIDTH, |(from, ..)| *from);
-        if x >= free[1] && x + words(&title) <= if analysis.is_even { end } else { gap.min(end) } {
+        if x >= free[1] && x + words(&title) <= if analysis.is_linear { end } else { gap.min(end) } {
             free[1] = x + words(&title);
             view.marks.push(Mark { x: x + pixels(5), kind: MarkKind::Title, label: Some(title.into()) });
         }
         let mut at = (x + pixels(10)).max(free[2]);
         for (kind, count) in marks(event) {
-            if at + pixels(MARK / 2) > end && at > x + pixels(10) {
+            if at + pixels(MARK_WIDTH_PX / 2) > end && at > x + pixels(10) {
                 break;
             }
             view.marks.push(Mark { x: at.min(WIDTH), kind, label: (count > 1).then(|| count.to_string().into()) });
-            at += pixels(if count > 1 { MARK } else { MARK * 2 / 3 });
+            at += pixels(if count > 1 { MARK_WIDTH_PX } else { MARK_WIDTH_PX * 2 / 3 });
             free[2] = at;
         }
     }
@@ -125,7 +126,7 @@ pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView 
         .gaps
         .iter()
         .map(|(from, to, length)| {
-            let length = lasted(*length, lang);
+            let length = duration_from_ms(*length, lang);
             Interval { from: *from, to: *to, label: if words(&length) <= to - from + pixels(10) { length.into() } else { Rc::default() } }
         })
         .collect();
@@ -143,13 +144,13 @@ pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView 
 }
 
 /// The marks of an event with their counts, most severe first.
-fn marks(event: &Event) -> Vec<(MarkKind, usize)> {
+fn marks(event: &IncidentEvent) -> Vec<(MarkKind, usize)> {
     let brokers = |is: &[BrokerEvent]| event.brokers.iter().filter(|(_, event, _)| is.contains(event)).count();
     let counts = &event.counts;
     let all = [
         (MarkKind::Unclean, counts.unclean),
         (MarkKind::Fence, brokers(&[BrokerEvent::Fenced, BrokerEvent::Stopping, BrokerEvent::Unregistered])),
-        (MarkKind::Back, brokers(&[BrokerEvent::Active])),
+        (MarkKind::BrokerRejoined, brokers(&[BrokerEvent::Active])),
         (MarkKind::Election, counts.elected),
         (MarkKind::IsrShrinks, counts.shrunk),
         (MarkKind::IsrGrows, counts.grown),

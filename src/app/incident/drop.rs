@@ -1,17 +1,17 @@
 //! The view shown before a log is loaded: a privacy note, instructions for getting the log, the drop zone, and reading progress.
 
 use super::SAMPLES;
-use super::log_files::{chosen, fetch_sample, read};
-use crate::app::act::{Act, Incident, MainView};
+use super::log_files::{fetch_sample, files_with_paths, read};
+use crate::app::act::{Act, IncidentAct, MainView};
 use crate::app::ui::{Ui, icon};
-use kafka_playground::incident::{File, Reader};
+use kafka_playground::incident::{File, MetadataLogReader};
 use kafka_playground::text::{Word, incident as text, time_of_day};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{Event, HtmlInputElement, HtmlTextAreaElement, InputEvent};
 use yew::prelude::*;
 
-pub(super) fn view(ui: &Ui, reading: Option<&(Rc<str>, Reader)>, refused: Option<&str>) -> Html {
+pub(super) fn view(ui: &Ui, reading: Option<&(Rc<str>, MetadataLogReader)>, refused: Option<&str>) -> Html {
     html! {
         <div class="view incident-drop">
             <section class="view-part" aria-labelledby="in-title">
@@ -23,19 +23,19 @@ pub(super) fn view(ui: &Ui, reading: Option<&(Rc<str>, Reader)>, refused: Option
                 }
                 <h3><b class="incident-step">{ "1" }</b>{ ui.say(Word::FetchFolder) }</h3>
                 <ol class="incident-fetch"><li>
-                    <pre class="mono">{ text::FETCH }</pre>
+                    <pre class="mono">{ text::FETCH_COMMAND }</pre>
                     <button type="button" class="text-button" data-copy="" onclick={ui.act(Act::Say(ui.say(Word::CopiedText)))}>
                         { icon("copy") }{ ui.say(Word::Copy) }
                     </button>
                 </li></ol>
-                <p class="dim small">{ crate::app::ui::rich(&text::where_it_lies(ui.lang)) }</p>
+                <p class="dim small">{ crate::app::ui::rich(&text::log_location(ui.lang)) }</p>
                 <h3><b class="incident-step">{ "2" }</b>{ ui.say(Word::DropHere) }</h3>
                 <div class="incident-zone">
                     <p><b>{ ui.say(Word::DropAnywhere) }</b><span>{ ui.say(Word::OrItsFiles) }</span></p>
-                    <div>{ choose(ui, Word::ChooseFolder, true) }{ choose(ui, Word::ChooseFiles, false) }</div>
+                    <div>{ file_input(ui, Word::ChooseFolder, true) }{ file_input(ui, Word::ChooseFiles, false) }</div>
                 </div>
                 <h3><label for="dump">{ ui.say(Word::PasteDump) }</label></h3>
-                <textarea id="dump" class="mono" rows="3" wrap="off" spellcheck="false" autocomplete="off" placeholder={text::DUMP} oninput={pasted(ui)} />
+                <textarea id="dump" class="mono" rows="3" wrap="off" spellcheck="false" autocomplete="off" placeholder={text::DUMP_COMMAND} oninput={on_paste(ui)} />
             </section>
             <div class="incident-drop-beside">
                 { reading.map(|(name, reader)| progress(ui, name, reader)) }
@@ -61,11 +61,11 @@ fn sample(ui: &Ui, number: usize) -> Html {
 }
 
 /// A file input that looks like a button.
-fn choose(ui: &Ui, word: Word, is_folder: bool) -> Html {
+fn file_input(ui: &Ui, word: Word, is_folder: bool) -> Html {
     let on = ui.on.clone();
     let onchange = Callback::from(move |event: Event| {
         let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
-        let Some(files) = input.and_then(|input| input.files()).map(|list| chosen(&list)) else { return };
+        let Some(files) = input.and_then(|input| input.files()).map(|list| files_with_paths(&list)) else { return };
         let name = files.first().and_then(|(path, _)| path.split('/').next()).unwrap_or_default().to_owned();
         read(name, files, on.clone());
     });
@@ -77,22 +77,22 @@ fn choose(ui: &Ui, word: Word, is_folder: bool) -> Html {
     }
 }
 
-fn pasted(ui: &Ui) -> Callback<InputEvent> {
+fn on_paste(ui: &Ui) -> Callback<InputEvent> {
     ui.act_of(|event: InputEvent| {
         let text = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?.value();
         let file = File { path: "dump.txt".to_owned(), data: text.into_bytes() };
-        (!file.data.is_empty()).then(|| Act::Incident(Incident::Read("dump".into(), Rc::new(vec![file]))))
+        (!file.data.is_empty()).then(|| Act::Incident(IncidentAct::Read("dump".into(), Rc::new(vec![file]))))
     })
 }
 
-fn progress(ui: &Ui, name: &str, reader: &Reader) -> Html {
+fn progress(ui: &Ui, name: &str, reader: &MetadataLogReader) -> Html {
     let (read, size) = reader.progress();
     let known = reader.so_far();
     html! {
         <section class="view-part" aria-labelledby="in-reading">
             <header>
                 <h2 id="in-reading">{ ui.say(Word::Reading) }{ " " }<span class="mono">{ name }</span></h2>
-                <button type="button" class="button" onclick={ui.act(Act::Incident(Incident::Leave))}>{ ui.say(Word::Cancel) }{ " " }<kbd>{ "Esc" }</kbd></button>
+                <button type="button" class="button" onclick={ui.act(Act::Incident(IncidentAct::Leave))}>{ ui.say(Word::Cancel) }{ " " }<kbd>{ "Esc" }</kbd></button>
             </header>
             <progress value={read.to_string()} max={size.max(1).to_string()} />
             <p class="num dim">{ text::progress(ui.lang, read, size, known.records) }{ " · " }{ time_of_day(known.times.1) }</p>

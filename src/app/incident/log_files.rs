@@ -1,10 +1,10 @@
 //! Loads a log from a folder or files that the user picks or drops. Only files that belong to a metadata log are read.
 
-use crate::app::act::{Act, Incident};
+use crate::app::act::{Act, IncidentAct};
 use crate::app::browser::fetch;
 use js_sys::{Array, Promise, Reflect, Uint8Array};
 use kafka_playground::incident::File;
-use kafka_playground::incident::source::of_metadata_log;
+use kafka_playground::incident::source::select_metadata_files;
 use std::rc::Rc;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -12,12 +12,12 @@ use web_sys::{DataTransfer, FileList, FileSystemDirectoryEntry, FileSystemEntry,
 use yew::Callback;
 
 /// More files than any metadata log has. Stops the traversal if the user drops a whole disk.
-const MOST_FILES: usize = 100_000;
+const MAX_FILES: usize = 100_000;
 
-type Given = (String, web_sys::File);
+type FileWithPath = (String, web_sys::File);
 
 /// The files of an input, with their paths below the chosen folder.
-pub(crate) fn chosen(list: &FileList) -> Vec<Given> {
+pub(crate) fn files_with_paths(list: &FileList) -> Vec<FileWithPath> {
     let path = |file: &web_sys::File| {
         let path = Reflect::get(file, &"webkitRelativePath".into()).ok().and_then(|path| path.as_string());
         path.filter(|path| !path.is_empty()).unwrap_or_else(|| file.name())
@@ -26,12 +26,12 @@ pub(crate) fn chosen(list: &FileList) -> Vec<Given> {
 }
 
 /// Starts reading the dropped items if they are a folder or log files. Returns false otherwise.
-pub(crate) fn take(dropped: &DataTransfer, on: &Callback<Act>) -> bool {
+pub(crate) fn read_dropped(dropped: &DataTransfer, on: &Callback<Act>) -> bool {
     let is_log = |path: &str| path.ends_with(".log") || path.ends_with(".checkpoint");
     let items = dropped.items();
     let entries: Vec<FileSystemEntry> = (0..items.length()).filter_map(|at| items.get(at)?.webkit_get_as_entry().ok()?).collect();
     // Only entries give access to folders, but a drop synthesized by a script has no entries.
-    let files = dropped.files().map(|list| chosen(&list)).unwrap_or_default();
+    let files = dropped.files().map(|list| files_with_paths(&list)).unwrap_or_default();
     if entries.iter().any(|entry| entry.is_directory() || is_log(&entry.name())) {
         read_entries(entries, on.clone());
     } else if files.iter().any(|(path, _)| is_log(path)) {
@@ -48,11 +48,11 @@ fn read_entries(entries: Vec<FileSystemEntry>, on: Callback<Act>) {
         let (mut left, mut files) = (entries, Vec::new());
         while let Some(entry) = left.pop() {
             if entry.is_directory() {
-                left.extend(inside(entry.unchecked_into()).await);
+                left.extend(list_directory(entry.unchecked_into()).await);
             } else if let Some(file) = file(entry.unchecked_ref()).await {
                 files.push((entry.full_path(), file));
             }
-            if files.len() + left.len() > MOST_FILES {
+            if files.len() + left.len() > MAX_FILES {
                 break;
             }
         }
@@ -60,13 +60,13 @@ fn read_entries(entries: Vec<FileSystemEntry>, on: Callback<Act>) {
     });
 }
 
-async fn inside(folder: FileSystemDirectoryEntry) -> Vec<FileSystemEntry> {
+async fn list_directory(folder: FileSystemDirectoryEntry) -> Vec<FileSystemEntry> {
     let (reader, mut found) = (folder.create_reader(), Vec::new());
     // The browser returns 100 entries per call, and an empty list at the end.
     loop {
         let more = Promise::new(&mut |done, failed| _ = reader.read_entries_with_callback_and_callback(&done, &failed));
         let entries = JsFuture::from(more).await.map(|more| Array::from(&more)).unwrap_or_default();
-        if entries.length() == 0 || found.len() > MOST_FILES {
+        if entries.length() == 0 || found.len() > MAX_FILES {
             return found;
         }
         found.extend(entries.iter().map(JsValue::unchecked_into));
@@ -79,24 +79,24 @@ async fn file(entry: &FileSystemFileEntry) -> Option<web_sys::File> {
 }
 
 /// Reads the files of a metadata log into memory and emits them with the name of their folder.
-pub(crate) fn read(name: String, files: Vec<Given>, on: Callback<Act>) {
+pub(crate) fn read(name: String, files: Vec<FileWithPath>, on: Callback<Act>) {
     spawn_local(async move {
         let paths: Vec<String> = files.iter().map(|(path, _)| path.clone()).collect();
         let mut read = Vec::new();
-        for ((path, file), is_of_log) in files.into_iter().zip(of_metadata_log(&paths)) {
+        for ((path, file), is_of_log) in files.into_iter().zip(select_metadata_files(&paths)) {
             if is_of_log && let Ok(buffer) = JsFuture::from(file.array_buffer()).await {
                 read.push(File { path, data: Uint8Array::new(&buffer).to_vec() });
             }
         }
-        on.emit(Act::Incident(Incident::Read(name.into(), Rc::new(read))));
+        on.emit(Act::Incident(IncidentAct::Read(name.into(), Rc::new(read))));
     });
 }
 
 /// Fetches a sample log from the site.
 pub(crate) fn fetch_sample(name: &'static str, on: Callback<Act>) {
     spawn_local(async move {
-        let read = |data| Incident::Read(name.into(), Rc::new(vec![File { path: format!("{name}.log"), data }]));
+        let read = |data| IncidentAct::Read(name.into(), Rc::new(vec![File { path: format!("{name}.log"), data }]));
         let data = fetch::bytes(&format!("samples/{name}.log")).await;
-        on.emit(Act::Incident(data.map_or(Incident::Unavailable, read)));
+        on.emit(Act::Incident(data.map_or(IncidentAct::Unavailable, read)));
     });
 }

@@ -1,29 +1,29 @@
 //! An incident's scene: a table of brokers by partitions with each replica's current role and role history. It shows no records, because
 //! the metadata log has none.
 
-use super::analysis::{Analysis, Shared};
-use super::{Panel, Shown};
-use crate::app::act::{Act, Incident};
+use super::analysis::{Analysis, SharedAnalysis};
+use super::{IncidentPanel, LoadedIncident};
+use crate::app::act::{Act, IncidentAct};
 use crate::app::timeline::percent;
 use crate::app::ui::{Ui, rich};
-use kafka_playground::incident::replica::{Role, role, roles};
-use kafka_playground::incident::report::Id;
+use kafka_playground::incident::replica::{IncidentReplicaRole, role, roles};
+use kafka_playground::incident::report::IndexedPartition;
 use kafka_playground::kafka::metadata::registration::NO_LEADER;
 use kafka_playground::kafka::record::is_internal;
 use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::text::{Word, in_out, incident as text, lasted};
+use kafka_playground::text::{Word, duration_from_ms, in_out, incident as text};
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// Minimum column widths (with labels, and on phones), followed by the widths reserved beside the columns.
-const COLUMN: f64 = 104.0;
-const SMALL_COLUMN: f64 = 42.0;
-const BESIDE: f64 = 600.0;
-const LESS_BESIDE: f64 = 530.0;
-const SMALL_BESIDE: f64 = 104.0;
+const COLUMN_PX: f64 = 104.0;
+const PHONE_COLUMN_PX: f64 = 42.0;
+const WIDE_RESERVED_PX: f64 = 600.0;
+const MEDIUM_RESERVED_PX: f64 = 530.0;
+const PHONE_RESERVED_PX: f64 = 104.0;
 
-pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
-    let Shown { analysis, after, .. } = shown;
+pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
+    let LoadedIncident { analysis, after, .. } = shown;
     let (columns, left) = columns(shown, window);
     let incident = &analysis.incident;
     let brokers: Vec<i32> =
@@ -71,14 +71,14 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
             </div>
             <div class="stage-foot">
                 <p class="caption" data-caption="true">
-                    <strong>{ rich(&text::standing(ui.lang, &analysis.standing(*after))) }</strong>{ " " }
+                    <strong>{ rich(&text::health_summary(ui.lang, &analysis.health_after(*after))) }</strong>{ " " }
                     <span class="caption-why">{ for event.map(|event| text::event(ui.lang, incident, event)).into_iter().flatten().enumerate().map(|(number, said)| html! {
                         <>{ if number > 0 { " · " } else { "" } }<span class="nowrap">{ said }</span></>
                     }) }</span>
                 </p>
                 <ul class="legend">
-                    { for [Role::Leader, Role::InSync, Role::OutOfSync, Role::Eligible, Role::Away].map(|role| html! {
-                        <li class="legend-entry">{ glyph(role) }{ ui.say(if role == Role::Eligible { Word::RoleEligibleElr } else { word(role) }) }</li>
+                    { for [IncidentReplicaRole::Leader, IncidentReplicaRole::InSync, IncidentReplicaRole::OutOfSync, IncidentReplicaRole::Eligible, IncidentReplicaRole::Away].map(|role| html! {
+                        <li class="legend-entry">{ glyph(role) }{ ui.say(if role == IncidentReplicaRole::Eligible { Word::RoleEligibleElr } else { word(role) }) }</li>
                     }) }
                     <li class="legend-entry"><svg class="incident-sign" viewBox="0 0 12 12" aria-hidden="true"><path class="incident-now" d="M6 0v12" /></svg>{ ui.say(Word::ThisInstant) }</li>
                 </ul>
@@ -88,17 +88,21 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
     }
 }
 
-fn state(analysis: &Analysis, id: Id, after: usize) -> Option<&Rc<kafka_playground::kafka::metadata::registration::PartitionRegistration>> {
+fn state(
+    analysis: &Analysis,
+    id: IndexedPartition,
+    after: usize,
+) -> Option<&Rc<kafka_playground::kafka::metadata::registration::PartitionRegistration>> {
     analysis.incident.partition(id.0, id.1)?.after(after)
 }
 
 /// Returns the partitions to show and the number omitted. If not all fit, those of the selected report line take priority.
-fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
+fn columns(shown: &LoadedIncident, window: f64) -> (Vec<IndexedPartition>, usize) {
     let (analysis, after) = (&shown.analysis, shown.after);
     let (beside, column) = match window {
-        ..900.0 => (SMALL_BESIDE, SMALL_COLUMN),
-        ..1200.0 => (LESS_BESIDE, COLUMN),
-        _ => (BESIDE, COLUMN),
+        ..900.0 => (PHONE_RESERVED_PX, PHONE_COLUMN_PX),
+        ..1200.0 => (MEDIUM_RESERVED_PX, COLUMN_PX),
+        _ => (WIDE_RESERVED_PX, COLUMN_PX),
     };
     let room = ((window - beside) / column).clamp(2.0, 16.0) as usize;
     let topics = || (0..).zip(&analysis.incident.topics).filter(|(_, topic)| topic.exists_after(after) && !is_internal(&topic.name));
@@ -107,13 +111,13 @@ fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
     if count <= room {
         return (all().collect(), 0);
     }
-    let mut chosen: Vec<Id> = Vec::new();
-    if let Panel::Why(id) = shown.panel {
+    let mut chosen: Vec<IndexedPartition> = Vec::new();
+    if let IncidentPanel::Why(id) = shown.panel {
         chosen.push(id);
     }
-    chosen.extend(shown.troubled().iter().filter(|id| all_exists(analysis, **id, after)));
+    chosen.extend(shown.affected_partitions().iter().filter(|id| partition_exists(analysis, **id, after)));
     chosen.extend(all().take(room * 2));
-    let mut found: Vec<Id> = Vec::new();
+    let mut found: Vec<IndexedPartition> = Vec::new();
     for id in chosen {
         if found.len() < room && !found.contains(&id) {
             found.push(id);
@@ -125,17 +129,17 @@ fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
 }
 
 /// Whether this broker has a replica, or had one at the beginning or the end.
-fn has_replica(analysis: &Analysis, id: Id, broker: i32, after: usize) -> bool {
+fn has_replica(analysis: &Analysis, id: IndexedPartition, broker: i32, after: usize) -> bool {
     let Some(past) = analysis.incident.partition(id.0, id.1) else { return false };
     let states = [past.after(after), past.iter().next().map(|(_, state)| state), past.last()];
     states.into_iter().flatten().any(|state| state.replicas.contains(&broker))
 }
 
-fn all_exists(analysis: &Analysis, id: Id, after: usize) -> bool {
+fn partition_exists(analysis: &Analysis, id: IndexedPartition, after: usize) -> bool {
     analysis.incident.topics.get(id.0 as usize).is_some_and(|topic| topic.exists_after(after)) && state(analysis, id, after).is_some()
 }
 
-fn topics(ui: &Ui, analysis: &Analysis, columns: &[Id]) -> Html {
+fn topics(ui: &Ui, analysis: &Analysis, columns: &[IndexedPartition]) -> Html {
     let groups = columns.chunk_by(|a, b| a.0 == b.0);
     groups
         .map(|group| {
@@ -145,12 +149,12 @@ fn topics(ui: &Ui, analysis: &Analysis, columns: &[Id]) -> Html {
         .collect()
 }
 
-fn lane(shown: &Shown, id: Id) -> Classes {
+fn lane(shown: &LoadedIncident, id: IndexedPartition) -> Classes {
     let is_offline = state(&shown.analysis, id, shown.after).is_some_and(|state| state.leader == NO_LEADER);
-    classes!(is_offline.then_some("is-offline"), (shown.panel == Panel::Why(id)).then_some("is-asked"))
+    classes!(is_offline.then_some("is-offline"), (shown.panel == IncidentPanel::Why(id)).then_some("is-asked"))
 }
 
-fn heading(ui: &Ui, shown: &Shown, id: Id) -> Html {
+fn heading(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
     let state = state(&shown.analysis, id, shown.after);
     let trouble = state.map(|state| match state.leader {
         NO_LEADER => ui.say(Word::NoLeader).to_owned(),
@@ -161,15 +165,15 @@ fn heading(ui: &Ui, shown: &Shown, id: Id) -> Html {
     });
     html! {
         <th scope="col" class={lane(shown, id)}>
-            <button type="button" title={ui.say(Word::Why)} onclick={ui.act(Act::Incident(Incident::Ask(id)))}>
-                <b class="mono">{ shown.analysis.incident.name(id.0, id.1) }</b><b class="incident-number">{ id.1 }</b><span class="bad">{ trouble }</span>
+            <button type="button" title={ui.say(Word::Why)} onclick={ui.act(Act::Incident(IncidentAct::Ask(id)))}>
+                <b class="mono">{ shown.analysis.incident.partition_name(id.0, id.1) }</b><b class="incident-number">{ id.1 }</b><span class="bad">{ trouble }</span>
             </button>
         </th>
     }
 }
 
-fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
-    let Shown { analysis, after, head, .. } = shown;
+fn row(ui: &Ui, shown: &LoadedIncident, broker: i32, columns: &[IndexedPartition]) -> Html {
+    let LoadedIncident { analysis, after, head, .. } = shown;
     let past = analysis.incident.brokers.get(&broker);
     let registration = past.and_then(|past| past.after(*after)).and_then(Option::as_ref);
     let Some(registration) = registration else { return Html::default() };
@@ -180,13 +184,15 @@ fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
         let is_so = analysis.incident.is_active(broker, *after);
         let mut same = past.iter().rev().skip_while(|(moment, _)| moment >= after);
         let moment = same.by_ref().take_while(|(_, state)| state.as_ref().is_some_and(|state| state.is_active()) == is_so).last()?.0;
-        (!is_so && moment >= analysis.incident.given).then(|| now - analysis.incident.moments[moment].time).filter(|since| *since > 0)
+        (!is_so && moment >= analysis.incident.initial_moments)
+            .then(|| now - analysis.incident.moments[moment].time)
+            .filter(|since| *since > 0)
     });
     html! {
         <tr class={classes!("incident-broker", class)}>
             <th scope="row">
                 <b>{ format!("broker-{broker}") }</b><span class="incident-broker-state">{ text::broker_state(ui.lang, registration) }</span>
-                <span class="dim">{ since.map(|since| lasted(since, ui.lang)) }</span>
+                <span class="dim">{ since.map(|since| duration_from_ms(since, ui.lang)) }</span>
             </th>
             { for columns.iter().map(|id| {
                 let is = state(analysis, *id, *after).and_then(|state| role(state, broker, analysis.incident.is_active(broker, *after)));
@@ -196,7 +202,7 @@ fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
                             <span class={classes!("incident-role", class_of(is))}>{ glyph(is) }<span>{ ui.say(word(is)) }</span></span>
                         }
                         if has_replica(analysis, *id, broker, *after) {<span class="incident-history">
-                            <Bars analysis={Shared(analysis.clone())} id={*id} {broker} />
+                            <Bars analysis={SharedAnalysis(analysis.clone())} id={*id} {broker} />
                             <svg width="100%" height="34" aria-hidden="true">
                                 <rect class="incident-future" x={percent(*head)} width={percent(WIDTH - head)} height="34" />
                                 <line class="incident-now" x1={percent(*head)} x2={percent(*head)} y1="0" y2="34" />
@@ -209,34 +215,34 @@ fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
     }
 }
 
-fn word(role: Role) -> Word {
+fn word(role: IncidentReplicaRole) -> Word {
     match role {
-        Role::Leader => Word::Leader,
-        Role::InSync => Word::RoleInSync,
-        Role::OutOfSync => Word::RoleOutOfSync,
-        Role::Eligible => Word::RoleEligible,
-        Role::Away => Word::RoleAway,
+        IncidentReplicaRole::Leader => Word::Leader,
+        IncidentReplicaRole::InSync => Word::RoleInSync,
+        IncidentReplicaRole::OutOfSync => Word::RoleOutOfSync,
+        IncidentReplicaRole::Eligible => Word::RoleEligible,
+        IncidentReplicaRole::Away => Word::RoleAway,
     }
 }
 
-fn class_of(role: Role) -> &'static str {
+fn class_of(role: IncidentReplicaRole) -> &'static str {
     match role {
-        Role::Leader => "incident-leader",
-        Role::InSync => "incident-in-sync",
-        Role::OutOfSync => "incident-out-of-sync",
-        Role::Eligible => "incident-eligible",
-        Role::Away => "incident-away",
+        IncidentReplicaRole::Leader => "incident-leader",
+        IncidentReplicaRole::InSync => "incident-in-sync",
+        IncidentReplicaRole::OutOfSync => "incident-out-of-sync",
+        IncidentReplicaRole::Eligible => "incident-eligible",
+        IncidentReplicaRole::Away => "incident-away",
     }
 }
 
 /// Each role has its own shape; colour only repeats it.
-fn glyph(role: Role) -> Html {
+fn glyph(role: IncidentReplicaRole) -> Html {
     let class = class_of(role);
     html! {
         <svg class="incident-sign" viewBox="0 0 12 12" aria-hidden="true">
             { match role {
-                Role::Leader => html! { <rect {class} x="1.5" y="1.5" width="9" height="9" /> },
-                Role::Away => html! { <path {class} d="M2 2l8 8M10 2l-8 8" /> },
+                IncidentReplicaRole::Leader => html! { <rect {class} x="1.5" y="1.5" width="9" height="9" /> },
+                IncidentReplicaRole::Away => html! { <path {class} d="M2 2l8 8M10 2l-8 8" /> },
                 _ => html! { <circle {class} cx="6" cy="6" r="4.4" /> },
             } }
         </svg>
@@ -245,22 +251,22 @@ fn glyph(role: Role) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct BarsProps {
-    analysis: Shared,
-    id: Id,
+    analysis: SharedAnalysis,
+    id: IndexedPartition,
     broker: i32,
 }
 
 /// A replica's roles over time, on the timeline's axis. A separate component, so that it isn't re-rendered when the playhead moves.
 #[function_component]
-fn Bars(BarsProps { analysis: Shared(analysis), id, broker }: &BarsProps) -> Html {
+fn Bars(BarsProps { analysis: SharedAnalysis(analysis), id, broker }: &BarsProps) -> Html {
     let roles = roles(&analysis.incident, *id, *broker);
     let ends = roles.iter().skip(1).map(|(time, _)| analysis.x(*time)).chain([WIDTH]);
-    let bar = |((time, role), end): (&(i64, Option<Role>), u32)| {
+    let bar = |((time, role), end): (&(i64, Option<IncidentReplicaRole>), u32)| {
         let (x, role) = (analysis.x(*time), (*role)?);
         let (x, width, class) = (percent(x), percent(end.saturating_sub(x)), class_of(role));
         Some(match role {
-            Role::Leader => html! { <rect {class} {x} {width} y="3.5" height="27" rx="1.5" /> },
-            Role::Away => html! { <rect class="incident-away-line" {x} {width} y="16.2" height="1.6" /> },
+            IncidentReplicaRole::Leader => html! { <rect {class} {x} {width} y="3.5" height="27" rx="1.5" /> },
+            IncidentReplicaRole::Away => html! { <rect class="incident-away-line" {x} {width} y="16.2" height="1.6" /> },
             _ => html! { <rect {class} {x} {width} y="7" height="20" rx="4.5" /> },
         })
     };

@@ -1,7 +1,7 @@
 //! Dispatches each user action to the component that handles it.
 
 use super::Page;
-use crate::app::act::{Act, MainView, RailPage, Run, Summary, WhatIf};
+use crate::app::act::{Act, MainView, RailPage, RunAct, SummaryRange, WhatIfAct};
 use crate::app::panels::runs;
 use crate::app::panels::selection::{configure::configure, link_faults};
 use crate::app::stage::inside::crew;
@@ -11,19 +11,19 @@ use kafka_playground::lab::comparison::Side;
 impl Page {
     pub(super) fn act(&mut self, act: Act) {
         let Page { screen, panels, .. } = self;
-        let act = if screen.open.main == MainView::Incident { panels.incident.takes(act) } else { Some(act) };
+        let act = if screen.open.main == MainView::Incident { panels.incident.intercept(act) } else { Some(act) };
         let Some(act) = act else { return };
         let run = &mut screen.run;
         match act {
             // The displayed run.
-            Act::Do(command) => run.give_by_hand(&command),
-            Act::Routine(routine) => run.go_on(routine, &screen.ui.on),
+            Act::Do(command) => run.apply_user_command(&command),
+            Act::Routine(routine) => run.continue_routine(routine, &screen.ui.on),
             Act::Send(producer) => run.send(producer),
             Act::KeepSending(producer) => run.toggle_stream(producer),
-            Act::Next(producer, next) => run.choose(producer, next),
+            Act::Next(producer, next) => run.set_next_record(producer, next),
             Act::Power(broker) => {
                 if run.press_power(broker) {
-                    screen.open.sum_up();
+                    screen.open.auto_show_summary();
                 }
             }
             Act::Link(a, b, fault) => link_faults::toggle(run, a, b, fault),
@@ -38,17 +38,17 @@ impl Page {
             Act::StartOver => {
                 run.session.borrow_mut().start_over();
                 if screen.open.page == RailPage::Menu {
-                    screen.open.page(RailPage::None);
+                    screen.open.show_page(RailPage::None);
                 }
-                screen.begin_again();
+                screen.on_run_replaced();
             }
             Act::Reread(back) => run.narration.reread(back),
             Act::Inside(tab) => run.inside.tab(tab),
             Act::Glance(only) => run.inside.dim_all_but(only),
-            Act::Answer(answer) => _ = run.inside.answer(answer).and_then(|command| run.give(&command)),
+            Act::Acknowledge(answer) => _ = run.inside.acknowledge_command(answer).and_then(|command| run.apply(&command)),
             Act::Join(consumer, group) => {
                 let commands = crew::join(run.session.borrow().player.lab.world(), consumer.as_ref(), &group);
-                run.go_on(commands.into_iter().collect(), &screen.ui.on);
+                run.continue_routine(commands.into_iter().collect(), &screen.ui.on);
             }
             Act::OpenTwin(change) => run.open_twin(&change),
             Act::Compare(None) => {
@@ -56,11 +56,11 @@ impl Page {
                 screen.compare(None);
                 if let Some((page, run)) = from {
                     if screen.run.session.borrow().runs.has(run) {
-                        runs::act(Run::Return(run), &mut panels.questions, screen);
+                        runs::act(RunAct::Return(run), &mut panels.questions, screen);
                     }
-                    screen.open.page(page);
-                } else if panels.questions.shared().is_some() {
-                    screen.open.page(RailPage::Question);
+                    screen.open.show_page(page);
+                } else if panels.questions.linkable_question().is_some() {
+                    screen.open.show_page(RailPage::Question);
                 }
             }
             Act::Compare(change) => screen.compare(change),
@@ -74,7 +74,7 @@ impl Page {
             Act::Select(thing) => screen.select(thing),
             Act::SelectInTwin(thing) => {
                 screen.select(Some(thing));
-                screen.run.racks.ask(Side::B);
+                screen.run.side_by_side.select_side(Side::B);
             }
             Act::OpenInside(thing) => screen.open_inside(thing),
             Act::Open(page) => {
@@ -85,26 +85,26 @@ impl Page {
                     _ => {}
                 }
             }
-            Act::Go(main) => screen.go(main),
+            Act::Go(main) => screen.show_view(main),
             Act::GoInOut => screen.open.main = if screen.open.main == MainView::InOut { MainView::Cluster } else { MainView::InOut },
-            Act::Tab(tab) => screen.open.tab(tab),
+            Act::Tab(tab) => screen.open.show_tab(tab),
             Act::Sheet(sheet) => screen.open.sheet = sheet,
             Act::CloseNotice => screen.notice = None,
-            Act::Say(words) => screen.say(words),
+            Act::Say(words) => screen.announce(words),
             Act::CopyAddress => panels.connect.copy(screen),
-            Act::AddressCopied(is_copied) => panels.connect.copied(is_copied, screen),
+            Act::AddressCopied(is_copied) => panels.connect.on_copied(is_copied, screen),
             Act::Set(setting) => screen.set(setting),
 
             // The panels, and the views that replace the scene.
-            Act::Line(line) => panels.console.line(&line, screen),
-            Act::Answered(number, answer) => panels.console.answered(number, answer),
+            Act::Line(line) => panels.console.submit_line(&line, screen),
+            Act::Answered(number, answer) => panels.console.on_output(number, answer),
             Act::Filter(filter) => panels.facts.filter = filter,
             Act::EarlierFacts => panels.facts.show_earlier(screen),
             Act::Metrics => panels.metrics.toggle(&mut screen.open),
-            Act::Metric(metric) => panels.metrics.choose(metric),
-            Act::WhatIf(WhatIf::Do(row)) => {
-                panels.what_if.make_happen(row, screen);
-                panels.summary.choose(Summary::Outage);
+            Act::Metric(metric) => panels.metrics.toggle_metric(metric),
+            Act::WhatIf(WhatIfAct::Do(row)) => {
+                panels.what_if.apply_row(row, screen);
+                panels.summary.choose(SummaryRange::Outage);
             }
             Act::WhatIf(act) => panels.what_if.act(&act),
             Act::Search(act) => panels.search.act(&act, screen),
@@ -114,7 +114,7 @@ impl Page {
             Act::Run(act) => runs::act(act, &mut panels.questions, screen),
             Act::Keys(act) => panels.keys.act(act, screen),
             Act::Paste(text) => panels.in_out.paste(&text),
-            Act::Mend(line) => panels.in_out.mend(line),
+            Act::CorrectLine(line) => panels.in_out.apply_correction(line),
             Act::Load => panels.in_out.load(screen),
             Act::Incident(act) => panels.incident.act(&act, screen),
         }

@@ -1,9 +1,9 @@
 //! The top bar: the title, the run's name, the health counters, and buttons for questions, "What if", tools, language, theme and help.
 
 use crate::app::act::Setting;
-use crate::app::act::{Act, MainView, RailPage, Run, Share};
-use crate::app::panels::counted::numbers;
-use crate::app::panels::menu::other_language;
+use crate::app::act::{Act, MainView, RailPage, RunAct, ShareFormat};
+use crate::app::panels::counted::health_counters;
+use crate::app::panels::menu::language_button;
 use crate::app::session::runs::view::Copied;
 use crate::app::ui::{Ui, aria, front_page, icon};
 use kafka_playground::scene::view::Health;
@@ -34,7 +34,7 @@ pub(crate) struct BarProps {
 }
 
 #[function_component]
-pub(crate) fn Bar(props: &BarProps) -> Html {
+pub(crate) fn TopBar(props: &BarProps) -> Html {
     let BarProps { ui, run, is_live, has_front_page, health, page, main, answered, copied, is_hinted } = props;
     let is_open = |target: RailPage| aria(*page == target);
     let open = |target: RailPage| ui.act(Act::Open(if *page == target { RailPage::None } else { target }));
@@ -59,7 +59,7 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
                 <button type="button" class="button bar-back" onclick={ui.act(Act::Go(MainView::Cluster))}>{ icon("back") }{ ui.say(Word::Cluster) }</button>
             }
             <span class="grow" />
-            { numbers(ui, *health, *page) }
+            { health_counters(ui, *health, *page) }
             <button type="button" class="button bar-questions" aria-expanded={is_open(RailPage::Questions)} onclick={open(RailPage::Questions)}>
                 if *is_hinted {
                     <i class="bar-hint" aria-hidden="true" />
@@ -75,7 +75,7 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
             <button type="button" class="text-button bar-menu" aria-expanded={is_open(RailPage::Menu)} onclick={open(RailPage::Menu)}>
                 { icon("menu") }<span>{ ui.say(Word::Menu) }</span>
             </button>
-            { other_language(ui) }
+            { language_button(ui) }
             <span class="bar-theme">{ ui.icon_button("theme", Word::Theme, Act::Set(Setting::Theme)) }</span>
             <button
                 type="button"
@@ -93,9 +93,9 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
 
 /// Renders the button that copies a link to the current instant, with a confirmation after copying.
 fn share(ui: &Ui, copied: Option<&Copied>) -> Html {
-    let copied = copied.filter(|copied| copied.what == Share::Link && copied.is_copied);
+    let copied = copied.filter(|copied| copied.what == ShareFormat::Link && copied.is_copied);
     html! {
-        <button type="button" class="text-button bar-share" title={ui.say(Word::ShareWhy)} onclick={ui.act(Act::Run(Run::Share(Share::Link)))}>
+        <button type="button" class="text-button bar-share" title={ui.say(Word::ShareWhy)} onclick={ui.act(Act::Run(RunAct::Share(ShareFormat::Link)))}>
             { icon(if copied.is_some() { "check" } else { "link" }) }<span>{ ui.say(Word::Share) }</span>
             if let Some(copied) = copied {
                 <b class="bar-copied">{ text::copied(ui.lang, &copied.at) }</b>

@@ -3,7 +3,7 @@
 use crate::app::act::Act;
 use crate::app::browser::files::open;
 use crate::app::browser::listener::Listener;
-use crate::app::incident::log_files::take;
+use crate::app::incident::log_files::read_dropped;
 use wasm_bindgen::JsCast;
 use web_sys::{DataTransfer, DragEvent, Event};
 use yew::Callback;
@@ -20,7 +20,7 @@ pub(crate) fn on_drop(on: Callback<Act>) -> Option<[Listener; 2]> {
     };
     let dropped = move |event: Event| {
         let Some(transfer) = transfer(&event) else { return };
-        if take(&transfer, &on) {
+        if read_dropped(&transfer, &on) {
             event.prevent_default();
         } else if let Some(file) = transfer.files().and_then(|files| files.get(0)) {
             event.prevent_default();

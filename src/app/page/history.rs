@@ -1,8 +1,8 @@
 //! The page's URL and the browser history: a link opens a run, and Back returns to the previous view or run.
 
 use super::Page;
-use crate::app::act::{Act, MainView, RailPage, Run, Selected, Sheet, Tab};
-use crate::app::browser::{parameter, storage};
+use crate::app::act::{Act, MainView, RailPage, RunAct, Selected, Sheet, Tab};
+use crate::app::browser::{query_parameter, storage};
 use crate::app::panels::selection::names;
 use crate::app::panels::{questions, runs};
 use crate::app::screen::Screen;
@@ -10,19 +10,19 @@ use crate::app::session::runs::RunId;
 use crate::app::ui::clock_at;
 use crate::app::ui::notice::Notice;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::link::{self, Opened};
+use kafka_playground::lab::link::{self, OpenedLink};
 use kafka_playground::question;
-use kafka_playground::scene::place::Place;
+use kafka_playground::scene::place::ViewState;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 use web_sys::History;
 
 /// The storage key for the saved view state.
-const PLACE: &str = "place";
+const VIEW_STATE_KEY: &str = "place";
 
 /// An entry in the browser history, which lets Back return to the previous view or run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Step {
+pub(super) struct HistoryEntry {
     run: RunId,
     main: MainView,
     /// The name of the item whose inside view is open.
@@ -33,11 +33,11 @@ pub(super) struct Step {
 }
 
 /// Serializes this state for a link. Returns an empty string unless the state concerns the run, a twin or a question.
-fn link_view(place: &Place, question: Option<&str>) -> String {
+fn link_view(place: &ViewState, question: Option<&str>) -> String {
     let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
         && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
     let is_shared = is_about_run || place.twin.is_some() || question.is_some();
-    let place = Place { question: question.map(str::to_owned), ..place.clone() };
+    let place = ViewState { question: question.map(str::to_owned), ..place.clone() };
     is_shared.then(|| storage::json(&place)).flatten().unwrap_or_default()
 }
 
@@ -46,14 +46,14 @@ impl Page {
     pub(super) fn open_link(&mut self) -> bool {
         let screen = &mut self.screen;
         let Some(link) = take_link(screen.settings.is_embedded) else { return false };
-        if let Some(lesson) = question::lesson(&link) {
+        if let Some(lesson) = question::lesson_from_link(&link) {
             match lesson {
                 Ok(_) => questions::open(format!("{link}/1").into(), &screen.ui.on),
                 Err(error) => screen.notice = Some(Notice::Unreadable(error)),
             }
             return true;
         }
-        let Opened { player, title, ends_as_linked, view } = match link::open(&link) {
+        let OpenedLink { player, title, ends_as_linked, view } = match link::open(&link) {
             Ok(opened) => opened,
             Err(error) => {
                 screen.notice = Some(Notice::Unreadable(error));
@@ -61,8 +61,8 @@ impl Page {
             }
         };
         screen.run.session.borrow_mut().open_link(player, &title);
-        screen.begin_again();
-        let place = storage::parse::<Place>(&view);
+        screen.on_run_replaced();
+        let place = storage::parse::<ViewState>(&view);
         // No notice is needed for a question, which introduces itself, or for an embedded page, which the surrounding text introduces.
         let is_said = screen.settings.is_embedded || place.as_ref().is_some_and(|place| place.question.is_some());
         if !is_said || !ends_as_linked {
@@ -70,8 +70,8 @@ impl Page {
             screen.notice = Some(Notice::Shared { title: title.into(), at, ends_as_linked });
         }
         match place {
-            Some(place) => self.go_to(&place),
-            None if self.screen.run.review().is_some() => self.screen.open.page(RailPage::Summary),
+            Some(place) => self.apply_view_state(&place),
+            None if self.screen.run.review().is_some() => self.screen.open.show_page(RailPage::Summary),
             None => {}
         }
         self.screen.open.sheet = Sheet::Peek;
@@ -81,11 +81,11 @@ impl Page {
     /// Opens the panel named by the `open=` query parameter, and removes the parameters from the URL so that a reload doesn't apply them
     /// again.
     pub(super) fn open_named_panel(&mut self) {
-        match parameter("open").as_deref() {
+        match query_parameter("open").as_deref() {
             Some("questions") => self.act(Act::Open(RailPage::Questions)),
             Some("search") => self.act(Act::Open(RailPage::Search)),
             Some("application") => self.act(Act::Open(RailPage::Connect)),
-            None if parameter("lang").is_none() => return,
+            None if query_parameter("lang").is_none() => return,
             _ => {}
         }
         if let Some((history, window)) = history().zip(web_sys::window()) {
@@ -93,27 +93,27 @@ impl Page {
         }
     }
 
-    fn step(&self) -> Step {
+    fn history_entry(&self) -> HistoryEntry {
         let Screen { run, open, .. } = &self.screen;
         let session = run.session.borrow();
         let inside = run.inside.opened().and_then(|thing| names::name(thing, session.player.lab.world()));
-        Step { run: session.runs.present(), main: open.main, inside, twin: run.racks.change().map(Change::to_string) }
+        HistoryEntry { run: session.runs.present(), main: open.main, inside, twin: run.side_by_side.change().map(Change::to_string) }
     }
 
     /// Pushes a history entry when the run, view, inside view or twin has changed. If the previous run was discarded, replaces its entry
     /// instead.
-    pub(super) fn remember_way(&mut self) {
-        let step = self.step();
-        let Some(history) = history().filter(|_| step != self.step && !self.screen.settings.is_embedded) else { return };
+    pub(super) fn update_history(&mut self) {
+        let step = self.history_entry();
+        let Some(history) = history().filter(|_| step != self.history_entry && !self.screen.settings.is_embedded) else { return };
         let state = JsValue::from(storage::json(&step));
-        let is_gone = step.run != self.step.run && !self.screen.run.session.borrow().runs.has(self.step.run);
+        let is_gone = step.run != self.history_entry.run && !self.screen.run.session.borrow().runs.has(self.history_entry.run);
         let _ = if is_gone { history.replace_state(&state, "") } else { history.push_state(&state, "") };
-        self.step = step;
+        self.history_entry = step;
     }
 
     /// Restores the history entry that the browser navigated to.
-    pub(super) fn went(&mut self) {
-        let step = history().and_then(|history| storage::parse::<Step>(&history.state().ok()?.as_string()?));
+    pub(super) fn on_history_popped(&mut self) {
+        let step = history().and_then(|history| storage::parse::<HistoryEntry>(&history.state().ok()?.as_string()?));
         let Some(step) = step else { return };
         let (is_present, is_kept) = {
             let runs = &self.screen.run.session.borrow().runs;
@@ -123,16 +123,16 @@ impl Page {
             return;
         }
         if let Some((page, _)) = self.screen.compared_from.take_if(|_| step.twin.is_none()) {
-            self.screen.open.page(page);
+            self.screen.open.show_page(page);
         }
         if !is_present {
-            runs::act(Run::Return(step.run), &mut self.panels.questions, &mut self.screen);
+            runs::act(RunAct::Return(step.run), &mut self.panels.questions, &mut self.screen);
         }
         let inside = step.inside.as_ref().and_then(|name| self.find(name));
         self.compare(step.twin.as_deref());
         self.screen.open.main = step.main;
         self.screen.run.inside.open(inside);
-        self.step = self.step();
+        self.history_entry = self.history_entry();
     }
 
     /// Shows the run side by side with a twin that has `change`. Shows the run alone if the change doesn't apply to it.
@@ -151,14 +151,14 @@ impl Page {
     }
 
     /// Restores the view state from before a reload.
-    pub(super) fn restore_place(&mut self) {
-        if let Some(place) = storage::read_own::<Place>(PLACE) {
-            self.go_to(&place);
+    pub(super) fn restore_view_state(&mut self) {
+        if let Some(place) = storage::read_for_tab::<ViewState>(VIEW_STATE_KEY) {
+            self.apply_view_state(&place);
         }
     }
 
     /// Applies a view state from storage or from a link.
-    fn go_to(&mut self, place: &Place) {
+    fn apply_view_state(&mut self, place: &ViewState) {
         let selected = place.selected.as_ref().and_then(|name| self.find(name));
         let is_gone = place.page == RailPage::Selection && selected.is_none();
         let screen = &mut self.screen;
@@ -178,25 +178,25 @@ impl Page {
     }
 
     /// Saves the view state to browser storage and for links.
-    pub(super) fn remember_place(&mut self) {
+    pub(super) fn save_view_state(&mut self) {
         let (Screen { run, open, settings, .. }, questions) = (&self.screen, &self.panels.questions);
         let page = match open.page {
             RailPage::Counted(_) | RailPage::Menu => RailPage::None,
             // Save the list instead: a decided question isn't asked again, and an undecided one is reopened from `question`.
             RailPage::Question => RailPage::Questions,
             // A selection in the twin can't be restored, because names are resolved in the main run.
-            RailPage::Selection if run.racks.asked_twin().is_some() => RailPage::Alternatives,
+            RailPage::Selection if run.side_by_side.selected_twin().is_some() => RailPage::Alternatives,
             page => page,
         };
         let mut session = run.session.borrow_mut();
         let selected = run.selected.as_ref().filter(|_| page == RailPage::Selection);
         let selected = selected.and_then(|selected| names::name(selected, session.player.lab.world()));
-        let twin = run.racks.change().map(Change::to_string);
-        let place = Place { main: open.main, page, selected, twin, question: questions.waiting().map(str::to_owned) };
+        let twin = run.side_by_side.change().map(Change::to_string);
+        let place = ViewState { main: open.main, page, selected, twin, question: questions.undecided_question().map(str::to_owned) };
         if place != self.place {
-            session.view = link_view(&place, questions.shared());
+            session.view = link_view(&place, questions.linkable_question());
             if !settings.is_embedded {
-                _ = storage::write_own(PLACE, &place);
+                _ = storage::write_for_tab(VIEW_STATE_KEY, &place);
             }
             self.place = place;
         }

@@ -7,23 +7,23 @@ mod history;
 mod shortcuts;
 
 use crate::app::act::{Act, MainView, RailPage};
-use crate::app::browser::frames::Frames;
+use crate::app::browser::frames::FrameLoop;
 use crate::app::browser::listener::Listener;
 use crate::app::browser::panic_report;
-use crate::app::js::{self, Change};
+use crate::app::js::{self, ApiChange};
 use crate::app::panels::{Panels, help, questions, runs};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
-use crate::app::session::live::Connection;
+use crate::app::session::live::ServerConnection;
 use crate::app::stage::space_time;
 use crate::app::ui::Ui;
 use crate::app::ui::gloss::Gloss;
 use crate::app::ui::notice::NoticeBar;
-use crate::app::ui::open::Open;
+use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
-use bar::Bar;
-use kafka_playground::scene::place::Place;
+use bar::TopBar;
+use kafka_playground::scene::place::ViewState;
 use kafka_playground::text::Word;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
@@ -31,9 +31,9 @@ use web_sys::{Event, KeyboardEvent};
 use yew::prelude::*;
 
 /// The minimum real time between panel refreshes during playback.
-const LOOK_EVERY: i64 = 100_000;
+const PANEL_REFRESH_INTERVAL_MICROS: i64 = 100_000;
 /// The next panel refresh waits this multiple of the time that the last one took, so that slow machines keep most frames for animation.
-const REST: i64 = 4;
+const PANEL_REFRESH_BACKOFF_FACTOR: i64 = 4;
 
 /// A message to the root component.
 pub(crate) enum Msg {
@@ -43,9 +43,9 @@ pub(crate) enum Msg {
     /// The stage's size in CSS pixels.
     Size((f64, f64)),
     /// The size of one side-by-side pane.
-    RackSize((f64, f64)),
+    PaneSize((f64, f64)),
     /// The JavaScript API changed the run, or the window was resized.
-    Changed(Change),
+    Changed(ApiChange),
     /// The system's colour scheme changed.
     ThemeChanged,
     Key(KeyboardEvent),
@@ -56,27 +56,27 @@ pub(crate) enum Msg {
     /// Another tab changed this key in browser storage.
     StorageChanged(String),
     /// The server sent an event about its live cluster.
-    News,
+    ServerUpdate,
 }
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct PageProps {
     /// The connection to this page's server, if it has a live cluster.
-    pub(crate) connection: Option<Rc<Connection>>,
+    pub(crate) connection: Option<Rc<ServerConnection>>,
 }
 
 pub(crate) struct Page {
     screen: Screen,
     panels: Panels,
     /// The current browser history entry. `place` is the view state as last saved to browser storage.
-    step: history::Step,
-    place: Place,
-    frames: Option<Frames>,
+    history_entry: history::HistoryEntry,
+    place: ViewState,
+    frames: Option<FrameLoop>,
     /// Whether anything has changed since the panels were last refreshed.
     is_stale: bool,
     /// The real microseconds since the last panel refresh, followed by the duration of the frame that rendered it.
-    since_look: i64,
-    look_took: i64,
+    since_refresh: i64,
+    refresh_duration: i64,
     _listeners: Vec<Listener>,
 }
 
@@ -86,20 +86,20 @@ impl Component for Page {
 
     fn create(ctx: &Context<Self>) -> Self {
         let link = ctx.link();
-        let settings = Settings::remembered();
+        let settings = Settings::load();
         let mut session = Session::default();
         if let Some(connection) = &ctx.props().connection {
-            connection.listen(link.callback(|()| Msg::News));
+            connection.listen(link.callback(|()| Msg::ServerUpdate));
             session.follow(connection.clone());
         } else if !settings.is_embedded {
             // An embedded page shows only the run in its URL, and doesn't touch the user's saved runs.
             session.restore();
         }
-        session.player.playing &= session.player.lab.is_followed() || !settings.is_still && !settings.is_embedded;
-        session.is_held = settings.is_still || settings.is_embedded;
+        session.player.playing &= session.player.lab.is_followed() || !settings.prefers_reduced_motion && !settings.is_embedded;
+        session.is_paused_by_user = settings.prefers_reduced_motion || settings.is_embedded;
         let is_held_back = session.runs.is_held_back;
-        let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::RackSize), &link.callback(Msg::Act));
-        js::focus(run.session.clone(), link.callback(Msg::Changed));
+        let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::PaneSize), &link.callback(Msg::Act));
+        js::set_active_session(run.session.clone(), link.callback(Msg::Changed));
         settings.apply_theme();
         let ui = Ui { lang: settings.lang, on: link.callback(Msg::Act) };
         let mut page = Page {
@@ -107,32 +107,32 @@ impl Component for Page {
             screen: Screen {
                 ui,
                 settings,
-                open: Open::first(),
+                open: OpenPanels::initial(),
                 notice: None,
                 status: Default::default(),
                 run,
                 paused_by_panel: None,
                 compared_from: None,
             },
-            panels: Panels { questions: questions::QuestionsState::remembered(), ..Panels::default() },
-            step: history::Step::default(),
-            place: Place::default(),
-            frames: Frames::new(link.callback(Msg::Frame)),
+            panels: Panels { questions: questions::QuestionsState::load(), ..Panels::default() },
+            history_entry: history::HistoryEntry::default(),
+            place: ViewState::default(),
+            frames: FrameLoop::new(link.callback(Msg::Frame)),
             is_stale: true,
-            since_look: 0,
-            look_took: 0,
+            since_refresh: 0,
+            refresh_duration: 0,
         };
         if is_held_back {
-            page.screen.open.page(RailPage::Runs);
+            page.screen.open.show_page(RailPage::Runs);
         }
         if !page.open_link() && !is_held_back && !page.screen.settings.is_embedded {
-            page.restore_place();
+            page.restore_view_state();
         }
         page.refresh(0);
         if !page.screen.settings.is_embedded {
             page.open_named_panel();
         }
-        page.remember_way();
+        page.update_history();
         page.wake();
         page
     }
@@ -143,10 +143,10 @@ impl Component for Page {
         match msg {
             Msg::Frame(real) => return self.frame(real),
             Msg::Size(size) if !run.scene.resize(size) => return false,
-            Msg::RackSize(size) if !run.racks.resize(size) => return false,
-            Msg::Size(_) | Msg::RackSize(_) => {}
-            Msg::Changed(Change::Run) => run.moved(),
-            Msg::Changed(Change::Scene) => self.screen.begin_again(),
+            Msg::PaneSize(size) if !run.side_by_side.resize(size) => return false,
+            Msg::Size(_) | Msg::PaneSize(_) => {}
+            Msg::Changed(ApiChange::Run) => run.on_seek(),
+            Msg::Changed(ApiChange::Scene) => self.screen.on_run_replaced(),
             Msg::ThemeChanged => run.apply_theme(),
             Msg::Act(act) => self.act(act),
             Msg::Key(event) => {
@@ -155,21 +155,21 @@ impl Component for Page {
                 self.act(act);
             }
             Msg::HashChanged => _ = self.open_link(),
-            Msg::HistoryPopped => self.went(),
-            Msg::StorageChanged(name) => run.session.borrow_mut().runs.changed_elsewhere(&name),
-            Msg::News => {
-                let is_new = run.session.borrow_mut().hear();
+            Msg::HistoryPopped => self.on_history_popped(),
+            Msg::StorageChanged(name) => run.session.borrow_mut().runs.on_storage_changed(&name),
+            Msg::ServerUpdate => {
+                let is_new = run.session.borrow_mut().on_server_events();
                 if !is_new {
                     // The next frame renders the update.
                     self.wake();
                     return false;
                 }
-                self.screen.begin_again();
+                self.screen.on_run_replaced();
             }
         }
         self.panels.follow(&mut self.screen);
-        self.remember_way();
-        self.remember_place();
+        self.update_history();
+        self.save_view_state();
         self.refresh(0);
         self.wake();
         true
@@ -184,21 +184,21 @@ impl Component for Page {
         let Page { screen, panels, .. } = self;
         let Screen { ui, settings, open, run, .. } = screen;
         let (class, in_its_place) = panels.main(screen).unzip();
-        let is_alone = run.inside.opened().is_none() && !run.racks.is_open();
+        let is_alone = run.inside.opened().is_none() && !run.side_by_side.is_open();
         let is_whole_run = matches!(open.main, MainView::Cluster | MainView::SpaceTime) && is_alone;
-        let (apart, bar) = run.session.borrow().bar(ui).filter(|_| open.main != MainView::Incident).unzip();
+        let (apart, bar) = run.session.borrow().live_banner(ui).filter(|_| open.main != MainView::Incident).unzip();
         // Questions and comparisons depend on the details, so they always show them.
-        let is_detailed = settings.has_details || run.timeline.is_story || run.racks.is_open();
-        let question = panels.questions.foot(screen).filter(|_| !run.racks.is_open());
+        let is_detailed = settings.has_details || run.timeline.is_story || run.side_by_side.is_open();
+        let question = panels.questions.foot(screen).filter(|_| !run.side_by_side.is_open());
         let has_front_page = !settings.is_embedded && run.session.borrow().live.is_none();
         let is_scene = is_whole_run && open.main == MainView::Cluster;
         let has_lead = has_front_page && is_scene && !is_detailed && question.is_none() && run.session.borrow().runs.is_opening();
         html! {
             <>
                 <a class="skip-link" href="#stage">{ ui.say(Word::Skip) }</a>
-                <Bar
+                <TopBar
                     {ui}
-                    run={panels.past(screen).map_or_else(|| run.name(), AttrValue::from)}
+                    run={panels.incident_name(screen).map_or_else(|| run.name(), AttrValue::from)}
                     is_live={run.session.borrow().runs.view.is_live && open.main != MainView::Incident}
                     {has_front_page}
                     health={panels.health(screen)}
@@ -206,7 +206,7 @@ impl Component for Page {
                     main={open.main}
                     copied={run.session.borrow().runs.view.shared.clone()}
                     answered={panels.questions.answered()}
-                    is_hinted={panels.questions.is_hinted()}
+                    is_hinted={panels.questions.should_show_hint()}
                 />
                 <main class={classes!("stage", class, apart, is_detailed.then_some("is-detailed"))} id="stage" tabindex="-1">
                     { bar.unwrap_or_default() }
@@ -217,7 +217,7 @@ impl Component for Page {
                         { run.partitioner_note(ui).unwrap_or_default() }
                     }
                     if is_whole_run && (settings.has_details || !is_scene) {
-                        { space_time::switch(ui, open.main) }
+                        { space_time::view_toggle(ui, open.main) }
                     }
                     { in_its_place.unwrap_or_default() }
                     { run.stage(ui) }
@@ -227,7 +227,7 @@ impl Component for Page {
                     }
                 </main>
                 if open.main == MainView::Incident {
-                    { panels.incident.rail(ui, open.page.is_about_the_page().then(|| panels.view(screen))) }
+                    { panels.incident.rail(ui, open.page.is_run_independent().then(|| panels.view(screen))) }
                     { panels.incident.dock(ui) }
                 } else {
                     { panels.rail(screen) }
@@ -256,18 +256,20 @@ impl Page {
             player.playing || player.lab.is_followed()
         };
         self.is_stale |= screen.run.frame(real) | panels.frame(screen);
-        if self.since_look == 0 {
-            self.look_took = real;
+        if self.since_refresh == 0 {
+            self.refresh_duration = real;
         }
-        self.since_look += real;
-        let is_early = is_playing && self.since_look < LOOK_EVERY.max(REST * self.look_took) && !screen.run.is_caption_outdated();
+        self.since_refresh += real;
+        let is_early = is_playing
+            && self.since_refresh < PANEL_REFRESH_INTERVAL_MICROS.max(PANEL_REFRESH_BACKOFF_FACTOR * self.refresh_duration)
+            && !screen.run.is_caption_outdated();
         self.ask_for_frame(self.is_stale);
         if !self.is_stale || is_early {
             self.paint();
             return false;
         }
         // The canvas is painted in `rendered`, after the panels have been updated.
-        let passed = std::mem::take(&mut self.since_look);
+        let passed = std::mem::take(&mut self.since_refresh);
         self.is_stale = false;
         self.refresh(passed);
         true
@@ -275,7 +277,7 @@ impl Page {
 
     fn ask_for_frame(&self, is_wanted: bool) {
         if let Some(frames) = &self.frames {
-            if is_wanted { frames.wake() } else { frames.rest() }
+            if is_wanted { frames.wake() } else { frames.set_idle() }
         }
     }
 
@@ -295,7 +297,7 @@ impl Page {
         let Page { screen, panels, .. } = self;
         // The simulation is suspended while an incident is shown. Only the list of runs may need a refresh.
         let is_past = screen.open.main == MainView::Incident;
-        if !is_past || passed == 0 && screen.open.page == RailPage::Runs || panels.past(screen).is_none() {
+        if !is_past || passed == 0 && screen.open.page == RailPage::Runs || panels.incident_name(screen).is_none() {
             runs::refresh(screen);
         }
         if !is_past {
@@ -310,7 +312,7 @@ impl Page {
 fn listeners(ctx: &Context<Page>, run: &RunView) -> Vec<Listener> {
     let Some(window) = web_sys::window() else { return Vec::new() };
     let key = ctx.link().batch_callback(|event: Event| event.dyn_into().ok().map(Msg::Key));
-    let resize = ctx.link().callback(|_: Event| Msg::Changed(Change::Run));
+    let resize = ctx.link().callback(|_: Event| Msg::Changed(ApiChange::Run));
     let link = ctx.link().callback(|_: Event| Msg::HashChanged);
     let went = ctx.link().callback(|_: Event| Msg::HistoryPopped);
     let name = |event: Event| js_sys::Reflect::get(&event, &"key".into()).ok()?.as_string();

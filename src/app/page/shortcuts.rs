@@ -1,14 +1,14 @@
 //! Keyboard shortcuts. A single key is a shortcut only if the focused element doesn't use that key itself.
 
 use crate::app::act::LinkFault;
-use crate::app::act::{Act, Incident, Odds, Questions, RailPage, Search, Selected, Tab, Time};
-use crate::app::panels::selection::broker::SLOW_DISK;
+use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, SearchAct, Selected, Tab, TimeAct};
+use crate::app::panels::selection::broker::SLOW_DISK_DELAY;
 use crate::app::screen::Screen;
 use crate::app::stage::sender;
 use crate::app::ui::focus_first;
-use kafka_playground::scene::view::{BrokerState, ClusterView};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView};
 use kafka_playground::sim::NodeId;
-use kafka_playground::world::InHand;
+use kafka_playground::world::MessageFaultCommands;
 use kafka_playground::world::command::{Acknowledgement, Command, NodeName};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
@@ -18,7 +18,7 @@ use web_sys::{Element, HtmlElement, KeyboardEvent};
 pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     let (run, has_single_keys) = (&screen.run, screen.settings.has_single_keys);
     let (view, selected, is_inside) = (&run.scene.view, run.selected.as_ref(), run.inside.opened().is_some());
-    let is_of_twin = run.racks.asked_twin().is_some();
+    let is_of_twin = run.side_by_side.selected_twin().is_some();
     // With a question open, Enter goes to the next question instead of opening the selection.
     let enters = selected.filter(|thing| !run.timeline.is_story && !is_of_twin && run.can_open(thing));
     let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
@@ -41,7 +41,7 @@ pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
         }
         return Some(match selected {
             Some(_) => Act::Select(None),
-            None if run.racks.is_open() => Act::Compare(None),
+            None if run.side_by_side.is_open() => Act::Compare(None),
             None => Act::Open(RailPage::None),
         });
     }
@@ -51,37 +51,37 @@ pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
         return None;
     }
     if key == "Enter" && screen.open.page == RailPage::Search {
-        return Some(Act::Search(Search::Begin));
+        return Some(Act::Search(SearchAct::Begin));
     }
     if key == "Enter" && screen.open.page == RailPage::Odds {
-        return Some(Act::Odds(Odds::Begin));
+        return Some(Act::Odds(OddsAct::Begin));
     }
     if let Some(thing) = enters.filter(|_| key == "Enter") {
         return Some(Act::OpenInside(Some(thing.clone())));
     }
-    if let Some(answer) = answer(&key).filter(|_| is_inside && matches!(selected, Some(Selected::Record(..)))) {
-        return Some(Act::Answer(answer));
+    if let Some(answer) = acknowledgement(&key).filter(|_| is_inside && matches!(selected, Some(Selected::Record(..)))) {
+        return Some(Act::Acknowledge(answer));
     }
     let is_live = run.session.borrow().player.lab.is_followed().then(|| run.session.borrow().player.is_live());
     match (key.as_str(), is_live) {
         ("c" | "C", _) if screen.open.page == RailPage::Connect => return Some(Act::CopyAddress),
-        ("]", _) if run.racks.is_open() => return run.racks.comparison.next.map(|at| Act::Time(Time::At(at))),
-        ("r" | "R", Some(is_live)) => return Some(Act::Time(if is_live { Time::Replay } else { Time::Last })),
+        ("]", _) if run.side_by_side.is_open() => return run.side_by_side.comparison.next.map(|at| Act::Time(TimeAct::At(at))),
+        ("r" | "R", Some(is_live)) => return Some(Act::Time(if is_live { TimeAct::Replay } else { TimeAct::Last })),
         _ => {}
     }
     let of_selected = match selected {
         Some(Selected::Broker(id)) => broker(&key, *id, view),
         Some(Selected::Link(a, b)) => link(&key, *a, *b),
         Some(Selected::Message(id)) if !is_of_twin => {
-            run.session.borrow().player.lab.world().in_hand(*id).and_then(|in_hand| message(&key, in_hand))
+            run.session.borrow().player.lab.world().fault_commands_for(*id).and_then(|in_hand| message(&key, in_hand))
         }
         _ => None,
     };
-    of_selected.or_else(|| anywhere(&key, selected, view))
+    of_selected.or_else(|| global_shortcut(&key, selected, view))
 }
 
 /// The share consumer acknowledgement for a key.
-fn answer(key: &str) -> Option<Acknowledgement> {
+fn acknowledgement(key: &str) -> Option<Acknowledgement> {
     Some(match key {
         "a" | "A" => Acknowledgement::Accept,
         "r" | "R" => Acknowledgement::Release,
@@ -97,11 +97,11 @@ fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
     Some(Act::Do(match key {
         "k" => return Some(Act::Power(id)),
         "K" => Command::Stop { node },
-        "p" | "P" if broker.state == BrokerState::Paused => Command::Resume { node },
+        "p" | "P" if broker.state == BrokerStatus::Paused => Command::Resume { node },
         "p" | "P" => Command::Pause { node },
         "l" | "L" => Command::PowerLoss { node, keep: None },
         "d" => Command::LoseDisk { node },
-        "D" => Command::Disk { node, latency: if broker.disk_latency > 0 { 0 } else { SLOW_DISK } },
+        "D" => Command::Disk { node, latency: if broker.disk_latency > 0 { 0 } else { SLOW_DISK_DELAY } },
         _ => return None,
     }))
 }
@@ -119,7 +119,7 @@ fn link(key: &str, a: NodeId, b: NodeId) -> Option<Act> {
 }
 
 /// Shortcuts for faults of the selected message.
-fn message(key: &str, in_hand: InHand) -> Option<Act> {
+fn message(key: &str, in_hand: MessageFaultCommands) -> Option<Act> {
     match key {
         "l" | "L" => Some(Act::Do(in_hand.lose)),
         "d" | "D" => Some(Act::Do(in_hand.delay)),
@@ -128,14 +128,14 @@ fn message(key: &str, in_hand: InHand) -> Option<Act> {
     }
 }
 
-fn anywhere(key: &str, selected: Option<&Selected>, view: &ClusterView) -> Option<Act> {
+fn global_shortcut(key: &str, selected: Option<&Selected>, view: &ClusterView) -> Option<Act> {
     Some(match key {
-        " " => Act::Time(Time::Toggle),
-        "ArrowLeft" => Act::Time(Time::Steps(-1)),
-        "ArrowRight" => Act::Time(Time::Steps(1)),
-        "End" => Act::Time(Time::Last),
-        "[" => Act::Time(Time::PreviousMark),
-        "]" => Act::Time(Time::NextMark),
+        " " => Act::Time(TimeAct::Toggle),
+        "ArrowLeft" => Act::Time(TimeAct::Steps(-1)),
+        "ArrowRight" => Act::Time(TimeAct::Steps(1)),
+        "End" => Act::Time(TimeAct::Last),
+        "[" => Act::Time(TimeAct::PreviousMark),
+        "]" => Act::Time(TimeAct::NextMark),
         "s" | "S" => Act::Send(sender(view, selected)?),
         "b" | "B" => {
             let is_selected = |id| selected == Some(&Selected::Broker(id));
@@ -149,10 +149,10 @@ fn anywhere(key: &str, selected: Option<&Selected>, view: &ClusterView) -> Optio
             Act::Select(Some(Selected::Link(link.from, link.to)))
         }
         "i" | "I" => Act::GoInOut,
-        "w" | "W" => Act::Incident(Incident::Why),
+        "w" | "W" => Act::Incident(IncidentAct::Why),
         "q" | "Q" => Act::Open(RailPage::Questions),
-        "1" | "2" | "3" | "4" => Act::Questions(Questions::Guess(key.parse::<usize>().ok()? - 1)),
-        "Enter" => Act::Questions(Questions::Next),
+        "1" | "2" | "3" | "4" => Act::Questions(QuestionAct::Guess(key.parse::<usize>().ok()? - 1)),
+        "Enter" => Act::Questions(QuestionAct::Next),
         "?" => Act::Open(RailPage::Help),
         "/" => {
             // Focus asynchronously: the console may be collapsed until the next render.

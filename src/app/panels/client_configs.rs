@@ -1,12 +1,12 @@
 //! The most important producer and consumer settings, with Kafka's names and defaults.
 
-use crate::app::ui::{Fields, Ui, choice_field, option, text_field};
-use kafka_playground::kafka::config::{Config, ConfigType, Configs, Scope, Valid, lookup};
+use crate::app::ui::{FormFields, Ui, choice_field, option, text_field};
+use kafka_playground::kafka::config::{Config, ConfigType, Configs, Scope, ValidValues, lookup};
 use kafka_playground::text::Word;
 use std::rc::Rc;
 use yew::prelude::*;
 
-pub(crate) const PRODUCER: &[&str] = &[
+pub(crate) const PRODUCER_SETTINGS: &[&str] = &[
     "acks",
     "linger.ms",
     "batch.size",
@@ -18,7 +18,7 @@ pub(crate) const PRODUCER: &[&str] = &[
     "max.in.flight.requests.per.connection",
     "partitioner.class",
 ];
-pub(crate) const CONSUMER: &[&str] = &[
+pub(crate) const CONSUMER_SETTINGS: &[&str] = &[
     "group.protocol",
     "auto.offset.reset",
     "isolation.level",
@@ -34,7 +34,7 @@ pub(crate) const CONSUMER: &[&str] = &[
 ];
 
 /// Renders a collapsible section with a field for each setting, filled with its default.
-pub(super) fn more(ui: &Ui, scope: Scope, names: &[&'static str]) -> Html {
+pub(super) fn more_settings(ui: &Ui, scope: Scope, names: &[&'static str]) -> Html {
     html! {
         <details class="form-more">
             <summary>{ ui.say(Word::MoreSettings) }</summary>
@@ -48,7 +48,7 @@ fn field(scope: Scope, name: &'static str) -> Html {
     let default = config.get(name).unwrap_or_default();
     let choices = match lookup(scope, name).map(|key| (key.kind, &key.valid)) {
         Some((ConfigType::Boolean, _)) => "true,false",
-        Some((ConfigType::String, Valid::OneOf(choices) | Valid::OneOfAnyCase(choices))) => &**choices,
+        Some((ConfigType::String, ValidValues::OneOf(choices) | ValidValues::OneOfAnyCase(choices))) => &**choices,
         _ => return text_field(name, name, default, false),
     };
     let others = choices.split(',').filter(|choice| *choice != default);
@@ -56,8 +56,8 @@ fn field(scope: Scope, name: &'static str) -> Html {
 }
 
 /// The settings whose field values differ from the defaults.
-pub(super) fn changed(scope: Scope, names: &[&'static str], fields: &Fields) -> Configs {
+pub(super) fn changed(scope: Scope, names: &[&'static str], fields: &FormFields) -> Configs {
     let defaults = Config::defaults(scope);
-    let given = names.iter().filter_map(|name| Some((Rc::from(*name), fields.given(name)?)));
+    let given = names.iter().filter_map(|name| Some((Rc::from(*name), fields.non_empty(name)?)));
     given.filter(|(name, value): &(Rc<str>, Rc<str>)| defaults.get(name) != Some(&**value)).collect()
 }

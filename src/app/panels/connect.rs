@@ -68,8 +68,8 @@ kafka-console-consumer.sh --topic orders \
 ];
 
 /// A scenario with faults, and the command that runs a test with it.
-const FAULTS: &str = "# faults.txt\nafter 10s kill 1\nafter 25s start 1";
-const TEST: &str = "kafka-playground serve faults.txt -- pytest tests/";
+const EXAMPLE_FAULTS: &str = "# faults.txt\nafter 10s kill 1\nafter 25s start 1";
+const EXAMPLE_TEST_COMMAND: &str = "kafka-playground serve faults.txt -- pytest tests/";
 
 #[derive(Default)]
 pub(crate) struct ConnectState {
@@ -91,8 +91,8 @@ impl ConnectState {
         };
         let before = self.is_connected.replace(is_connected);
         match (before, is_connected) {
-            (None, false) => screen.open.page(RailPage::Connect),
-            (Some(false), true) if screen.open.page == RailPage::Connect => screen.open.page(RailPage::None),
+            (None, false) => screen.open.show_page(RailPage::Connect),
+            (Some(false), true) if screen.open.page == RailPage::Connect => screen.open.show_page(RailPage::None),
             _ => {}
         }
     }
@@ -103,10 +103,10 @@ impl ConnectState {
         }
     }
 
-    pub(crate) fn copied(&mut self, is_copied: bool, screen: &mut Screen) {
+    pub(crate) fn on_copied(&mut self, is_copied: bool, screen: &mut Screen) {
         self.is_copied = is_copied;
         if is_copied {
-            screen.say(screen.ui.say(Word::CopiedText));
+            screen.announce(screen.ui.say(Word::CopiedText));
         }
     }
 
@@ -127,10 +127,10 @@ impl ConnectState {
                 </div>
                 <Programs {ui} {address} />
                 <h3>{ ui.say(Word::ThenBreakIt) }</h3>
-                <p>{ rich(&text::break_under_application(ui.lang)) }</p>
+                <p>{ rich(&text::fault_injection_hint(ui.lang)) }</p>
                 <h3>{ ui.say(Word::OrLetATest) }</h3>
-                <pre>{ FAULTS }</pre>
-                <pre>{ TEST }</pre>
+                <pre>{ EXAMPLE_FAULTS }</pre>
+                <pre>{ EXAMPLE_TEST_COMMAND }</pre>
                 <p>{ ui.say(Word::TestWithFaults) }</p>
             </section>
         }
@@ -148,7 +148,7 @@ fn without_cluster(ui: &Ui) -> Html {
             { ui.title(Word::OwnApplication, Html::default()) }
             <p>{ ui.say(Word::NobodyReachesThisPage) }</p>
             <pre>{ "kafka-playground serve" }</pre>
-            <p>{ rich(&text::where_the_program_is(ui.lang)) }</p>
+            <p>{ rich(&text::download_hint(ui.lang)) }</p>
         </section>
     }
 }

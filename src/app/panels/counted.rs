@@ -7,7 +7,7 @@ use kafka_playground::text::{Rich, Word, ids};
 use kafka_playground::world::fate::RecordLedger;
 use yew::prelude::*;
 
-const ROOM: usize = 200;
+const MAX_ENTRIES: usize = 200;
 
 /// Each counter with its value, its label and its explanation.
 fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
@@ -20,7 +20,7 @@ fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
 }
 
 /// Renders the counters as buttons that open their lists. If `health` is `None`, renders "all healthy" instead.
-pub(crate) fn numbers(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
+pub(crate) fn health_counters(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
     let Some(health) = health else {
         return html! { <p class="health is-good">{ icon("check") }{ ui.say(Word::AllHealthy) }</p> };
     };
@@ -40,7 +40,7 @@ pub(crate) fn numbers(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
 }
 
 /// Renders the partitions or records that a counter counts.
-pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
+pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
@@ -68,13 +68,13 @@ pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: 
             </header>
             <p>{ explained(&Rich::plain(ui.say(why))) }</p>
             <ul class="actions">
-                { for partitions.chain(records).take(ROOM) }
-                if count > ROOM {
-                    <li class="dim num">{ format!("+ {}", count - ROOM) }</li>
+                { for partitions.chain(records).take(MAX_ENTRIES) }
+                if count > MAX_ENTRIES {
+                    <li class="dim num">{ format!("+ {}", count - MAX_ENTRIES) }</li>
                 }
             </ul>
             if counter == Counter::LostAfterAck && count > 0 && !cluster.has_outside() {
-                { super::alternatives::entry(ui) }
+                { super::alternatives::open_button(ui) }
             }
         </section>
     }

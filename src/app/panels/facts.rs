@@ -1,41 +1,41 @@
 //! The event log: one sentence per fact, newest last. It also feeds the announcements for screen readers.
 
-use crate::app::act::{Act, Filter, Selected};
+use crate::app::act::{Act, FactFilter, Selected};
 use crate::app::screen::Screen;
 use crate::app::stage::why::{statement, voice_class};
-use crate::app::ui::arrow_keys::roam;
-use crate::app::ui::still::{has, use_still};
-use crate::app::ui::{Ui, chosen, clock_at, set_if_changed};
-use kafka_playground::kafka::fact::{Fact, Kind};
+use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
+use crate::app::ui::still::{matches_or_contains, use_frozen};
+use crate::app::ui::{Ui, clock_at, selected_value, set_if_changed};
+use kafka_playground::kafka::fact::{Fact, FactKind};
 use kafka_playground::lab::comparison::Side;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::Question;
+use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::twin::letter_of;
-use kafka_playground::text::{Lang, Rich, Voice, Word, new_facts, tell};
+use kafka_playground::text::{Lang, Rich, SubjectRole, Word, describe_fact, new_facts};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::Entry;
+use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
 
 /// How many facts are shown until the user asks for earlier ones.
-const ROOM: usize = 120;
+const INITIAL_ROWS: usize = 120;
 /// Fewer rows are shown during playback, when the list moves too fast to scroll through.
-const ROOM_WHILE_PLAYING: usize = 40;
+const MAX_ROWS_WHILE_PLAYING: usize = 40;
 /// Minimum real time between list updates during playback. Faster updates would be unreadable, and this is the slowest panel to render.
-const READ_EVERY: i64 = 300_000;
+const REFRESH_INTERVAL_MICROS: i64 = 300_000;
 /// Minimum real time between announcements of the newest fact in the ARIA live region.
-const SAY_EVERY: i64 = 1_000_000;
+const ANNOUNCE_INTERVAL_MICROS: i64 = 1_000_000;
 
 /// A line of the log.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct FactRow {
     /// The fact's sequence number in the run. It is the row's key, so a fact keeps its DOM element.
     number: u64,
-    fact: Rc<Entry>,
+    fact: Rc<TraceEntry>,
     pub(crate) clock: Rc<str>,
-    voice: Voice,
+    voice: SubjectRole,
     /// The name of the sentence's subject, usually a node.
     pub(crate) who: Rc<str>,
     pub(crate) said: Rich,
@@ -43,33 +43,33 @@ pub(crate) struct FactRow {
 
 #[derive(Default)]
 pub(crate) struct FactsState {
-    pub(crate) filter: Filter,
+    pub(crate) filter: FactFilter,
     /// Oldest first.
     rows: Rc<Vec<Rc<FactRow>>>,
     /// How many times the user has asked for earlier facts.
-    earlier: u32,
+    expansions: u32,
     /// Real microseconds since the rows were last updated.
-    since: i64,
+    since_refresh: i64,
 }
 
 impl FactsState {
     /// Pauses playback and extends the list with earlier facts.
     pub(crate) fn show_earlier(&mut self, screen: &mut Screen) {
         screen.run.session.borrow_mut().player.playing = false;
-        self.earlier += 1;
+        self.expansions += 1;
     }
 
     pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
         let session = screen.run.session.borrow();
         let player = &session.player;
         if screen.run.has_moved {
-            self.earlier = 0;
+            self.expansions = 0;
         }
-        self.since += passed;
+        self.since_refresh += passed;
         // After a user action (`passed == 0`), update immediately.
-        if passed == 0 || !player.playing || self.since >= READ_EVERY {
-            self.since = 0;
-            let room = ROOM.saturating_mul(4_usize.saturating_pow(self.earlier));
+        if passed == 0 || !player.playing || self.since_refresh >= REFRESH_INTERVAL_MICROS {
+            self.since_refresh = 0;
+            let room = INITIAL_ROWS.saturating_mul(4_usize.saturating_pow(self.expansions));
             let rows = facts(screen.ui.lang, player, (self.filter, room), &self.rows);
             set_if_changed(&mut self.rows, rows);
         }
@@ -77,29 +77,29 @@ impl FactsState {
         // A paused question has already announced its own, more detailed text.
         let is_story = screen.run.timeline.is_story;
         // Don't announce the facts from the scenario's setup.
-        let is_untouched = player.lab.acts(player.opening()).next().is_none();
-        let is_due = passed > 0 && screen.status.1 >= SAY_EVERY && (player.playing || !is_story && !is_untouched);
+        let is_untouched = player.lab.user_actions(player.setup_len()).next().is_none();
+        let is_due = passed > 0 && screen.status.1 >= ANNOUNCE_INTERVAL_MICROS && (player.playing || !is_story && !is_untouched);
         drop(session);
         if let Some(said) = self.rows.last().filter(|_| is_due).map(|row| format!("{} {}", row.who, row.said.text()))
             && *said != *screen.status.0
         {
-            screen.say(said);
+            screen.announce(said);
         }
     }
 
     pub(crate) fn view(&self, screen: &Screen) -> Html {
         let total = screen.run.session.borrow().player.lab.facts().end();
-        html! { <Facts ui={&screen.ui} rows={&self.rows} {total} filter={self.filter} is_beside={screen.run.racks.is_open()} /> }
+        html! { <Facts ui={&screen.ui} rows={&self.rows} {total} filter={self.filter} is_beside={screen.run.side_by_side.is_open()} /> }
     }
 }
 
 /// Returns the newest facts that pass the filter, oldest first, and at most `room` of them while paused. Rows in `shown` are reused instead
 /// of being formatted again.
-fn facts(lang: Lang, player: &Player, (filter, room): (Filter, usize), shown: &[Rc<FactRow>]) -> Vec<Rc<FactRow>> {
+fn facts(lang: Lang, player: &Player, (filter, room): (FactFilter, usize), shown: &[Rc<FactRow>]) -> Vec<Rc<FactRow>> {
     let lab = &player.lab;
     let passing = lab.facts().since(0).rev().filter(|(_, entry)| passes(filter, &entry.fact));
     let mut rows: Vec<Rc<FactRow>> = passing
-        .take(if player.playing { ROOM_WHILE_PLAYING } else { room })
+        .take(if player.playing { MAX_ROWS_WHILE_PLAYING } else { room })
         .map(|(number, entry)| {
             let known = shown.iter().find(|row| row.number == number && Rc::ptr_eq(&row.fact, entry));
             known.cloned().unwrap_or_else(|| row(lang, player.lab.world(), number, entry))
@@ -109,21 +109,21 @@ fn facts(lang: Lang, player: &Player, (filter, room): (Filter, usize), shown: &[
     rows
 }
 
-pub(crate) fn row(lang: Lang, world: &World, number: u64, entry: &Rc<Entry>) -> Rc<FactRow> {
+pub(crate) fn row(lang: Lang, world: &World, number: u64, entry: &Rc<TraceEntry>) -> Rc<FactRow> {
     let name = |node: NodeId| world.name(node).to_string();
-    let told = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
+    let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
     Rc::new(FactRow { number, fact: entry.clone(), clock: clock_at(entry.at), voice: told.voice, who: told.who.into(), said: told.said })
 }
 
-fn passes(filter: Filter, fact: &Fact) -> bool {
+fn passes(filter: FactFilter, fact: &Fact) -> bool {
     // A truncation matches both the record filter and the cluster filter.
-    let is_record = fact.kind() == Kind::Records || matches!(fact, Fact::Truncated { .. }) && !fact.is_internal();
-    let is_cluster = !matches!(fact.kind(), Kind::Records | Kind::Detail);
+    let is_record = fact.kind() == FactKind::Records || matches!(fact, Fact::Truncated { .. }) && !fact.is_internal();
+    let is_cluster = !matches!(fact.kind(), FactKind::Records | FactKind::Detail);
     match filter {
-        Filter::All => true,
-        Filter::Records => is_record,
-        Filter::Cluster => is_cluster,
-        Filter::Main => is_record || is_cluster,
+        FactFilter::All => true,
+        FactFilter::Records => is_record,
+        FactFilter::Cluster => is_cluster,
+        FactFilter::Main => is_record || is_cluster,
     }
 }
 
@@ -134,7 +134,7 @@ pub(crate) struct FactsProps {
     pub(crate) rows: Rc<Vec<Rc<FactRow>>>,
     /// The total number of facts in the run.
     pub(crate) total: u64,
-    pub(crate) filter: Filter,
+    pub(crate) filter: FactFilter,
     /// Whether a second run is shown side by side with this one.
     pub(crate) is_beside: bool,
 }
@@ -143,9 +143,9 @@ pub(crate) struct FactsProps {
 pub(crate) fn Facts(props: &FactsProps) -> Html {
     let FactsProps { ui, rows: newest, total, filter, is_beside } = props;
     let place = use_node_ref();
-    let (_, _, rows) = &use_still(&place, &(*filter, ui.lang, newest.clone()), is_read, |(of, lang, shown)| {
+    let (_, _, rows) = &use_frozen(&place, &(*filter, ui.lang, newest.clone()), is_being_read, |(of, lang, shown)| {
         let has_earlier = newest.first().map(|row| row.number) < shown.first().map(|row| row.number);
-        (of, lang) != (filter, &ui.lang) || has_earlier || !goes_on(shown, newest)
+        (of, lang) != (filter, &ui.lang) || has_earlier || !is_continuation(shown, newest)
     });
     let last = rows.last().map(|row| row.number);
     let waiting = newest.iter().rev().take_while(|row| Some(row.number) > last).count();
@@ -158,8 +158,8 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
         }
     };
     let choose = ui.act_of(|event: Event| {
-        let index: usize = chosen(&event)?.parse().ok()?;
-        Filter::ALL.get(index).copied().map(Act::Filter)
+        let index: usize = selected_value(&event)?.parse().ok()?;
+        FactFilter::ALL.get(index).copied().map(Act::Filter)
     });
     html! {
         <section class="panel facts">
@@ -174,15 +174,15 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
                     <button type="button" class="text-button" onclick={to_newest}>{ new_facts(ui.lang, waiting, waiting == newest.len()) }</button>
                 }
                 <select class="text-button picker" aria-label={ui.say(Word::FactsFilter)} onchange={choose}>
-                    for (index, one) in Filter::ALL.into_iter().enumerate() {
+                    for (index, one) in FactFilter::ALL.into_iter().enumerate() {
                         <option value={index.to_string()} selected={one == *filter}>{ ui.say(filter_word(one)) }</option>
                     }
                 </select>
             </header>
             // A reversed flex column stays scrolled to its end, unless the user has scrolled up.
             <div ref={place} class="facts-lines" tabindex="0" role="region" aria-label={ui.say(Word::Facts)}>
-                <ol class="roam" onkeydown={roam}>{ for rows.iter().enumerate().map(|(at, row)| line(ui, row, at + 1 == rows.len())) }</ol>
-                if rows.first().is_some_and(|row| row.number > 0) && rows.len() >= ROOM_WHILE_PLAYING {
+                <ol class="roam" onkeydown={move_focus_by_arrow_key}>{ for rows.iter().enumerate().map(|(at, row)| line(ui, row, at + 1 == rows.len())) }</ol>
+                if rows.first().is_some_and(|row| row.number > 0) && rows.len() >= MAX_ROWS_WHILE_PLAYING {
                     <button type="button" class="text-button facts-earlier" onclick={ui.act(Act::EarlierFacts)}>{ ui.say(Word::EarlierFacts) }</button>
                 }
             </div>
@@ -191,12 +191,12 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
 }
 
 /// Whether the user is hovering over the list, has keyboard focus in it, or has scrolled back.
-fn is_read(list: &Element) -> bool {
-    list.scroll_top() < 0 || has(list, ":hover, :focus-visible")
+fn is_being_read(list: &Element) -> bool {
+    list.scroll_top() < 0 || matches_or_contains(list, ":hover, :focus-visible")
 }
 
 /// Whether `newest` belongs to the same run as `before` and continues it.
-fn goes_on(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
+fn is_continuation(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
     let Some(last) = before.last() else { return false };
     let same = newest.iter().find(|row| row.number == last.number);
     same.map_or_else(|| newest.first().is_some_and(|first| first.number > last.number), |same| Rc::ptr_eq(&same.fact, &last.fact))
@@ -204,7 +204,7 @@ fn goes_on(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
 
 /// Renders one row. Only the newest row is a tab stop; the arrow keys move between rows.
 fn line(ui: &Ui, row: &FactRow, is_newest: bool) -> Html {
-    let why = ui.act(Act::Select(Some(Selected::Why(Question::Fact(row.number)))));
+    let why = ui.act(Act::Select(Some(Selected::Why(WhyTarget::Fact(row.number)))));
     html! {
         <li key={row.number} class={voice_class(row.voice)}>
             <button type="button" data-roam="true" tabindex={if is_newest { "0" } else { "-1" }} title={ui.say(Word::Why)} onclick={why}>
@@ -215,11 +215,11 @@ fn line(ui: &Ui, row: &FactRow, is_newest: bool) -> Html {
     }
 }
 
-fn filter_word(filter: Filter) -> Word {
+fn filter_word(filter: FactFilter) -> Word {
     match filter {
-        Filter::Main => Word::FilterMain,
-        Filter::Records => Word::FilterRecords,
-        Filter::Cluster => Word::FilterCluster,
-        Filter::All => Word::FilterAll,
+        FactFilter::Main => Word::FilterMain,
+        FactFilter::Records => Word::FilterRecords,
+        FactFilter::Cluster => Word::FilterCluster,
+        FactFilter::All => Word::FilterAll,
     }
 }

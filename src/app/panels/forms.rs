@@ -1,14 +1,14 @@
 //! Forms that send records and add clients, topics or brokers. Each form produces one scenario command.
 
 use crate::app::act::{Act, MainView, RailPage};
-use crate::app::panels::client_configs::{CONSUMER, PRODUCER, changed, more};
-use crate::app::ui::{Fields, Ui, ViewProps, choice_field, number_field, option, text_field};
+use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, changed, more_settings};
+use crate::app::ui::{FormFields, Ui, ViewProps, choice_field, number_field, option, text_field};
 use kafka_playground::kafka::config::Scope;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, Placement, Rate, Send, Subscription};
+use kafka_playground::world::command::{Command, Placement, Rate, Send, SubscriptionSpec};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -32,7 +32,7 @@ pub(crate) struct FormsView {
 }
 
 /// Builds the `FormsView` from the current cluster.
-pub(crate) fn forms(world: &World, view: &ClusterView) -> FormsView {
+pub(crate) fn forms_view(world: &World, view: &ClusterView) -> FormsView {
     let free = |prefix: &str, is_taken: &dyn Fn(&str) -> bool| -> Rc<str> {
         (1..).map(|number| format!("{prefix}{number}")).find(|name| !is_taken(name)).unwrap_or_default().into()
     };
@@ -74,7 +74,7 @@ pub(crate) struct SendFormProps {
 
 #[function_component]
 pub(crate) fn SendForm(props: &SendFormProps) -> Html {
-    html! { <section class="forms">{ send_once(props) }{ send_steadily(props) }</section> }
+    html! { <section class="forms">{ send_once(props) }{ send_at_rate(props) }</section> }
 }
 
 fn send_once(props: &SendFormProps) -> Html {
@@ -103,7 +103,7 @@ fn send_once(props: &SendFormProps) -> Html {
     }
 }
 
-fn send_steadily(props: &SendFormProps) -> Html {
+fn send_at_rate(props: &SendFormProps) -> Html {
     let SendFormProps { ui, view, producer, has_rate, .. } = props;
     let known = producer.clone();
     let onsubmit = ui.submit(move |fields| {
@@ -136,17 +136,17 @@ fn sender_field(props: &SendFormProps) -> Html {
     choice_field("producer", props.ui.say(Word::Producer), props.view.producers.iter().map(|name| option(name.clone())))
 }
 
-fn sender(known: &Option<Rc<str>>, fields: &Fields) -> Option<Rc<str>> {
-    known.clone().or_else(|| fields.given("producer"))
+fn sender(known: &Option<Rc<str>>, fields: &FormFields) -> Option<Rc<str>> {
+    known.clone().or_else(|| fields.non_empty("producer"))
 }
 
 /// Builds a `Send` for one record from the form's fields.
-fn record(fields: &Fields) -> Option<Send> {
+fn record(fields: &FormFields) -> Option<Send> {
     Some(Send {
-        topic: fields.given("topic")?,
+        topic: fields.non_empty("topic")?,
         partition: fields.number("partition"),
-        key: fields.given("key"),
-        value: fields.given("value"),
+        key: fields.non_empty("key"),
+        value: fields.non_empty("value"),
         count: None,
     })
 }
@@ -171,26 +171,27 @@ pub(crate) fn Add(ViewProps { ui, view }: &ViewProps<FormsView>) -> Html {
 }
 
 fn add_producer(ui: &Ui, view: &FormsView) -> Html {
-    let make =
-        |fields: &Fields| Some(Command::Producer { producer: fields.given("name")?, configs: changed(Scope::Producer, PRODUCER, fields) });
+    let make = |fields: &FormFields| {
+        Some(Command::Producer { producer: fields.non_empty("name")?, configs: changed(Scope::Producer, PRODUCER_SETTINGS, fields) })
+    };
     let fields = html! {
         <>
             { text_field("name", ui.say(Word::Name), &view.next_producer, true) }
             { choice_field("acks", "acks", ["all", "1", "0"].into_iter().map(option)) }
-            { more(ui, Scope::Producer, &PRODUCER[1..]) }
+            { more_settings(ui, Scope::Producer, &PRODUCER_SETTINGS[1..]) }
         </>
     };
     add(ui, Word::AddProducer, fields, make)
 }
 
 /// The choices for a consumer's processing time per record.
-const WORK: [(&str, Micros); 3] = [("10ms", 10 * MILLISECOND), ("100ms", 100 * MILLISECOND), ("1s", SECOND)];
+const PROCESSING_TIMES: [(&str, Micros); 3] = [("10ms", 10 * MILLISECOND), ("100ms", 100 * MILLISECOND), ("1s", SECOND)];
 
 fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
-    let make = |fields: &Fields| {
-        let (consumer, topics, group) = (fields.given("name")?, vec![fields.given("topic")?], fields.given("group"));
-        let protocol = fields.given("group.protocol");
-        let mut configs = changed(Scope::Consumer, CONSUMER, fields);
+    let make = |fields: &FormFields| {
+        let (consumer, topics, group) = (fields.non_empty("name")?, vec![fields.non_empty("topic")?], fields.non_empty("group"));
+        let protocol = fields.non_empty("group.protocol");
+        let mut configs = changed(Scope::Consumer, CONSUMER_SETTINGS, fields);
         let is_share = protocol.as_deref() == Some("share");
         // `group.protocol` applies only to members of a consumer group.
         configs.retain(|(name, _)| **name != *"group.protocol" || group.is_some() && !is_share);
@@ -199,8 +200,9 @@ fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
             configs.retain(|(name, _)| **name != *"auto.offset.reset");
             return Some(Command::Share { consumer, topics, group, configs });
         }
-        let process = fields.given("process").and_then(|time| WORK.iter().find(|(name, _)| *name == &*time).map(|(_, time)| *time));
-        Some(Command::Consumer { consumer, subscription: Subscription::Topics(topics), group, process, configs })
+        let process =
+            fields.non_empty("process").and_then(|time| PROCESSING_TIMES.iter().find(|(name, _)| *name == &*time).map(|(_, time)| *time));
+        Some(Command::Consumer { consumer, subscription: SubscriptionSpec::Topics(topics), group, process, configs })
     };
     let fields = html! {
         <>
@@ -209,21 +211,21 @@ fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
             { text_field("group", ui.say(Word::Group), "g", false) }
             { choice_field("group.protocol", "group.protocol", ["classic", "consumer", "share"].into_iter().map(option)) }
             { choice_field("auto.offset.reset", "auto.offset.reset", ["earliest", "latest", "none"].into_iter().map(option)) }
-            { choice_field("process", ui.say(Word::TimePerRecord), std::iter::once("0ms").chain(WORK.map(|(name, _)| name)).map(option)) }
-            { more(ui, Scope::Consumer, &CONSUMER[2..]) }
+            { choice_field("process", ui.say(Word::TimePerRecord), std::iter::once("0ms").chain(PROCESSING_TIMES.map(|(name, _)| name)).map(option)) }
+            { more_settings(ui, Scope::Consumer, &CONSUMER_SETTINGS[2..]) }
         </>
     };
     add(ui, Word::AddConsumer, fields, make)
 }
 
 fn add_topic(ui: &Ui, view: &FormsView) -> Html {
-    let make = |fields: &Fields| {
+    let make = |fields: &FormFields| {
         let placement = Placement::Automatic {
             partitions: fields.number("partitions")?,
             replication_factor: i16::try_from(fields.number("replication")?).ok()?,
         };
-        let configs = fields.given("min").map(|min| (Rc::from("min.insync.replicas"), min)).into_iter().collect();
-        Some(Command::Topic { topic: fields.given("name")?, placement, configs })
+        let configs = fields.non_empty("min").map(|min| (Rc::from("min.insync.replicas"), min)).into_iter().collect();
+        Some(Command::Topic { topic: fields.non_empty("name")?, placement, configs })
     };
     let fields = html! {
         <>
@@ -237,7 +239,7 @@ fn add_topic(ui: &Ui, view: &FormsView) -> Html {
 }
 
 fn add_partitions(ui: &Ui, view: &FormsView) -> Html {
-    let make = |fields: &Fields| Some(Command::Partitions { topic: fields.given("topic")?, count: fields.number("count")? });
+    let make = |fields: &FormFields| Some(Command::Partitions { topic: fields.non_empty("topic")?, count: fields.number("count")? });
     let grown = view.topics.first().map_or(1, |topic| topic.partitions + 1);
     let fields = html! {
         <>
@@ -249,7 +251,7 @@ fn add_partitions(ui: &Ui, view: &FormsView) -> Html {
 }
 
 fn add_broker(ui: &Ui, view: &FormsView) -> Html {
-    let make = |fields: &Fields| Some(Command::Broker { broker: fields.number("id")?, rack: fields.given("rack") });
+    let make = |fields: &FormFields| Some(Command::Broker { broker: fields.number("id")?, rack: fields.non_empty("rack") });
     let fields = html! {
         <>
             { number_field("id", "node.id", view.next_broker, 1, 999) }
@@ -260,7 +262,7 @@ fn add_broker(ui: &Ui, view: &FormsView) -> Html {
 }
 
 /// Renders a form that, on submit, applies the command that `make` builds from its fields.
-fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&Fields) -> Option<Command> + 'static) -> Html {
+fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&FormFields) -> Option<Command> + 'static) -> Html {
     let onsubmit = ui.submit(move |fields| {
         let command = make(fields)?;
         // Reset the form so that it proposes a new unused name.

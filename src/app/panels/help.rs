@@ -7,7 +7,7 @@ use crate::app::ui::{Ui, front_page};
 use kafka_playground::text::{Term, Word};
 use yew::prelude::*;
 
-const KEYS: [(&str, Word); 27] = [
+const SHORTCUTS: [(&str, Word); 27] = [
     ("S", Word::KeySend),
     ("Space", Word::KeyPlay),
     ("← →", Word::KeyStep),
@@ -63,7 +63,7 @@ pub(crate) fn help(ui: &Ui, settings: &Settings, has_front_page: bool) -> Html {
             </details>
             <h3>{ ui.say(Word::Keys) }</h3>
             <dl class="help-keys">
-                for (key, word) in KEYS {
+                for (key, word) in SHORTCUTS {
                     <div><dt><kbd>{ key }</kbd></dt><dd>{ ui.say(word) }</dd></div>
                 }
             </dl>

@@ -1,6 +1,6 @@
 //! The "Tools" menu: the views and panels that the top bar omits, and switches that show optional parts of the page.
 
-use super::counted::numbers;
+use super::counted::health_counters;
 use crate::app::act::{Act, MainView, RailPage, Setting};
 use crate::app::screen::Screen;
 use crate::app::ui::{Ui, checked, icon};
@@ -32,8 +32,8 @@ pub(crate) fn menu(Screen { ui, settings, open, .. }: &Screen, health: Option<He
     html! {
         <section class="panel menu">
             { ui.title(Word::Menu, Html::default()) }
-            { numbers(ui, health, RailPage::Menu) }
-            <div class="menu-tools">{ for tools.into_iter().map(item) }{ other_language(ui) }</div>
+            { health_counters(ui, health, RailPage::Menu) }
+            <div class="menu-tools">{ for tools.into_iter().map(item) }{ language_button(ui) }</div>
             <h3>{ ui.say(Word::Show) }</h3>
             { switch(ui, Word::Details, settings.has_details, Setting::Details) }
             { switch(ui, Word::Facts, open.has_events, Setting::Events) }
@@ -49,7 +49,7 @@ pub(crate) fn switch(ui: &Ui, word: Word, is_on: bool, setting: fn(bool) -> Sett
 }
 
 /// The button that switches to the other language.
-pub(crate) fn other_language(ui: &Ui) -> Html {
+pub(crate) fn language_button(ui: &Ui) -> Html {
     let (lang, name) = ui.lang.pick((Lang::Ko, "한국어"), (Lang::En, "English"));
     html! { <button type="button" class="text-button language" lang={lang.tag()} onclick={ui.act(Act::Set(Setting::Language(lang)))}>{ name }</button> }
 }

@@ -3,20 +3,20 @@
 use crate::app::act::{Act, RailPage};
 use crate::app::screen::Screen;
 use crate::app::timeline::charts;
-use crate::app::ui::open::Open;
+use crate::app::ui::open::OpenPanels;
 use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::text::{Word, metric_why};
 use yew::prelude::*;
 
-const CHARTS: usize = 6;
+const MAX_CHARTS: usize = 6;
 
 pub(crate) struct MetricsState {
     metrics: Metrics,
     has_charts: bool,
     chosen: Vec<Metric>,
     /// The metric whose description is shown below the list.
-    told: Metric,
+    described: Metric,
     values: Vec<i64>,
 }
 
@@ -31,7 +31,7 @@ impl Default for MetricsState {
                 Metric::FailedProduceRequestsPerSec,
                 Metric::IsrExpandsPerSec,
             ],
-            told: Metric::UnderReplicatedPartitions,
+            described: Metric::UnderReplicatedPartitions,
             values: Vec::new(),
         }
     }
@@ -39,21 +39,21 @@ impl Default for MetricsState {
 
 impl MetricsState {
     /// Shows the charts with their list, or hides both.
-    pub(crate) fn toggle(&mut self, open: &mut Open) {
+    pub(crate) fn toggle(&mut self, open: &mut OpenPanels) {
         self.has_charts = !self.has_charts;
         if self.has_charts {
-            open.page(RailPage::Metrics);
+            open.show_page(RailPage::Metrics);
         } else if open.page == RailPage::Metrics {
-            open.page(RailPage::None);
+            open.show_page(RailPage::None);
         }
     }
 
     /// Adds the metric's chart, or removes it if it is already shown.
-    pub(crate) fn choose(&mut self, metric: Metric) {
-        self.told = metric;
+    pub(crate) fn toggle_metric(&mut self, metric: Metric) {
+        self.described = metric;
         if let Some(at) = self.chosen.iter().position(|chosen| *chosen == metric) {
             self.chosen.remove(at);
-        } else if self.chosen.len() < CHARTS {
+        } else if self.chosen.len() < MAX_CHARTS {
             self.chosen.push(metric);
             self.chosen.sort_by_cached_key(|metric| *metric as usize);
         }
@@ -76,12 +76,12 @@ impl MetricsState {
 
     /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        let (name, bean) = self.told.names();
+        let (name, bean) = self.described.names();
         html! {
             <section class="panel metrics">
                 { ui.title(Word::Metrics, html! { <span class="kicker">{ ui.say(Word::MetricsLead) }</span> }) }
                 <ul class="metrics-list">{ for Metric::ALL.iter().zip(&self.values).map(|(metric, value)| row(ui, &self.chosen, *metric, *value)) }</ul>
-                <div class="note"><b>{ name }</b><p class="mono">{ bean }</p><p>{ metric_why(ui.lang, self.told) }</p></div>
+                <div class="note"><b>{ name }</b><p class="mono">{ bean }</p><p>{ metric_why(ui.lang, self.described) }</p></div>
             </section>
         }
     }
@@ -89,14 +89,14 @@ impl MetricsState {
 
 fn row(ui: &Ui, chosen: &[Metric], metric: Metric, value: i64) -> Html {
     let is_on = chosen.contains(&metric);
-    let is_bad = value > 0 && metric.is_trouble();
+    let is_bad = value > 0 && metric.indicates_problem();
     html! {
         <li>
             <label class="switch">
                 <input
                     type="checkbox"
                     checked={is_on}
-                    disabled={!is_on && chosen.len() >= CHARTS}
+                    disabled={!is_on && chosen.len() >= MAX_CHARTS}
                     onclick={ui.act(Act::Metric(metric))}
                 />
                 <span class="mono">{ metric.names().0 }</span>

@@ -26,14 +26,14 @@ use crate::app::act::{MainView, RailPage};
 use crate::app::incident;
 use crate::app::screen::Screen;
 use crate::app::session::runs::view::Runs;
-use counted::counted;
+use counted::counter_list;
 use forms::Add;
 use help::help;
 use kafka_playground::scene::view::{Counter, Health};
 use kafka_playground::text::Word;
 use menu::menu;
 use new_cluster::NewCluster;
-use reading::reading;
+use reading::how_to_read_panel;
 use std::rc::Rc;
 use yew::{Html, html};
 
@@ -58,7 +58,10 @@ pub(crate) struct Panels {
 impl Panels {
     /// Advances background work that is spread over several frames. Returns true if there is something new to render.
     pub(crate) fn frame(&mut self, screen: &mut Screen) -> bool {
-        self.what_if.count(screen) | self.alternatives.advance(screen) | self.questions.follow(screen) | self.questions.try_one(screen)
+        self.what_if.advance(screen)
+            | self.alternatives.advance(screen)
+            | self.questions.follow(screen)
+            | self.questions.run_next_trial(screen)
     }
 
     /// Updates the open question with the latest events of the run.
@@ -88,14 +91,14 @@ impl Panels {
         let Screen { ui, settings, open, run, .. } = screen;
         let session = run.session.borrow();
         match open.page {
-            RailPage::Reading => reading(ui),
-            RailPage::Selection => html! { <>{ run.inside.beside(ui) }{ self.selection.view(screen) }</> },
+            RailPage::Reading => how_to_read_panel(ui),
+            RailPage::Selection => html! { <>{ run.inside.rail_content(ui) }{ self.selection.view(screen) }</> },
             RailPage::WhatIf => html! { <>{ self.what_if.view(ui) }{ self.search.entry(ui) }</> },
             RailPage::Search => self.search.view(ui),
             RailPage::Odds => self.odds.view(ui),
             RailPage::Alternatives => self.alternatives.view(ui, run),
             RailPage::Summary => self.summary.view(ui),
-            RailPage::Runs => html! { <Runs {ui} view={&session.runs.view} has_incident={self.past(screen).is_some()} /> },
+            RailPage::Runs => html! { <Runs {ui} view={&session.runs.view} has_incident={self.incident_name(screen).is_some()} /> },
             RailPage::NewCluster => html! { <NewCluster {ui} /> },
             RailPage::Add => html! { <Add {ui} view={&self.selection.forms} /> },
             RailPage::Connect => self.connect.view(screen),
@@ -104,7 +107,7 @@ impl Panels {
             RailPage::Question => self.questions.panel(screen),
             RailPage::Metrics => self.metrics.view(ui),
             RailPage::Counted(counter) => {
-                let list = counted(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
+                let list = counter_list(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
                 html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry(ui)) }</> }
             }
             RailPage::Menu => menu(screen, self.health(screen)),
@@ -122,12 +125,12 @@ impl Panels {
             MainView::InOut => ("is-view", self.in_out.view(ui, &run.session.borrow().player.lab)),
             MainView::Incident => ("is-view", self.incident.stage(ui)),
             MainView::SpaceTime => ("is-space-time", run.space_time(ui)),
-            MainView::Cluster => ("is-inside", run.inside.view(ui).or_else(|| run.racks.view(ui, &run.selected))?),
+            MainView::Cluster => ("is-inside", run.inside.view(ui).or_else(|| run.side_by_side.view(ui, &run.selected))?),
         })
     }
 
     /// The name of the incident, if one is shown.
-    pub(crate) fn past(&self, screen: &Screen) -> Option<Rc<str>> {
+    pub(crate) fn incident_name(&self, screen: &Screen) -> Option<Rc<str>> {
         self.incident.name().filter(|_| screen.open.main == MainView::Incident)
     }
 

@@ -1,14 +1,14 @@
 //! The form for creating a cluster, with a preview of the generated scenario.
 
-use crate::app::act::{Act, Run};
-use crate::app::ui::{Fields, Ui, icon, number_field, text_field};
-use kafka_playground::lab::draft::{Draft, DraftTopic, MOST_BROKERS};
+use crate::app::act::{Act, RunAct};
+use crate::app::ui::{FormFields, Ui, icon, number_field, text_field};
+use kafka_playground::lab::draft::{ClusterDraft, DraftTopic, MAX_BROKERS};
 use kafka_playground::text::Word;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
 /// The form field names for each topic.
-const TOPICS: [[&str; 3]; 4] = [
+const TOPIC_FIELDS: [[&str; 3]; 4] = [
     ["topic-1", "partitions-1", "replication-1"],
     ["topic-2", "partitions-2", "replication-2"],
     ["topic-3", "partitions-3", "replication-3"],
@@ -22,38 +22,38 @@ pub(crate) struct NewClusterProps {
 
 #[function_component]
 pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
-    let (draft, topics, form) = (use_state(Draft::default), use_state(|| 1), use_node_ref());
+    let (draft, topics, form) = (use_state(ClusterDraft::default), use_state(|| 1), use_node_ref());
     let oninput = {
         let (draft, form) = (draft.clone(), form.clone());
         move |_: InputEvent| {
-            if let Some(fields) = form.cast::<HtmlFormElement>().and_then(Fields::of) {
+            if let Some(fields) = form.cast::<HtmlFormElement>().and_then(FormFields::of) {
                 draft.set(read(&fields));
             }
         }
     };
     let scenario = draft.scenario();
-    let onsubmit = ui.submit(|fields| Some(Act::Run(Run::New(read(fields).scenario().into()))));
+    let onsubmit = ui.submit(|fields| Some(Act::Run(RunAct::New(read(fields).scenario().into()))));
     let another = {
         let topics = topics.clone();
         move |_: MouseEvent| topics.set(*topics + 1)
     };
-    let default = Draft::default();
+    let default = ClusterDraft::default();
     let count = |name: &'static str, word: Word, value: i32, min: i32, max: i32| number_field(name, ui.say(word), value, min, max);
     html! {
         <section class="panel forms">
             { ui.title(Word::NewCluster, Html::default()) }
             <form ref={form} class="form new-cluster" {oninput} {onsubmit}>
-                { count("brokers", Word::Brokers, default.brokers, 1, MOST_BROKERS) }
+                { count("brokers", Word::Brokers, default.brokers, 1, MAX_BROKERS) }
                 { count("racks", Word::Racks, default.racks, 1, 9) }
                 { count("controllers", Word::Controllers, default.controllers, 1, 9) }
-                for ([name, partitions, replication], at) in TOPICS.into_iter().zip(0..*topics) {
+                for ([name, partitions, replication], at) in TOPIC_FIELDS.into_iter().zip(0..*topics) {
                     <fieldset key={at}>
                         { text_field(name, ui.say(Word::Topic), if at == 0 { "orders" } else { "" }, false) }
                         { count(partitions, Word::Partitions, 4, 1, 50) }
-                        { count(replication, Word::Replication, 3, 1, MOST_BROKERS) }
+                        { count(replication, Word::Replication, 3, 1, MAX_BROKERS) }
                     </fieldset>
                 }
-                if *topics < TOPICS.len() {
+                if *topics < TOPIC_FIELDS.len() {
                     <button type="button" class="text-button" onclick={another}>{ icon("plus") }{ ui.say(Word::AnotherTopic) }</button>
                 }
                 { count("producers", Word::Producers, default.producers, 0, 9) }
@@ -66,16 +66,16 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
     }
 }
 
-fn read(fields: &Fields) -> Draft {
+fn read(fields: &FormFields) -> ClusterDraft {
     let number = |name: &str| fields.number(name).unwrap_or(1);
     let topic = |[name, partitions, replication]: [&str; 3]| {
-        Some(DraftTopic { name: fields.given(name)?, partitions: number(partitions), replication: number(replication) })
+        Some(DraftTopic { name: fields.non_empty(name)?, partitions: number(partitions), replication: number(replication) })
     };
-    Draft {
+    ClusterDraft {
         brokers: number("brokers"),
         racks: number("racks"),
         controllers: number("controllers"),
-        topics: TOPICS.into_iter().filter_map(topic).collect(),
+        topics: TOPIC_FIELDS.into_iter().filter_map(topic).collect(),
         producers: fields.number("producers").unwrap_or(0),
         consumers: fields.number("consumers").unwrap_or(0),
     }

@@ -6,7 +6,7 @@ use super::{Panels, name};
 use crate::app::act::{Act, Sheet, Tab};
 use crate::app::screen::Screen;
 use crate::app::stage::producer_card::Outcomes;
-use crate::app::ui::open::Open;
+use crate::app::ui::open::OpenPanels;
 use crate::app::ui::{Ui, aria};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::Word;
@@ -15,12 +15,12 @@ use web_sys::Element;
 use yew::prelude::*;
 
 /// How far the sheet's handle must be dragged to count as a swipe.
-const SWIPE: f64 = 36.0;
+const MIN_SWIPE_PX: f64 = 36.0;
 
 impl Panels {
     pub(crate) fn rail(&self, screen: &Screen) -> Html {
         let Screen { ui, run, open, .. } = screen;
-        let Open { page, tab, sheet, .. } = *open;
+        let OpenPanels { page, tab, sheet, .. } = *open;
         let [upper, whole] = &open.scrolls;
         let tab_class = match tab {
             Tab::Facts => "is-on-facts",
@@ -70,10 +70,12 @@ impl Panels {
 fn handle(ui: &Ui, sheet: Sheet) -> Html {
     let tapped = if sheet == Sheet::Peek { sheet.larger() } else { sheet.smaller() };
     // A key press arrives as a click event without a pointer position.
-    let onclick = ui.act_of(move |event: MouseEvent| (event.detail() == 0 || way(&event)?.abs() <= SWIPE).then_some(Act::Sheet(tapped)));
+    let onclick = ui.act_of(move |event: MouseEvent| {
+        (event.detail() == 0 || vertical_offset(&event)?.abs() <= MIN_SWIPE_PX).then_some(Act::Sheet(tapped))
+    });
     let onpointerup = ui.act_of(move |event: PointerEvent| {
-        let way = way(&event)?;
-        (way.abs() > SWIPE).then_some(Act::Sheet(if way < 0.0 { sheet.larger() } else { sheet.smaller() }))
+        let way = vertical_offset(&event)?;
+        (way.abs() > MIN_SWIPE_PX).then_some(Act::Sheet(if way < 0.0 { sheet.larger() } else { sheet.smaller() }))
     });
     let onpointerdown = |event: PointerEvent| {
         if let Some(handle) = event.target().and_then(|target| target.dyn_into::<Element>().ok()) {
@@ -95,7 +97,7 @@ fn handle(ui: &Ui, sheet: Sheet) -> Html {
 }
 
 /// The pointer's distance below the middle of the handle, in CSS pixels.
-fn way(event: &MouseEvent) -> Option<f64> {
+fn vertical_offset(event: &MouseEvent) -> Option<f64> {
     let bounds = event.target()?.dyn_into::<Element>().ok()?.get_bounding_client_rect();
     Some(f64::from(event.client_y()) - (bounds.top() + bounds.bottom()) / 2.0)
 }

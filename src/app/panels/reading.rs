@@ -4,7 +4,7 @@ use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, how_to_read};
 use yew::prelude::*;
 
-pub(crate) fn reading(ui: &Ui) -> Html {
+pub(crate) fn how_to_read_panel(ui: &Ui) -> Html {
     let [topic, leader, followers] = how_to_read(ui.lang);
     html! {
         <section class="panel reading">
@@ -23,14 +23,14 @@ pub(crate) fn reading(ui: &Ui) -> Html {
 }
 
 /// The offset of the last record in the leader's log, which the follower is about to receive.
-const LAST: i32 = 5;
+const LAST_OFFSET: i32 = 5;
 
 fn figure(ui: &Ui) -> Html {
     html! {
         <svg class="reading-figure" viewBox="0 0 284 150" role="img" aria-label={ui.say(Word::FigureName)}>
-            { for (0..=LAST).map(|offset| cell("log-leader", offset, (47, 30, 2))) }
+            { for (0..=LAST_OFFSET).map(|offset| cell("log-leader", offset, (47, 30, 2))) }
             <rect class="log-end" x="152.5" y="47.5" width="22.5" height="29" rx="2" />
-            { for (0..LAST).map(|offset| cell("log-follower", offset, (120, 24, 6))) }
+            { for (0..LAST_OFFSET).map(|offset| cell("log-follower", offset, (120, 24, 6))) }
             <rect class="log-end" x="127.5" y="120.5" width="22.5" height="23" rx="6" />
             <path class="log-watermark" d="M126.2 38V81M126.2 116V148" />
             <path class="log-watermark-flag" d="M121.7 34h9l-4.5 6z" />
@@ -41,7 +41,7 @@ fn figure(ui: &Ui) -> Html {
             <path class="flight-path" d="M138.8 79V118" />
             <rect class="flight-response" x="126.8" y="82" width="24" height="32" rx="8" />
             <rect class="flight-record" x="131.8" y="88" width="14" height="20" rx="1.5" />
-            <text class="log-offset is-pending" x="138.8" y="102" text-anchor="middle">{ LAST }</text>
+            <text class="log-offset is-pending" x="138.8" y="102" text-anchor="middle">{ LAST_OFFSET }</text>
             <text class="reading-label" x="172" y="95">{ ui.say(Word::FigureFetch) }</text>
             <text class="reading-label dim" x="172" y="110">{ ui.say(Word::FigureYet) }</text>
         </svg>
@@ -50,7 +50,7 @@ fn figure(ui: &Ui) -> Html {
 
 fn cell(class: &'static str, offset: i32, (y, height, rx): (i32, i32, i32)) -> Html {
     let x = 2 + offset * 25;
-    let uncommitted = (offset == LAST).then_some("is-pending");
+    let uncommitted = (offset == LAST_OFFSET).then_some("is-pending");
     html! {
         <g {class}>
             <rect

@@ -1,7 +1,7 @@
 //! Handles the user's actions on runs: open, rename, delete, copy and save.
 
 use super::questions;
-use crate::app::act::{Act, RailPage, Run, Share};
+use crate::app::act::{Act, RailPage, RunAct, ShareFormat};
 use crate::app::browser::files;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
@@ -16,11 +16,11 @@ use kafka_playground::world::script::Script;
 use std::rc::Rc;
 
 /// Handles an action on a run. Opening another run closes the open question.
-pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &mut Screen) {
+pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen: &mut Screen) {
     let shared = screen.run.session.clone();
     let mut session = shared.borrow_mut();
     match act {
-        Run::Return(id) => {
+        RunAct::Return(id) => {
             if let Some(question) = session.runs.question(id) {
                 return questions::open(question.into(), &screen.ui.on);
             }
@@ -31,54 +31,54 @@ pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &
             }
             drop(session);
             if screen.open.page == RailPage::Question {
-                screen.open.page(RailPage::None);
+                screen.open.show_page(RailPage::None);
             }
-            is_open(opened, screen);
+            on_opened(opened, screen);
         }
-        Run::New(scenario) => {
+        RunAct::New(scenario) => {
             let opened = session.load(&scenario, Source::Cluster);
             drop(session);
             if opened.is_ok() {
-                screen.open.page(RailPage::None);
+                screen.open.show_page(RailPage::None);
             }
-            is_open(opened, screen);
+            on_opened(opened, screen);
         }
-        Run::File(name, text) => {
+        RunAct::File(name, text) => {
             let title = Script::parse(&text).map(|script| script.title().to_owned()).unwrap_or_default();
             let opened = session.load(&text, Source::File(if title.is_empty() { name.to_string() } else { title }));
             drop(session);
-            is_open(opened, screen);
+            on_opened(opened, screen);
             screen.open_report();
         }
-        Run::Share(what) => {
+        RunAct::Share(what) => {
             let text = share(&session, what, screen.ui.lang);
             let at = clock_at(session.player.lab.now());
             copy(what, text, at, &mut session, &screen.ui);
         }
-        Run::Copied(is_copied) => {
+        RunAct::Copied(is_copied) => {
             session.runs.copied_at = Date::now();
             let Some(copied) = &mut session.runs.shared else { return };
             copied.is_copied = is_copied;
             if is_copied {
-                screen.say(text::copied(screen.ui.lang, &copied.at));
+                screen.announce(text::copied(screen.ui.lang, &copied.at));
             } else {
                 // The Runs panel shows the text, so the user can copy it manually.
-                screen.open.page(RailPage::Runs);
+                screen.open.show_page(RailPage::Runs);
             }
         }
-        Run::Rename(id, name) => session.runs.rename(id, &name),
-        Run::Delete(id) => session.runs.delete(id),
-        Run::Save => _ = files::save(&format!("{}.txt", session.runs.view.name), &session.player.lab.scenario()),
+        RunAct::Rename(id, name) => session.runs.rename(id, &name),
+        RunAct::Delete(id) => session.runs.delete(id),
+        RunAct::Save => _ = files::save(&format!("{}.txt", session.runs.view.name), &session.player.lab.scenario()),
     }
 }
 
 /// Copies the link to a run that isn't displayed. `at` is the formatted time at which the link opens.
 pub(super) fn copy_link(link: &str, at: Rc<str>, screen: &Screen) {
-    copy(Share::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
+    copy(ShareFormat::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
 }
 
-fn copy(what: Share, text: String, at: Rc<str>, session: &mut Session, ui: &Ui) {
-    files::copy(&text, ui.on.reform(|is_copied| Act::Run(Run::Copied(is_copied))));
+fn copy(what: ShareFormat, text: String, at: Rc<str>, session: &mut Session, ui: &Ui) {
+    files::copy(&text, ui.on.reform(|is_copied| Act::Run(RunAct::Copied(is_copied))));
     session.runs.shared = Some(Copied { what, text: text.into(), at, is_copied: false });
 }
 
@@ -94,23 +94,23 @@ fn page() -> String {
 
 /// Returns the text to share: a URL that opens the whole run at its playhead, the HTML to embed the run in another page, or the run's
 /// report.
-pub(crate) fn share(session: &Session, what: Share, lang: Lang) -> String {
+pub(crate) fn share(session: &Session, what: ShareFormat, lang: Lang) -> String {
     let link = link::link(&session.player.lab, session.runs.shared_title(), &session.view);
     match what {
-        Share::Report => {
+        ShareFormat::Report => {
             let lab = &session.player.lab;
             promise::report(lang, &lab.review(), |node| lab.world().name(node))
         }
-        Share::Link => address(&link),
-        Share::Frame => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),
+        ShareFormat::Link => address(&link),
+        ShareFormat::Frame => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),
     }
 }
 
 /// Resets the screen for the newly opened run, or shows the error in the Runs panel.
-fn is_open(opened: Result<(), ScenarioError>, screen: &mut Screen) {
+fn on_opened(opened: Result<(), ScenarioError>, screen: &mut Screen) {
     match &opened {
-        Ok(()) => screen.begin_again(),
-        Err(_) => screen.open.page(RailPage::Runs),
+        Ok(()) => screen.on_run_replaced(),
+        Err(_) => screen.open.show_page(RailPage::Runs),
     }
     screen.run.session.borrow_mut().runs.error = opened.err();
 }
@@ -121,7 +121,7 @@ pub(crate) fn refresh(screen: &mut Screen) {
     let is_refused = session.save(false);
     if is_refused {
         screen.status = (screen.ui.say(Word::RunsRefused).into(), 0);
-        screen.open.page(RailPage::Runs);
+        screen.open.show_page(RailPage::Runs);
     }
     let Session { player, runs, .. } = &mut *session;
     runs.refresh(screen.ui.lang, &player.lab, &screen.run.timeline.axes, screen.open.page == RailPage::Runs);

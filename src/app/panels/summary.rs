@@ -2,13 +2,13 @@
 
 mod report;
 
-use crate::app::act::{Act, RailPage, Summary as Of};
+use crate::app::act::{Act, RailPage, SummaryRange as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
 use crate::app::ui::{Ui, aria, clock_at, rich, set_if_changed};
-use kafka_playground::scene::summary::{Summary, faults_at, outage};
-use kafka_playground::text::{Noted, Word, client_lines, losses, since, why_they_waited};
-use kafka_playground::world::account::{Client, Report};
+use kafka_playground::scene::summary::{ImpactTracker, faults_at, latest_outage_start};
+use kafka_playground::text::{ReportLine, Word, client_lines, losses, since, wait_explanations};
+use kafka_playground::world::account::{AccountReport, ReportedClient};
 use report::ReportView;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -16,7 +16,7 @@ use yew::prelude::*;
 #[derive(Default)]
 pub(crate) struct SummaryState {
     of: Of,
-    summary: Summary,
+    summary: ImpactTracker,
     view: Rc<SummaryView>,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct SummaryView {
     of: Of,
     /// The start time of the latest outage, and the commands that caused it.
     outage: Option<(AttrValue, AttrValue)>,
-    report: Report,
+    report: AccountReport,
     /// The results of the run's promises, if there are any to report.
     promised: Option<ReportView>,
 }
@@ -47,7 +47,7 @@ impl SummaryState {
             review.as_ref().map(|review| Rc::new(rhythm::read(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.track())));
         let lab = &screen.run.session.borrow().player.lab;
         // A live run discards its oldest commands, which invalidates stored command indexes.
-        let outage = screen.run.outage.filter(|first| !lab.is_followed() && *first < lab.applied()).or_else(|| outage(lab));
+        let outage = screen.run.outage.filter(|first| !lab.is_followed() && *first < lab.applied()).or_else(|| latest_outage_start(lab));
         let first = outage.filter(|_| self.of == Of::Outage).unwrap_or(0);
         let Some(report) = self.summary.follow(lab, first) else { return };
         let began = outage.and_then(|index| lab.commands().get(index));
@@ -87,24 +87,24 @@ impl SummaryState {
 }
 
 /// Renders the effects on each client, listed by client name.
-pub(crate) fn clients(ui: &Ui, report: &Report) -> Html {
-    let line = |Noted { said, is_trouble }: Noted| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
-    let kind = |client: &Client| match client {
-        Client::Producer(_) => Word::Producer,
-        Client::Group(_) => Word::Group,
-        Client::Consumer(_) => Word::Consumer,
+pub(crate) fn clients(ui: &Ui, report: &AccountReport) -> Html {
+    let line = |ReportLine { text: said, is_trouble }: ReportLine| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
+    let kind = |client: &ReportedClient| match client {
+        ReportedClient::Producer(_) => Word::Producer,
+        ReportedClient::Group(_) => Word::Group,
+        ReportedClient::Consumer(_) => Word::Consumer,
     };
     let losses = losses(ui.lang, report);
     html! {
         <div class="account">
-            <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.said) }</b></p>
+            <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
             <dl>
                 for client in report.independent() {
                     <dt><span class="dim">{ ui.say(kind(&client.client)) }</span>{ " " }<b>{ client.name.clone() }</b></dt>
                     { for client_lines(ui.lang, client).into_iter().map(line) }
                 }
             </dl>
-            for why in why_they_waited(ui.lang, report) {
+            for why in wait_explanations(ui.lang, report) {
                 <p class="dim">{ rich(&why) }</p>
             }
         </div>

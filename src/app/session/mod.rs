@@ -5,19 +5,19 @@ pub(crate) mod runs;
 
 use crate::app::browser::panic_report;
 use futures_channel::oneshot;
-use kafka_playground::lab::player::{OPENING, Player, Rate, Typed};
+use kafka_playground::lab::player::{DEFAULT_SCENARIO, ParsedInput, PlaybackRate, Player};
 use kafka_playground::scene::compose::DisplayList;
 use kafka_playground::sim::{Micros, SortedMap};
 use kafka_playground::world::apply::CommandId;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::{LineError, ScenarioError};
-use live::{Connection, Live, News};
+use live::{RemoteCluster, ServerConnection, ServerEvent};
 use runs::{RunId, Source};
 use std::cell::RefCell;
 use std::rc::Rc;
 
 /// The most steps of the server's run that are simulated in one call, so that the page stays responsive.
-const CATCH_UP: usize = 20_000;
+const MAX_CATCH_UP_STEPS: usize = 20_000;
 
 /// The playback speed of simulated time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,39 +25,39 @@ pub(crate) enum Speed {
     /// The director chooses the speed automatically.
     Director,
     /// A fixed speed chosen by the user.
-    Fixed(Rate),
+    Fixed(PlaybackRate),
 }
 
 /// Resolves to a command's output lines once the playhead reaches them. It is cancelled if the user leaves the run first.
-pub(crate) type Answer = oneshot::Receiver<Vec<String>>;
+pub(crate) type PendingOutput = oneshot::Receiver<Vec<String>>;
 
 pub(crate) struct Session {
     pub player: Player,
     pub speed: Speed,
     /// Whether the user paused or prefers reduced motion. Otherwise the first command in a run starts playback.
-    pub is_held: bool,
+    pub is_paused_by_user: bool,
     /// The current run's identity and the saved runs that the user can return to.
     pub runs: runs::RunsState,
     /// The live cluster of the server that serves this page, if any.
-    pub live: Option<Live>,
+    pub live: Option<RemoteCluster>,
     /// The open views and panels, serialized for inclusion in links.
     pub view: String,
     /// The display list that is currently on the canvas.
     pub drawn: Rc<RefCell<DisplayList>>,
-    waiting: Vec<(CommandId, oneshot::Sender<Vec<String>>)>,
+    pending_outputs: Vec<(CommandId, oneshot::Sender<Vec<String>>)>,
 }
 
 /// The result of applying a line that the user typed.
-pub(crate) enum Given {
+pub(crate) enum AppliedLine {
     /// The line contained no command.
     Nothing,
-    Command(Answer),
+    Command(PendingOutput),
     /// The line created a new cluster, which started a new run.
     Scene,
 }
 
 /// A shared session. It is borrowed once per frame, and never across an `await`.
-pub(crate) type Shared = Rc<RefCell<Session>>;
+pub(crate) type SharedSession = Rc<RefCell<Session>>;
 
 impl Default for Session {
     /// Starts with the opening scene, already simulated and paused.
@@ -65,20 +65,20 @@ impl Default for Session {
         Session {
             player: opening(),
             speed: Speed::Director,
-            is_held: false,
+            is_paused_by_user: false,
             runs: runs::RunsState::new(),
             live: None,
             view: String::new(),
             drawn: Rc::default(),
-            waiting: Vec::new(),
+            pending_outputs: Vec::new(),
         }
     }
 }
 
 fn opening() -> Player {
     // The scene is built in and covered by a test, so it can't fail to load.
-    let mut player =
-        Player::open(OPENING).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("line {line} of the opening scene: {error}"));
+    let mut player = Player::open(DEFAULT_SCENARIO)
+        .unwrap_or_else(|ScenarioError { line, cause: error }| panic!("line {line} of the opening scene: {error}"));
     player.playing = false;
     player
 }
@@ -87,19 +87,19 @@ impl Session {
     /// Whether the run is playing, or is only waiting for its first command to start playing.
     fn may_play(&self) -> bool {
         let Player { lab, playing, .. } = &self.player;
-        *playing || !self.is_held && lab.acts(lab.opening()).next().is_none()
+        *playing || !self.is_paused_by_user && lab.user_actions(lab.setup_len()).next().is_none()
     }
 
     /// Plays or pauses at the user's request.
     pub(crate) fn set_playing(&mut self, is_playing: bool) {
-        (self.player.playing, self.is_held) = (is_playing, !is_playing);
+        (self.player.playing, self.is_paused_by_user) = (is_playing, !is_playing);
     }
 
     /// Applies a command at the playhead, or sends it to the server if the run is live. A command in the past starts a branch.
     ///
     /// # Errors
     /// Fails if the command can't be written as a scenario line, or if the world rejects it.
-    pub(crate) fn give(&mut self, command: &Command) -> Result<Answer, LineError> {
+    pub(crate) fn apply(&mut self, command: &Command) -> Result<PendingOutput, LineError> {
         // Runs are saved and shared as text, but a form can build a command that doesn't parse back, such as a client with a space in its
         // name.
         let line = command.to_string();
@@ -107,9 +107,9 @@ impl Session {
         if let Some(live) = self.live.as_ref().filter(|_| self.player.is_live()) {
             // Validate locally: the server would reject the command for the same reasons, but only in English.
             self.player.lab.world().clone().apply(command).map_err(LineError::Refused)?;
-            return Ok(live.give(line));
+            return Ok(live.send_command(line));
         }
-        panic_report::about_to(&line);
+        panic_report::remember_pending_line(&line);
         let lab = &self.player.lab;
         let before = (lab.is_in_past() || lab.is_followed()).then(|| self.player.clone());
         let shared = lab.applied();
@@ -118,37 +118,37 @@ impl Session {
         // Most commands produce their output only after some simulated time, so start playback.
         self.player.playing |= may_play && !matches!(command, Command::Describe(_));
         if let Some(before) = before {
-            self.branched(before, shared);
+            self.record_branch(before, shared);
             // Commands after the playhead belong to the abandoned run, and one of them had this id.
-            self.waiting.retain(|(other, _)| *other < id);
+            self.pending_outputs.retain(|(other, _)| *other < id);
         }
         let (tell, answer) = oneshot::channel();
-        self.waiting.push((id, tell));
-        self.tell();
+        self.pending_outputs.push((id, tell));
+        self.deliver_outputs();
         Ok(answer)
     }
 
     /// Parses and applies a line that the user typed.
-    pub(crate) fn line(&mut self, line: &str) -> Result<Given, LineError> {
-        Ok(match Player::read(line)? {
-            Typed::Nothing => Given::Nothing,
-            Typed::Command(command) => Given::Command(self.give(&command)?),
-            Typed::Scene(player) => {
+    pub(crate) fn apply_line(&mut self, line: &str) -> Result<AppliedLine, LineError> {
+        Ok(match Player::parse_input(line)? {
+            ParsedInput::Nothing => AppliedLine::Nothing,
+            ParsedInput::Command(command) => AppliedLine::Command(self.apply(&command)?),
+            ParsedInput::Scene(player) => {
                 let mut player = *player;
                 player.playing = self.may_play();
                 self.open(player, Source::Cluster);
-                Given::Scene
+                AppliedLine::Scene
             }
         })
     }
 
     /// Sends each command output that is now available to its waiting receiver.
-    pub(crate) fn tell(&mut self) {
-        for (id, tell) in std::mem::take(&mut self.waiting) {
+    pub(crate) fn deliver_outputs(&mut self) {
+        for (id, tell) in std::mem::take(&mut self.pending_outputs) {
             match self.player.lab.take_answer(id) {
                 // The receiver may have been dropped.
                 Some(answer) => _ = tell.send(answer),
-                None => self.waiting.push((id, tell)),
+                None => self.pending_outputs.push((id, tell)),
             }
         }
     }
@@ -159,14 +159,14 @@ impl Session {
         if self.player.undo().is_some() {
             let lab = &self.player.lab;
             self.runs.undo(&before, Source::Branch { at: lab.now(), shared: lab.applied() });
-            self.forget_ahead();
+            self.cancel_later_outputs();
         }
     }
 
     /// Cancels the pending outputs of commands after the playhead, because their run was abandoned.
-    fn forget_ahead(&mut self) {
+    fn cancel_later_outputs(&mut self) {
         let applied = self.player.lab.applied() as u64;
-        self.waiting.retain(|(id, _)| id.0 <= applied);
+        self.pending_outputs.retain(|(id, _)| id.0 <= applied);
     }
 
     /// Starts a branch at instant `at` and plays it.
@@ -178,13 +178,13 @@ impl Session {
         }
         let shared = lab.applied();
         lab.branch();
-        self.branched(before, shared);
+        self.record_branch(before, shared);
         self.player.playing = true;
-        self.forget_ahead();
+        self.cancel_later_outputs();
     }
 
     /// Saves `before` as the parent of a branch that starts at the playhead and shares its first `shared` commands.
-    fn branched(&mut self, before: Player, shared: usize) {
+    fn record_branch(&mut self, before: Player, shared: usize) {
         let at = self.player.lab.now();
         let is_live = before.lab.is_followed();
         self.runs.leave(&before.lab, if is_live { Source::Simulation { at, shared } } else { Source::Branch { at, shared } });
@@ -195,7 +195,7 @@ impl Session {
     pub(crate) fn show(&mut self, player: Player) {
         let before = std::mem::replace(&mut self.player, player);
         self.set_aside(before);
-        self.waiting.clear();
+        self.pending_outputs.clear();
     }
 
     /// If `player` follows the server, keeps it running in the background while another run is displayed.
@@ -208,23 +208,25 @@ impl Session {
     // ---- the server's cluster
 
     /// Starts following the live cluster of the server that serves this page.
-    pub(crate) fn follow(&mut self, connection: Rc<Connection>) {
-        self.live = Some(Live::new(connection));
-        self.runs.recall();
-        self.hear();
+    pub(crate) fn follow(&mut self, connection: Rc<ServerConnection>) {
+        self.live = Some(RemoteCluster::new(connection));
+        self.runs.load_saved();
+        self.on_server_events();
     }
 
     /// Processes the events received from the server. Returns true if the displayed run was replaced.
-    pub(crate) fn hear(&mut self) -> bool {
-        let news = self.live.as_mut().map(Live::news).unwrap_or_default();
+    pub(crate) fn on_server_events(&mut self) -> bool {
+        let news = self.live.as_mut().map(RemoteCluster::take_events).unwrap_or_default();
         let mut is_new = false;
         for news in news {
             match news {
-                News::Begin(scenario) => is_new |= self.begin_live(&scenario),
-                News::More(lines) => self.followed().into_iter().for_each(|player| player.lab.hear(&lines)),
-                News::State(line) => self.followed().into_iter().for_each(|player| player.lab.hear_state(&line)),
-                News::Forgotten(instant) => self.followed().into_iter().for_each(|player| player.lab.hear_forgotten(&instant)),
-                News::Lost => {}
+                ServerEvent::Begin(scenario) => is_new |= self.begin_live(&scenario),
+                ServerEvent::More(lines) => self.followed().into_iter().for_each(|player| player.lab.on_remote_lines(&lines)),
+                ServerEvent::State(line) => self.followed().into_iter().for_each(|player| player.lab.on_remote_state_hash(&line)),
+                ServerEvent::Forgotten(instant) => {
+                    self.followed().into_iter().for_each(|player| player.lab.on_remote_history_dropped(&instant))
+                }
+                ServerEvent::Lost => {}
             }
         }
         self.catch_up();
@@ -233,12 +235,12 @@ impl Session {
 
     /// The player of the server's run, whether it is displayed or in the background.
     fn followed(&mut self) -> Option<&mut Player> {
-        if self.player.lab.is_followed() { Some(&mut self.player) } else { self.live.as_mut()?.aside() }
+        if self.player.lab.is_followed() { Some(&mut self.player) } else { self.live.as_mut()?.background_player() }
     }
 
     /// The port on which applications reach each displayed broker. Empty if the displayed run isn't live.
     pub(crate) fn ports(&self) -> SortedMap<i32, u16> {
-        self.live.as_ref().filter(|_| self.player.lab.is_followed()).map(Live::ports).unwrap_or_default()
+        self.live.as_ref().filter(|_| self.player.lab.is_followed()).map(RemoteCluster::ports).unwrap_or_default()
     }
 
     /// Loads the server's whole run, which it sends on connecting and after a restart. Returns true if that run is now displayed.
@@ -251,12 +253,12 @@ impl Session {
             }
         };
         // Use a larger budget here, so that a short run appears immediately.
-        player.catch_up(10 * CATCH_UP);
+        player.catch_up(10 * MAX_CATCH_UP_STEPS);
         if let Some(followed) = self.followed() {
             *followed = player;
             return self.player.lab.is_followed();
         }
-        if let Some(address) = self.live.as_ref().map(Live::address) {
+        if let Some(address) = self.live.as_ref().map(RemoteCluster::address) {
             self.open(player, Source::Live { address });
         }
         true
@@ -265,7 +267,7 @@ impl Session {
     /// Simulates the new part of the server's run, up to one frame's budget of steps.
     pub(crate) fn catch_up(&mut self) {
         if let Some(player) = self.followed() {
-            player.catch_up(CATCH_UP);
+            player.catch_up(MAX_CATCH_UP_STEPS);
         }
     }
 
@@ -301,7 +303,7 @@ impl Session {
     /// Switches back to a saved run, at its saved playhead.
     pub(crate) fn return_to(&mut self, run: RunId) -> Result<(), ScenarioError> {
         let is_live = self.runs.live() == Some(run);
-        let player = if is_live { self.live.as_mut().and_then(Live::take_back) } else { self.runs.open(run)? };
+        let player = if is_live { self.live.as_mut().and_then(RemoteCluster::take_back) } else { self.runs.open(run)? };
         let Some(mut player) = player else { return Ok(()) };
         // Only the live run plays. Other runs stay paused so that they remain at their saved playhead.
         player.playing = is_live;
@@ -325,6 +327,6 @@ impl Session {
             Speed::Director => None,
             Speed::Fixed(rate) => Some(rate),
         };
-        !panic_report::is_here() && self.runs.save(&self.player, fixed, at_once)
+        !panic_report::has_panicked() && self.runs.save(&self.player, fixed, at_once)
     }
 }

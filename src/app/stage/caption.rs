@@ -2,23 +2,23 @@
 //! picks the caption, and `text::caption` words it.
 
 use crate::app::act::Setting;
-use crate::app::act::{Act, Selected, Time};
-use crate::app::stage::narration::Earlier;
+use crate::app::act::{Act, Selected, TimeAct};
+use crate::app::stage::narration::CaptionHistory;
 use crate::app::ui::{Ui, aria, clock_at, explained, icon};
-use kafka_playground::lab::why::Question;
+use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::text::{Rich, Word};
 use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
-pub(crate) struct CaptionProps {
+pub(crate) struct CaptionBarProps {
     pub(crate) ui: Ui,
     /// What is happening now.
     pub(crate) headline: Rc<Rich>,
     /// The explanation of the headline.
     pub(crate) because: Rc<Rich>,
-    pub(crate) why: Option<Question>,
-    pub(crate) earlier: Earlier,
+    pub(crate) why: Option<WhyTarget>,
+    pub(crate) earlier: CaptionHistory,
     pub(crate) has_background: bool,
     /// Whether the scene has cards of external applications.
     pub(crate) has_outside: bool,
@@ -27,13 +27,13 @@ pub(crate) struct CaptionProps {
 }
 
 #[function_component]
-pub(crate) fn Caption(props: &CaptionProps) -> Html {
-    let CaptionProps { ui, headline, because, why, earlier, has_background, has_outside, place } = props;
-    let ask = |question: &Question| {
+pub(crate) fn CaptionBar(props: &CaptionBarProps) -> Html {
+    let CaptionBarProps { ui, headline, because, why, earlier, has_background, has_outside, place } = props;
+    let ask = |question: &WhyTarget| {
         let onclick = ui.act(Act::Select(Some(Selected::Why(question.clone()))));
         html! { <>{ " " }<button type="button" class="link-button" {onclick}>{ ui.say(Word::Why) }</button></> }
     };
-    let Earlier { count, back, at } = *earlier;
+    let CaptionHistory { count, back, at } = *earlier;
     let page = |name: &'static str, word: Word, to: Option<usize>| {
         let (label, act) = (ui.say(word), Act::Reread(to.unwrap_or(back)));
         html! {
@@ -46,7 +46,7 @@ pub(crate) fn Caption(props: &CaptionProps) -> Html {
                 { page("stepb", Word::EarlierSentence, (back < count).then_some(back + 1)) }
                 <p ref={place} class="caption" data-caption="true">
                     if back > 0 {
-                        <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(Time::At(at)))}>{ &*clock_at(at) }</button>
+                        <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(TimeAct::At(at)))}>{ &*clock_at(at) }</button>
                         { " " }
                     }
                     { explained(headline) }{ " " }<span class="caption-why">{ explained(because) }</span>{ why.as_ref().map(ask) }
@@ -59,14 +59,14 @@ pub(crate) fn Caption(props: &CaptionProps) -> Html {
 }
 
 fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
-    let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ drawn(shape) }{ ui.say(word) }</li> };
+    let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ legend_icon(shape) }{ ui.say(word) }</li> };
     // These legend entries are buttons that toggle background traffic.
     let switch = |word: Word, shape: Html| {
         let onclick = ui.act(Act::Set(Setting::Background(!has_background)));
         html! {
             <li>
                 <button type="button" class="legend-entry" aria-pressed={aria(has_background)} {onclick}>
-                    { drawn(shape) }{ ui.say(word) }
+                    { legend_icon(shape) }{ ui.say(word) }
                 </button>
             </li>
         }
@@ -99,6 +99,6 @@ fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
     }
 }
 
-fn drawn(shape: Html) -> Html {
+fn legend_icon(shape: Html) -> Html {
     html! { <svg class="legend-sign" viewBox="0 0 20 20" aria-hidden="true">{ shape }</svg> }
 }

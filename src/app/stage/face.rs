@@ -1,37 +1,37 @@
 //! A broker's "face", the header at the left of its row: name, state, the partitions it leads, and the power button.
 
-use super::hit::Hit;
-use super::input::{Focus, tab_index};
-use super::pieces::{cross, hexagon, number_runs, rect};
-use super::replica::role_or_standing;
-use super::rows::Rack;
+use super::hit::HitTarget;
+use super::input::{FocusTarget, tab_index};
+use super::pieces::{cross, hexagon, number_ranges, rect};
+use super::replica::role_or_isr_status;
+use super::rows::BrokerGrid;
 use crate::app::ui::aria;
-use kafka_playground::scene::layout::{Fold, Rect, Zoom};
-use kafka_playground::scene::measure::{Face, fitted, width};
+use kafka_playground::scene::layout::{LayoutMode, Rect, Zoom};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::view::{BrokerState, BrokerView};
-use kafka_playground::text::{Word, broker_state, leads, led, partition_numbers, power_name, so_many_of, still_leader};
+use kafka_playground::scene::view::{BrokerStatus, BrokerView};
+use kafka_playground::text::{Word, broker_state, count_of_total, leads, led, partition_numbers, power_name, still_leader};
 use yew::prelude::*;
 
 /// The part of its session timeout that a healthy broker uses between two heartbeats with default settings.
-const USUAL_SILENCE: u8 = 10;
+const HEARTBEAT_GAP_FORTIETHS: u8 = 10;
 
-impl Rack<'_> {
+impl BrokerGrid<'_> {
     pub(super) fn face(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
-        let Rack { ui, layout, .. } = self;
+        let BrokerGrid { ui, layout, .. } = self;
         let (anatomy, cell) = (layout.anatomy, (row, 0));
         if anatomy.height < 10.0 {
             return Html::default();
         }
         // A broker that is down and fenced leads nothing, so show "fenced" instead of an empty list.
-        let is_counted_out = broker.state == BrokerState::Down && broker.fenced;
+        let is_counted_out = broker.state == BrokerStatus::Down && broker.fenced;
         let describe = |list: &str| match broker.state {
             _ if is_counted_out => ui.say(Word::Fenced).to_owned(),
-            BrokerState::Down if !list.is_empty() => led(ui.lang, list),
+            BrokerStatus::Down if !list.is_empty() => led(ui.lang, list),
             _ => leads(ui.lang, list),
         };
         let [list, short_list] = self.lead_lists(broker);
-        let spoken = (broker.state == BrokerState::Down && !is_counted_out && !list.is_empty()).then(|| still_leader(ui.lang, &list));
+        let spoken = (broker.state == BrokerStatus::Down && !is_counted_out && !list.is_empty()).then(|| still_leader(ui.lang, &list));
         let duty = describe(&list);
         let mut label = format!("broker-{}, {}, {}", broker.id, ui.say(broker_state(broker.state)), spoken.as_ref().unwrap_or(&duty));
         if broker.controller {
@@ -41,14 +41,14 @@ impl Rack<'_> {
             label = format!("{label}, {} {rack}", ui.say(Word::Rack));
         }
         // The width estimate is safe for wide fonts, and the first column has some spare room.
-        let room = if layout.fold == Fold::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
-        let duty = if width(&duty, Face::Sans, 10.5) <= room { duty } else { describe(&short_list) };
+        let room = if layout.mode == LayoutMode::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
+        let duty = if width(&duty, FontFace::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
         html! {
             <>
                 <g
                     class="broker-face"
-                    data-focus={Focus::Cell(cell).to_string()}
+                    data-focus={FocusTarget::Cell(cell).to_string()}
                     role="rowheader"
                     tabindex={tab_index(cell == self.tab_stop)}
                     aria-label={label}
@@ -56,13 +56,13 @@ impl Rack<'_> {
                     { rect("hit-area", Rect { x: at.x + x, y: at.y + y, w, h }, "6") }
                     { match layout.zoom {
                         Zoom::Glyphs | Zoom::Pixels => {
-                            let class = if broker.state == BrokerState::Down { "text-11 num fault-text" } else { "text-11 num dim" };
+                            let class = if broker.state == BrokerStatus::Down { "text-11 num fault-text" } else { "text-11 num dim" };
                             let (x, y) = (at.x + 14.0, n(at.y + anatomy.name));
-                            let after = x + width(&format!("{} ", broker.id), Face::Sans, 11.0);
+                            let after = x + width(&format!("{} ", broker.id), FontFace::Sans, 11.0);
                             html! {
                                 <>
                                     <text {class} x={n(x)} y={y.clone()}>{ broker.id }</text>
-                                    <text class="text-10 dim" x={n(after)} {y}>{ self.rack(broker, layout.columns.first().map_or(at.right(), |column| column.lane.x) - after - 2.0) }</text>
+                                    <text class="text-10 dim" x={n(after)} {y}>{ self.rack_label(broker, layout.columns.first().map_or(at.right(), |column| column.lane.x) - after - 2.0) }</text>
                                 </>
                             }
                         }
@@ -74,8 +74,8 @@ impl Rack<'_> {
                                 { self.state(at, broker) }
                             </>
                         },
-                        Zoom::Cells if layout.fold == Fold::Narrow => self.headline(at, broker, duty),
-                        Zoom::Cells if layout.fold == Fold::Strip => self.name_and_role(at, broker),
+                        Zoom::Cells if layout.mode == LayoutMode::Narrow => self.headline(at, broker, duty),
+                        Zoom::Cells if layout.mode == LayoutMode::Strip => self.name_and_role(at, broker),
                         Zoom::Cells => self.full_face(at, broker, duty),
                     } }
                 </g>
@@ -93,7 +93,7 @@ impl Rack<'_> {
         let state = self.ui.say(broker_state(broker.state));
         // A short row has a single line for the rack and the state. The rack gets it, because the lamp already shows the state.
         let has_rack = broker.rack.is_some() && self.layout.zoom == Zoom::Bars;
-        let words = if has_rack { self.rack(broker, at.x + anatomy.power.x - x - 15.0) } else { state.to_owned() };
+        let words = if has_rack { self.rack_label(broker, at.x + anatomy.power.x - x - 15.0) } else { state.to_owned() };
         html! {
             <>
                 { lamp(broker.state, x + 4.0, at.y + anatomy.lamp) }
@@ -103,22 +103,23 @@ impl Rack<'_> {
     }
 
     /// The label of the broker's rack, shortened to fit `room` pixels at the largest font size of any row. Empty if it has no rack.
-    fn rack(&self, broker: &BrokerView, room: f64) -> String {
+    fn rack_label(&self, broker: &BrokerView, room: f64) -> String {
         let Some(rack) = broker.rack.as_deref() else { return String::new() };
         let full = format!("{} {rack}", self.ui.say(Word::Rack));
-        if width(&full, Face::Sans, 12.0) <= room { full } else { fitted(rack, Face::Sans, 12.0, room) }
+        if width(&full, FontFace::Sans, 12.0) <= room { full } else { truncate_to_width(rack, FontFace::Sans, 12.0, room) }
     }
 
     /// Renders the face for phones, as one line above the replicas.
     fn headline(&self, at: Rect, broker: &BrokerView, duty: String) -> Html {
         let anatomy = self.layout.anatomy;
         let (class, last) = match broker.state {
-            BrokerState::Alive => ("text-11 dim detail", duty),
+            BrokerStatus::Alive => ("text-11 dim detail", duty),
             state => (state_class(state), self.ui.say(broker_state(state)).to_owned()),
         };
         // Show the rack instead of the port if there is one, because it is more informative.
-        let room = anatomy.power.x - 16.0 - anatomy.text_x - width("broker-0000 ", Face::Strong, 12.0) - width(&last, Face::Sans, 11.0);
-        let more = if broker.rack.is_some() { format!(" {}", self.rack(broker, room)) } else { port(broker) };
+        let room =
+            anatomy.power.x - 16.0 - anatomy.text_x - width("broker-0000 ", FontFace::Strong, 12.0) - width(&last, FontFace::Sans, 11.0);
+        let more = if broker.rack.is_some() { format!(" {}", self.rack_label(broker, room)) } else { port(broker) };
         html! {
             <>
                 { lamp(broker.state, at.x + 14.0, at.y + anatomy.lamp) }
@@ -140,10 +141,10 @@ impl Rack<'_> {
     fn name_and_role(&self, at: Rect, broker: &BrokerView) -> Html {
         let anatomy = self.layout.anatomy;
         let replica = self.view.partitions().next().and_then(|partition| partition.log_on(broker.id));
-        let role = replica.map_or(Word::None, |replica| role_or_standing(replica));
+        let role = replica.map_or(Word::None, |replica| role_or_isr_status(replica));
         let differs = self.differs.and_then(|differs| differs.replicas.get(&(broker.id, replica?.partition.clone())));
         let (x, y) = (at.x + anatomy.text_x, n(at.y + anatomy.name));
-        let after = x + width(&format!("broker-{} ", broker.id), Face::Strong, 12.0) + 3.0;
+        let after = x + width(&format!("broker-{} ", broker.id), FontFace::Strong, 12.0) + 3.0;
         let class = classes!("text-11", "dim", differs.filter(|differs| differs.role).map(|_| "is-different"));
         html! {
             <>
@@ -157,7 +158,7 @@ impl Rack<'_> {
         let (layout, anatomy) = (self.layout, self.layout.anatomy);
         let (x, last) = (n(at.x + anatomy.text_x), at.y + anatomy.leads);
         let (class, words) = match broker.disk_latency {
-            0 if broker.state == BrokerState::Alive => ("text-10 dim detail", duty),
+            0 if broker.state == BrokerStatus::Alive => ("text-10 dim detail", duty),
             0 => ("text-10 dim", duty),
             _ => ("text-11 fault-text", self.ui.say(Word::SlowDiskState).to_owned()),
         };
@@ -165,7 +166,7 @@ impl Rack<'_> {
             <>
                 <text class="text-13" x={x.clone()} y={n(at.y + anatomy.name)}>
                     <tspan class="strong">{ "broker-" }{ broker.id }</tspan>
-                    if layout.fold != Fold::Half {
+                    if layout.mode != LayoutMode::Half {
                         <tspan class="dim text-12 detail">{ port(broker) }</tspan>
                     }
                 </text>
@@ -175,26 +176,26 @@ impl Rack<'_> {
                 }
                 <text {class} x={x.clone()} y={n(last)}>{ words }</text>
                 if let Some(passed) = broker.session.filter(|passed| *passed > 0) {
-                    <g class={(passed <= USUAL_SILENCE && broker.state == BrokerState::Alive).then_some("detail")}>
+                    <g class={(passed <= HEARTBEAT_GAP_FORTIETHS && broker.state == BrokerStatus::Alive).then_some("detail")}>
                         <rect class="session" x={x.clone()} y={n(last + 6.0)} width="48" height="4" rx="2" />
                         <rect class="session-passed" x={x.clone()} y={n(last + 6.0)} width={n(f64::from(passed) * 1.2)} height="4" rx="2" />
                     </g>
                 }
                 if broker.rack.is_some() {
-                    <text class="text-11 dim" {x} y={n(last + 24.0)}>{ self.rack(broker, anatomy.power.x - anatomy.text_x - 3.0) }</text>
+                    <text class="text-11 dim" {x} y={n(last + 24.0)}>{ self.rack_label(broker, anatomy.power.x - anatomy.text_x - 3.0) }</text>
                 }
             </>
         }
     }
 
     fn power(&self, at: Rect, broker: &BrokerView) -> Html {
-        let Rack { ui, layout, .. } = self;
+        let BrokerGrid { ui, layout, .. } = self;
         let Rect { x, y, w, h } = layout.anatomy.power;
         let button = Rect { x: at.x + x, y: at.y + y, w, h };
         let (x, y) = (button.middle_x(), button.middle_y());
-        let is_down = broker.state == BrokerState::Down;
+        let is_down = broker.state == BrokerStatus::Down;
         // A touch target needs 44 pixels. There is room for that only in the portrait layouts.
-        let reach = if layout.fold == Fold::Wide || layout.zoom != Zoom::Cells { 18.0 } else { 22.0 };
+        let reach = if layout.mode == LayoutMode::Wide || layout.zoom != Zoom::Cells { 18.0 } else { 22.0 };
         html! {
             <g role="gridcell">
                 <g
@@ -203,7 +204,7 @@ impl Rack<'_> {
                     tabindex="0"
                     aria-checked={aria(!is_down)}
                     aria-label={power_name(ui.lang, broker.id, !is_down)}
-                    data-hit={Hit::Power(broker.id).to_string()}
+                    data-hit={HitTarget::Power(broker.id).to_string()}
                 >
                     <title>{ power_name(ui.lang, broker.id, !is_down) }</title>
                     { rect("hit-area", Rect { x: x - reach, y: y - reach, w: 2.0 * reach, h: 2.0 * reach }, "6") }
@@ -222,34 +223,34 @@ impl Rack<'_> {
             return Default::default();
         }
         if self.layout.topics.len() > 1 {
-            let share = so_many_of(lang, count, self.view.partitions().count());
+            let share = count_of_total(lang, count, self.view.partitions().count());
             return [share.clone(), share];
         }
-        let numbers = number_runs(broker.leads.iter().map(|partition| partition.partition), 3);
+        let numbers = number_ranges(broker.leads.iter().map(|partition| partition.partition), 3);
         [partition_numbers(lang, &numbers, count), numbers]
     }
 }
 
-fn state_class(state: BrokerState) -> &'static str {
+fn state_class(state: BrokerStatus) -> &'static str {
     match state {
-        BrokerState::Down => "text-12 fault-text strong",
-        BrokerState::Fenced => "text-12 control-text",
+        BrokerStatus::Down => "text-12 fault-text strong",
+        BrokerStatus::Fenced => "text-12 control-text",
         _ => "text-12 dim",
     }
 }
 
-fn lamp(state: BrokerState, x: f64, y: f64) -> Html {
+fn lamp(state: BrokerStatus, x: f64, y: f64) -> Html {
     let path = |class: &'static str, left: f64, top: f64, shape: &str| {
         html! { <path {class} d={format!("M{} {}{shape}", n(x - left), n(y - top))} /> }
     };
     let circle = |class: &'static str| html! { <circle {class} cx={n(x)} cy={n(y)} r="4" /> };
     match state {
-        BrokerState::Alive => circle("lamp-running"),
-        BrokerState::Starting => circle("lamp-starting"),
-        BrokerState::Fenced => html! { <>{ circle("lamp-fenced") }{ path("lamp-fenced-half", 0.0, 4.0, "a4 4 0 0 0 0 8z") }</> },
-        BrokerState::Paused => path("lamp-running", 3.5, 4.0, "h2.5v8h-2.5zm4.5 0h2.5v8h-2.5z"),
-        BrokerState::Stopping => path("lamp-stopping", 0.0, 4.5, "v9m-3.6 -3.6l3.6 3.6l3.6 -3.6"),
-        BrokerState::Down => cross(x - 4.0, y - 4.5, "role-down"),
+        BrokerStatus::Alive => circle("lamp-running"),
+        BrokerStatus::Starting => circle("lamp-starting"),
+        BrokerStatus::Fenced => html! { <>{ circle("lamp-fenced") }{ path("lamp-fenced-half", 0.0, 4.0, "a4 4 0 0 0 0 8z") }</> },
+        BrokerStatus::Paused => path("lamp-running", 3.5, 4.0, "h2.5v8h-2.5zm4.5 0h2.5v8h-2.5z"),
+        BrokerStatus::Stopping => path("lamp-stopping", 0.0, 4.5, "v9m-3.6 -3.6l3.6 3.6l3.6 -3.6"),
+        BrokerStatus::Down => cross(x - 4.0, y - 4.5, "role-down"),
     }
 }
 

@@ -1,12 +1,12 @@
 //! The cards of consumer groups and of consumers without a group: each consumer's partitions, next offsets and lag.
 
-use super::hit::Hit;
+use super::hit::HitTarget;
 use super::outside_card::{head, library};
-use super::pieces::{client_kind, number_runs, partition_name};
+use super::pieces::{client_kind, number_ranges, partition_name};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, XHTML, aria, icon, label};
-use kafka_playground::scene::layout::Card;
-use kafka_playground::scene::view::{ConsumerView, GroupView, NoAnswer, PositionView};
+use kafka_playground::scene::layout::CardSize;
+use kafka_playground::scene::view::{ConsumerView, GroupView, PositionView, RequestFailure};
 use kafka_playground::text::outside::members;
 use kafka_playground::text::{Word, group_state, lag_name, unread};
 use std::rc::Rc;
@@ -17,7 +17,7 @@ pub(super) struct GroupCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<GroupView>,
     /// The level of detail for the members' cards.
-    pub(super) card: Card,
+    pub(super) card: CardSize,
     pub(super) selected: Option<Selected>,
 }
 
@@ -29,7 +29,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
     let is_selected = *selected == Some(group.clone());
     let name = html! {
         <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(is_selected)} onclick={ui.select(group, is_selected)}>
-            if *card != Card::Line {
+            if *card != CardSize::Line {
                 { ui.say(Word::Group) }{ " " }
             }
             <span class="mono">{ &*view.name }</span>
@@ -39,10 +39,10 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
     let state = if is_rebalancing { Word::Rebalances } else { group_state(view.state) };
     let members = html! {
         for member in &view.members {
-            { consumer(ui, member, *card, *selected == Some(thing(member)), is_rebalancing) }
+            { consumer(ui, member, *card, *selected == Some(consumer_selection(member)), is_rebalancing) }
         }
     };
-    if *card == Card::Line {
+    if *card == CardSize::Line {
         return html! { <div xmlns={XHTML} class="group-line">{ name }{ members }</div> };
     }
     html! {
@@ -51,7 +51,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
                 { name }
                 <span class={if is_rebalancing { "warn" } else if state == Word::Stable { "dim detail" } else { "dim" }}>{ ui.say(state) }</span>
             </div>
-            if *card == Card::Full {
+            if *card == CardSize::Full {
                 { members }
             } else {
                 <div class="group-members">{ members }</div>
@@ -67,13 +67,13 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
 }
 
 /// The selection for a click on a consumer's card.
-pub(crate) fn thing(consumer: &ConsumerView) -> Selected {
+pub(crate) fn consumer_selection(consumer: &ConsumerView) -> Selected {
     if consumer.is_outside { Selected::Outside(consumer.node) } else { Selected::Consumer(consumer.node) }
 }
 
 /// Renders one consumer's card, in a group or on its own.
-pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bool, is_rebalancing: bool) -> Html {
-    let select = ui.act(Act::Select(Some(thing(view))));
+pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected: bool, is_rebalancing: bool) -> Html {
+    let select = ui.act(Act::Select(Some(consumer_selection(view))));
     let name = html! {
         <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(is_selected)} onclick={select}>{ &*view.name }</button>
     };
@@ -84,8 +84,8 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bo
         (!view.up).then_some("is-off"),
         is_fading.then_some("is-fading")
     );
-    let hit = if view.is_outside { Hit::Outside(view.node) } else { Hit::Consumer(view.node) }.to_string();
-    if card == Card::Full {
+    let hit = if view.is_outside { HitTarget::Outside(view.node) } else { HitTarget::Consumer(view.node) }.to_string();
+    if card == CardSize::Full {
         return html! {
             <div xmlns={XHTML} class={classes!("client-card", "consumer", state)} data-hit={hit}>
                 if view.is_outside {
@@ -151,10 +151,10 @@ pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
     }
 }
 
-fn failure(ui: &Ui, failed: &NoAnswer) -> Html {
+fn failure(ui: &Ui, failed: &RequestFailure) -> Html {
     match failed {
-        NoAnswer::Error(name) => html! { <code>{ &**name }</code> },
-        NoAnswer::Ended => html! { <span title={ui.say(Word::NoAnswerWhy)}>{ ui.say(Word::NoAnswer) }</span> },
+        RequestFailure::Error(name) => html! { <code>{ &**name }</code> },
+        RequestFailure::Ended => html! { <span title={ui.say(Word::NoAnswerWhy)}>{ ui.say(Word::NoAnswer) }</span> },
     }
 }
 
@@ -172,5 +172,5 @@ fn lag(ui: &Ui, records: i64) -> Html {
 
 /// Formats partition numbers with consecutive numbers as ranges: `0, 1` or `0–3`.
 fn partition_numbers(list: &[PositionView]) -> String {
-    if list.is_empty() { "∅".to_owned() } else { number_runs(list.iter().map(|position| position.partition.partition), usize::MAX) }
+    if list.is_empty() { "∅".to_owned() } else { number_ranges(list.iter().map(|position| position.partition.partition), usize::MAX) }
 }

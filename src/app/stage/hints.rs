@@ -2,14 +2,14 @@
 
 use super::StageProps;
 use super::pieces::rect;
-use crate::app::stage::why::Line;
+use crate::app::stage::why::ChainLine;
 use crate::app::ui::{XHTML, badge};
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{Bubble, End, Fold, Layout, Rect, Zoom};
-use kafka_playground::scene::measure::{Face, width};
+use kafka_playground::scene::layout::{Bubble, Endpoint, Layout, LayoutMode, Rect, Zoom};
+use kafka_playground::scene::measure::{FontFace, width};
 use kafka_playground::scene::path::{Point, n};
-use kafka_playground::scene::view::{BrokerState, Role};
+use kafka_playground::scene::view::{BrokerStatus, DisplayedRole};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, acked_safe, leader_hint};
 use kafka_playground::world::command::Command;
@@ -43,8 +43,9 @@ impl Hint {
 
 /// The numbers of clicks on Send and on a broker's power button, as inferred from the run's commands.
 pub(crate) fn clicks(lab: &Lab) -> (u32, u32) {
-    let count =
-        |is_click: fn(&Command) -> bool| lab.commands().iter().skip(lab.opening()).filter(|given| is_click(&given.command)).count() as u32;
+    let count = |is_click: fn(&Command) -> bool| {
+        lab.commands().iter().skip(lab.setup_len()).filter(|given| is_click(&given.command)).count() as u32
+    };
     (count(|command| matches!(command, Command::Send { .. })), count(|command| matches!(command, Command::Kill { .. })))
 }
 
@@ -59,7 +60,7 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     // Show one hint at a time.
     let has_power = has_power && !has_send;
     // If the hint doesn't fit beside the preferred broker, point at any running broker.
-    let runs = |row: &usize| props.view.brokers.get(*row).is_some_and(|broker| broker.state != BrokerState::Down);
+    let runs = |row: &usize| props.view.brokers.get(*row).is_some_and(|broker| broker.state != BrokerStatus::Down);
     let rows = next_leader(props, node_index).into_iter().chain(0..layout.rows.len()).filter(runs);
     let power = rows.filter(|_| has_power).find_map(|row| layout.power_hint(row, bubble_width(to_fail)));
     html! {
@@ -78,7 +79,7 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
 }
 
 /// Renders a dashed placeholder card where an application will appear.
-pub(super) fn expected(at: Rect, word: &'static str) -> Html {
+pub(super) fn placeholder_card(at: Rect, word: &'static str) -> Html {
     html! {
         <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
             <p xmlns={XHTML} class="expected-card">{ word }</p>
@@ -99,7 +100,7 @@ fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
 fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, targets, .. } = props;
     let partition = targets.as_ref()?.partition.as_ref()?;
-    let led = view.partition(partition)?.logs.iter().find(|log| log.role == Role::WasLeader)?;
+    let led = view.partition(partition)?.logs.iter().find(|log| log.role == DisplayedRole::WasLeader)?;
     let (row, lane) = (*layout.rows.get(node_index.row(led.broker)?)?, layout.columns.get(node_index.column(partition)?)?.lane);
     let word = leader_hint(ui.lang, &partition.to_string());
     let width = bubble_width(&word);
@@ -107,12 +108,12 @@ fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     // A phone has no room between the rows, and the same question is shown below the scene.
     let is_first = node_index.row(led.broker) == Some(0);
     let (y, tip) = if is_first { (row.bottom() + 14.0, row.bottom() - 2.0) } else { (row.y - 42.0, row.y + 2.0) };
-    (layout.fold != Fold::Narrow).then(|| bubble((Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
+    (layout.mode != LayoutMode::Narrow).then(|| bubble((Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
 }
 
 /// The width of a speech bubble that contains `words`.
 fn bubble_width(words: &str) -> f64 {
-    width(words, Face::Strong, 12.0) + 2.0 * BUBBLE_INSET
+    width(words, FontFace::Strong, 12.0) + 2.0 * BUBBLE_INSET
 }
 
 const BUBBLE_INSET: f64 = 10.0;
@@ -131,17 +132,17 @@ fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
 }
 
 /// Renders the step numbers of the "Why?" chain, each beside the node where the step happened.
-pub(super) fn numbers(props: &StageProps, node_index: &NodeIndex) -> Html {
+pub(super) fn chain_numbers(props: &StageProps, node_index: &NodeIndex) -> Html {
     let StageProps { layout, why, .. } = props;
     let mut taken: BTreeMap<NodeId, f64> = BTreeMap::new();
-    let number = |(index, line): (usize, &Line)| {
+    let number = |(index, line): (usize, &ChainLine)| {
         let node = line.node?;
         let corner = match node_index.end(node)? {
-            End::Broker(row) => layout.rows.get(row).map(|row| Point::new(row.x, row.y + 22.0)),
-            End::Producer(card) => layout.producers.get(card).map(|card| Point::new(card.right(), card.y + 14.0)),
-            End::Outside(card) => layout.outside.get(card).map(|card| Point::new(card.right(), card.y + 12.0)),
-            End::Controller(_) => Some(Point::new(layout.quorum.right(), layout.quorum.y + 12.0)),
-            End::Consumer(_) | End::Admin => None,
+            Endpoint::Broker(row) => layout.rows.get(row).map(|row| Point::new(row.x, row.y + 22.0)),
+            Endpoint::Producer(card) => layout.producers.get(card).map(|card| Point::new(card.right(), card.y + 14.0)),
+            Endpoint::Outside(card) => layout.outside.get(card).map(|card| Point::new(card.right(), card.y + 12.0)),
+            Endpoint::Controller(_) => Some(Point::new(layout.quorum.right(), layout.quorum.y + 12.0)),
+            Endpoint::Consumer(_) | Endpoint::Admin => None,
         }?;
         let below = taken.entry(node).or_default();
         let y = corner.y + std::mem::replace(below, *below + 18.0);
@@ -161,7 +162,7 @@ pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Htm
     }
     let (row, column) = (node_index.row(shown.leader?)?, node_index.column(partition)?);
     let text = acked_safe(ui.lang, &format!("{partition}@{offset}"));
-    let width = 32.0 + width(&text, Face::Sans, 11.0);
+    let width = 32.0 + width(&text, FontFace::Sans, 11.0);
     let x = layout.offset_x(column, base, *offset);
     let (top, from, to) = beside_row(layout, row)?;
     let lane = layout.columns.get(column).map_or(layout.rack.x, |column| column.cells + 6.0);
@@ -169,14 +170,14 @@ pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Htm
     Some(html! {
         <g class="survivor" aria-hidden="true">
             <path class="survivor-line" d={format!("M{} {}V{}", n(x), n(from), n(to))} />
-            <rect class="survivor-box" x={n(left)} y={n(top)} width={n(width)} height={n(CALLOUT)} rx="5" />
+            <rect class="survivor-box" x={n(left)} y={n(top)} width={n(width)} height={n(CALLOUT_HEIGHT_PX)} rx="5" />
             <path class="tick is-good" d={format!("M{} {}l2.8 3l5 -6.500", n(left + 9.0), n(top + 11.5))} />
             <text class="text-11" x={n(left + 24.0)} y={n(top + 15.0)}>{ text }</text>
         </g>
     })
 }
 
-const CALLOUT: f64 = 22.0;
+const CALLOUT_HEIGHT_PX: f64 = 22.0;
 
 /// Places a callout above a row, or below it for the first row. Returns the y of the callout's top, and the start and end y of its line.
 fn beside_row(layout: &Layout, row: usize) -> Option<(f64, f64, f64)> {
@@ -185,11 +186,11 @@ fn beside_row(layout: &Layout, row: usize) -> Option<(f64, f64, f64)> {
     let (cells, height) = layout.anatomy.leader;
     Some(match row.checked_sub(1) {
         Some(above) => {
-            let top = at.y - gap(above) / 2.0 - CALLOUT / 2.0;
-            (top, top + CALLOUT, at.y + cells)
+            let top = at.y - gap(above) / 2.0 - CALLOUT_HEIGHT_PX / 2.0;
+            (top, top + CALLOUT_HEIGHT_PX, at.y + cells)
         }
         None => {
-            let top = at.bottom() + gap(row) / 2.0 - CALLOUT / 2.0;
+            let top = at.bottom() + gap(row) / 2.0 - CALLOUT_HEIGHT_PX / 2.0;
             (top, top, at.y + cells + height)
         }
     })

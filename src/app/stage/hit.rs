@@ -6,7 +6,7 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::fmt;
 
-pub(super) enum Hit {
+pub(super) enum HitTarget {
     Broker(i32),
     /// A broker's power button.
     Power(i32),
@@ -24,41 +24,41 @@ pub(super) enum Hit {
     Add,
 }
 
-impl fmt::Display for Hit {
+impl fmt::Display for HitTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Hit::Broker(id) => write!(f, "b/{id}"),
-            Hit::Power(id) => write!(f, "power/{id}"),
-            Hit::Controller(id) => write!(f, "c/{id}"),
-            Hit::Topic(topic) => write!(f, "t/{topic}"),
-            Hit::Partition(TopicPartition { topic, partition }) => write!(f, "p/{topic}/{partition}"),
-            Hit::Replica(broker, TopicPartition { topic, partition }) => write!(f, "r/{broker}/{topic}/{partition}"),
-            Hit::Link(from, to) => write!(f, "l/{}/{}", from.0, to.0),
-            Hit::Producer(node) => write!(f, "producer/{}", node.0),
-            Hit::Consumer(node) => write!(f, "consumer/{}", node.0),
-            Hit::Outside(node) => write!(f, "outside/{}", node.0),
-            Hit::Add => write!(f, "add"),
+            HitTarget::Broker(id) => write!(f, "b/{id}"),
+            HitTarget::Power(id) => write!(f, "power/{id}"),
+            HitTarget::Controller(id) => write!(f, "c/{id}"),
+            HitTarget::Topic(topic) => write!(f, "t/{topic}"),
+            HitTarget::Partition(TopicPartition { topic, partition }) => write!(f, "p/{topic}/{partition}"),
+            HitTarget::Replica(broker, TopicPartition { topic, partition }) => write!(f, "r/{broker}/{topic}/{partition}"),
+            HitTarget::Link(from, to) => write!(f, "l/{}/{}", from.0, to.0),
+            HitTarget::Producer(node) => write!(f, "producer/{}", node.0),
+            HitTarget::Consumer(node) => write!(f, "consumer/{}", node.0),
+            HitTarget::Outside(node) => write!(f, "outside/{}", node.0),
+            HitTarget::Add => write!(f, "add"),
         }
     }
 }
 
-impl Hit {
+impl HitTarget {
     /// Parses the format written by `Display`.
-    pub(super) fn parse(text: &str) -> Option<Hit> {
+    pub(super) fn parse(text: &str) -> Option<HitTarget> {
         let id = |word: &str| word.parse::<i32>().ok();
         let partition = |topic: &str, number: &str| Some(TopicPartition { topic: topic.into(), partition: id(number)? });
         Some(match *text.split('/').collect::<Vec<_>>() {
-            ["b", broker] => Hit::Broker(id(broker)?),
-            ["power", broker] => Hit::Power(id(broker)?),
-            ["c", controller] => Hit::Controller(id(controller)?),
-            ["t", topic] => Hit::Topic(topic.into()),
-            ["p", topic, number] => Hit::Partition(partition(topic, number)?),
-            ["r", broker, topic, number] => Hit::Replica(id(broker)?, partition(topic, number)?),
-            ["l", from, to] => Hit::Link(NodeId(id(from)?), NodeId(id(to)?)),
-            ["producer", node] => Hit::Producer(NodeId(id(node)?)),
-            ["consumer", node] => Hit::Consumer(NodeId(id(node)?)),
-            ["outside", node] => Hit::Outside(NodeId(id(node)?)),
-            ["add"] => Hit::Add,
+            ["b", broker] => HitTarget::Broker(id(broker)?),
+            ["power", broker] => HitTarget::Power(id(broker)?),
+            ["c", controller] => HitTarget::Controller(id(controller)?),
+            ["t", topic] => HitTarget::Topic(topic.into()),
+            ["p", topic, number] => HitTarget::Partition(partition(topic, number)?),
+            ["r", broker, topic, number] => HitTarget::Replica(id(broker)?, partition(topic, number)?),
+            ["l", from, to] => HitTarget::Link(NodeId(id(from)?), NodeId(id(to)?)),
+            ["producer", node] => HitTarget::Producer(NodeId(id(node)?)),
+            ["consumer", node] => HitTarget::Consumer(NodeId(id(node)?)),
+            ["outside", node] => HitTarget::Outside(NodeId(id(node)?)),
+            ["add"] => HitTarget::Add,
             _ => return None,
         })
     }
@@ -66,16 +66,16 @@ impl Hit {
     /// The action for a click on this target. `record` is the record under the pointer, if any.
     pub(super) fn act(self, record: Option<OffsetAndEpoch>) -> Act {
         let selected = match self {
-            Hit::Power(broker) => return Act::Power(broker),
-            Hit::Add => return Act::Open(RailPage::Add),
-            Hit::Broker(id) => Selected::Broker(id),
-            Hit::Controller(id) => Selected::Controller(id),
-            Hit::Producer(node) => Selected::Producer(node),
-            Hit::Consumer(node) => Selected::Consumer(node),
-            Hit::Outside(node) => Selected::Outside(node),
-            Hit::Link(from, to) => Selected::Link(from, to),
-            Hit::Topic(topic) => Selected::Topic(topic),
-            Hit::Partition(partition) | Hit::Replica(_, partition) => match record {
+            HitTarget::Power(broker) => return Act::Power(broker),
+            HitTarget::Add => return Act::Open(RailPage::Add),
+            HitTarget::Broker(id) => Selected::Broker(id),
+            HitTarget::Controller(id) => Selected::Controller(id),
+            HitTarget::Producer(node) => Selected::Producer(node),
+            HitTarget::Consumer(node) => Selected::Consumer(node),
+            HitTarget::Outside(node) => Selected::Outside(node),
+            HitTarget::Link(from, to) => Selected::Link(from, to),
+            HitTarget::Topic(topic) => Selected::Topic(topic),
+            HitTarget::Partition(partition) | HitTarget::Replica(_, partition) => match record {
                 Some(position) => Selected::Record(partition, position),
                 None => Selected::Partition(partition),
             },

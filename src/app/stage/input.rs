@@ -2,7 +2,7 @@
 //!
 //! One grid cell and one link are tab stops. The arrow keys move on from there.
 
-use super::hit::Hit;
+use super::hit::HitTarget;
 use super::links;
 use super::{Stage, StageProps};
 use crate::app::act::{Act, LinkFault, Selected};
@@ -14,35 +14,35 @@ use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
 /// The minimum size of a touch target.
-const FINGER: f64 = 24.0;
+const MIN_TOUCH_TARGET_PX: f64 = 24.0;
 
 /// A row and a column of the grid. Row 0 holds the partition headers, and column 0 the broker headers.
 pub(super) type GridCell = (usize, usize);
 
 /// An element that the arrow keys can focus. The element names it in the `data-focus` attribute.
 #[derive(Clone, Copy)]
-pub(super) enum Focus {
+pub(super) enum FocusTarget {
     Cell(GridCell),
     /// A link, as an index into the drawn links.
     Link(usize),
 }
 
-impl fmt::Display for Focus {
+impl fmt::Display for FocusTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Focus::Cell((row, column)) => write!(f, "g-{row}-{column}"),
-            Focus::Link(at) => write!(f, "l-{at}"),
+            FocusTarget::Cell((row, column)) => write!(f, "g-{row}-{column}"),
+            FocusTarget::Link(at) => write!(f, "l-{at}"),
         }
     }
 }
 
-impl Focus {
+impl FocusTarget {
     /// Parses the format written by `Display`.
-    fn parse(name: &str) -> Option<Focus> {
+    fn parse(name: &str) -> Option<FocusTarget> {
         let number = |word: &str| word.parse().ok();
         match *name.split('-').collect::<Vec<_>>() {
-            ["g", row, column] => Some(Focus::Cell((number(row)?, number(column)?))),
-            ["l", at] => Some(Focus::Link(number(at)?)),
+            ["g", row, column] => Some(FocusTarget::Cell((number(row)?, number(column)?))),
+            ["l", at] => Some(FocusTarget::Link(number(at)?)),
             _ => None,
         }
     }
@@ -81,7 +81,7 @@ impl Stage {
         if let Some(hit) = hit_of(&target) {
             // If record cells are too small for touch, select the partition instead. Its panel has larger cells.
             let is_touch = event.dyn_ref::<PointerEvent>().is_some_and(|event| event.pointer_type() == "touch");
-            let can_aim = !is_touch || props.layout.slot * props.layout.scale >= FINGER;
+            let can_aim = !is_touch || props.layout.slot_width * props.layout.scale >= MIN_TOUCH_TARGET_PX;
             props.ui.on.emit(hit.act(record_of(&target).filter(|_| can_aim)));
         }
         false
@@ -95,12 +95,16 @@ impl Stage {
         }
         let (key, focus) = (event.key(), focus_of(&target));
         let next = match focus {
-            Some(Focus::Cell(cell)) => next_cell(&key, cell, (props.layout.rows.len(), props.layout.columns.len())).map(Focus::Cell),
-            Some(Focus::Link(at)) => next_link(&key, at, links::lines(&props.view, &props.layout, &self.node_index).len()).map(Focus::Link),
+            Some(FocusTarget::Cell(cell)) => {
+                next_cell(&key, cell, (props.layout.rows.len(), props.layout.columns.len())).map(FocusTarget::Cell)
+            }
+            Some(FocusTarget::Link(at)) => {
+                next_link(&key, at, links::lines(&props.view, &props.layout, &self.node_index).len()).map(FocusTarget::Link)
+            }
             None => None,
         };
         if let Some(next) = next {
-            self.stop_at(next);
+            self.set_tab_stop(next);
             self.next_focus = (!self.move_focus(next)).then_some(next);
         } else if let Some(act) = act_of(props, event, focus, &target) {
             props.ui.on.emit(act);
@@ -113,22 +117,22 @@ impl Stage {
     }
 
     /// Makes the focused element the tab stop, also when it was focused by pointer. Returns true if the tab stop changed.
-    pub(super) fn focused(&mut self, event: &FocusEvent) -> bool {
+    pub(super) fn on_focus(&mut self, event: &FocusEvent) -> bool {
         let focus = event.target_dyn_into::<Element>().and_then(|target| focus_of(&target));
-        focus.is_some_and(|focus| self.stop_at(focus))
+        focus.is_some_and(|focus| self.set_tab_stop(focus))
     }
 
-    fn stop_at(&mut self, focus: Focus) -> bool {
+    fn set_tab_stop(&mut self, focus: FocusTarget) -> bool {
         let before = (self.cell, self.link);
         match focus {
-            Focus::Cell(cell) => self.cell = cell,
-            Focus::Link(at) => self.link = at,
+            FocusTarget::Cell(cell) => self.cell = cell,
+            FocusTarget::Link(at) => self.link = at,
         }
         before != (self.cell, self.link)
     }
 
     /// Focuses a cell or a link. Returns false if it isn't rendered.
-    pub(super) fn move_focus(&self, to: Focus) -> bool {
+    pub(super) fn move_focus(&self, to: FocusTarget) -> bool {
         let found = self.svg.cast::<Element>().and_then(|svg| svg.query_selector(&format!("[data-focus={to}]")).ok().flatten());
         found.and_then(|element| element.dyn_into::<SvgElement>().ok()).is_some_and(|element| element.focus().is_ok())
     }
@@ -164,14 +168,14 @@ fn next_link(key: &str, at: usize, count: usize) -> Option<usize> {
 }
 
 /// The action for a key on the focused element. Grid cells are activated by Enter but not by the space bar.
-fn act_of(props: &StageProps, event: &KeyboardEvent, focus: Option<Focus>, target: &Element) -> Option<Act> {
+fn act_of(props: &StageProps, event: &KeyboardEvent, focus: Option<FocusTarget>, target: &Element) -> Option<Act> {
     let is_click = match (focus, event.key().as_str()) {
-        (Some(Focus::Cell((row, _))), "k") => return Some(Act::Power(props.view.brokers.get(row.checked_sub(1)?)?.id)),
-        (Some(Focus::Link(_)), "x") => match hit_of(target)? {
-            Hit::Link(from, to) => return Some(Act::Link(from, to, LinkFault::Cut)),
+        (Some(FocusTarget::Cell((row, _))), "k") => return Some(Act::Power(props.view.brokers.get(row.checked_sub(1)?)?.id)),
+        (Some(FocusTarget::Link(_)), "x") => match hit_of(target)? {
+            HitTarget::Link(from, to) => return Some(Act::Link(from, to, LinkFault::Cut)),
             _ => false,
         },
-        (Some(Focus::Cell(_)), " ") => false,
+        (Some(FocusTarget::Cell(_)), " ") => false,
         (_, "Enter" | " ") => true,
         _ => false,
     };
@@ -186,12 +190,12 @@ fn closest(target: &Element, selector: &str) -> Option<Element> {
     target.closest(selector).ok().flatten()
 }
 
-fn focus_of(target: &Element) -> Option<Focus> {
-    Focus::parse(&target.get_attribute("data-focus")?)
+fn focus_of(target: &Element) -> Option<FocusTarget> {
+    FocusTarget::parse(&target.get_attribute("data-focus")?)
 }
 
-fn hit_of(target: &Element) -> Option<Hit> {
-    Hit::parse(&closest(target, "[data-hit]")?.get_attribute("data-hit")?)
+fn hit_of(target: &Element) -> Option<HitTarget> {
+    HitTarget::parse(&closest(target, "[data-hit]")?.get_attribute("data-hit")?)
 }
 
 /// The record under the pointer.

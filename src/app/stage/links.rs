@@ -1,12 +1,12 @@
 //! The lines for the network links between nodes. Each has a click handle, and a marker if the link has a fault.
 
-use super::hit::Hit;
-use super::input::{Focus, tab_index};
+use super::hit::HitTarget;
+use super::input::{FocusTarget, tab_index};
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria};
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{End, Fold, Layout, Zoom};
-use kafka_playground::scene::measure::{Face, width};
+use kafka_playground::scene::layout::{Endpoint, Layout, LayoutMode, Zoom};
+use kafka_playground::scene::measure::{FontFace, width};
 use kafka_playground::scene::path::{Path, Point, n};
 use kafka_playground::scene::view::{ClusterView, LinkView};
 use kafka_playground::sim::{Micros, NodeId};
@@ -15,7 +15,7 @@ use yew::prelude::*;
 
 /// The kinds of nodes that a line connects.
 #[derive(Clone, Copy, PartialEq)]
-enum Ends {
+enum LinkKind {
     /// A producer or the admin client, and a broker.
     Producer,
     /// A consumer and a broker.
@@ -25,70 +25,74 @@ enum Ends {
     Controllers,
 }
 
-impl Ends {
+impl LinkKind {
     fn is_client(self) -> bool {
-        matches!(self, Ends::Producer | Ends::Consumer)
+        matches!(self, LinkKind::Producer | LinkKind::Consumer)
     }
 
     /// The CSS class of the line, or `None` if the line isn't drawn.
     fn class(self) -> Option<&'static str> {
         match self {
-            Ends::Producer => Some("link"),
-            Ends::Consumer => Some("link"),
-            Ends::Brokers => Some("link-mesh"),
-            Ends::Controllers => None,
+            LinkKind::Producer => Some("link"),
+            LinkKind::Consumer => Some("link"),
+            LinkKind::Brokers => Some("link-mesh"),
+            LinkKind::Controllers => None,
         }
     }
 }
 
 /// The geometry of a link's line.
-pub(super) struct Line<'a> {
+pub(super) struct LinkLine<'a> {
     link: &'a LinkView,
-    ends: Ends,
+    ends: LinkKind,
     path: Path,
     /// Whether the path runs from the link's second end to its first.
     is_reversed: bool,
     /// Whether the line is drawn even if the link has no fault.
-    stands: bool,
+    is_always_drawn: bool,
     /// The centre of the click handle.
     handle: Point,
     /// The radius of the handle's hit area.
-    reach: f64,
+    hit_radius: f64,
 }
 
-impl<'a> Line<'a> {
+impl<'a> LinkLine<'a> {
     /// Builds a link's line starting at `from`. An external application can have two cards, and so two starting points.
-    fn of(link: &'a LinkView, from: End, layout: &Layout, node_index: &NodeIndex) -> Option<Line<'a>> {
+    fn of(link: &'a LinkView, from: Endpoint, layout: &Layout, node_index: &NodeIndex) -> Option<LinkLine<'a>> {
         let has_room = layout.zoom <= Zoom::Bars;
         let (ends, path, is_reversed, stands) = match (from, node_index.end(link.to)?) {
-            (client @ End::Consumer(_), End::Broker(row)) => (Ends::Consumer, layout.client_line(client, row), true, has_room),
-            (client @ (End::Producer(_) | End::Outside(_)), End::Broker(row)) => {
-                (Ends::Producer, layout.client_line(client, row), false, has_room)
+            (client @ Endpoint::Consumer(_), Endpoint::Broker(row)) => {
+                (LinkKind::Consumer, layout.client_line(client, row), true, has_room)
             }
-            (End::Admin, End::Broker(row)) => (Ends::Producer, layout.client_line(End::Admin, row), false, false),
-            (End::Broker(a), End::Broker(b)) => (Ends::Brokers, layout.mesh_line(a, b), a > b, has_room && layout.fold != Fold::Narrow),
-            (End::Broker(row), End::Controller(at)) => (Ends::Controllers, layout.control_line(at, row), true, false),
-            (End::Controller(a), End::Controller(b)) => (Ends::Controllers, layout.voter_line(a, b), false, false),
+            (client @ (Endpoint::Producer(_) | Endpoint::Outside(_)), Endpoint::Broker(row)) => {
+                (LinkKind::Producer, layout.client_line(client, row), false, has_room)
+            }
+            (Endpoint::Admin, Endpoint::Broker(row)) => (LinkKind::Producer, layout.client_line(Endpoint::Admin, row), false, false),
+            (Endpoint::Broker(a), Endpoint::Broker(b)) => {
+                (LinkKind::Brokers, layout.broker_line(a, b), a > b, has_room && layout.mode != LayoutMode::Narrow)
+            }
+            (Endpoint::Broker(row), Endpoint::Controller(at)) => (LinkKind::Controllers, layout.control_line(at, row), true, false),
+            (Endpoint::Controller(a), Endpoint::Controller(b)) => (LinkKind::Controllers, layout.voter_line(a, b), false, false),
             _ => return None,
         };
-        Some(Line { link, ends, path, is_reversed, stands, handle: Point::default(), reach: 12.0 })
+        Some(LinkLine { link, ends, path, is_reversed, is_always_drawn: stands, handle: Point::default(), hit_radius: 12.0 })
     }
 
     /// The position of the handle, given that `before` other handles are between it and the broker's port.
     fn handle_at(&self, layout: &Layout, before: usize) -> Point {
-        if self.ends == Ends::Controllers {
+        if self.ends == LinkKind::Controllers {
             return self.path.at_length(self.path.length() - 20.0);
         }
-        if layout.fold == Fold::Wide || self.ends == Ends::Brokers {
+        if layout.mode == LayoutMode::Wide || self.ends == LinkKind::Brokers {
             return self.path.at(0.5);
         }
         // In portrait layouts, lines overlap along shared tracks, so the handle is placed near the port.
-        let way = if layout.fold == Fold::Narrow && self.is_reversed { 30.0 } else { 10.0 } + 26.0 * before as f64;
+        let way = if layout.mode == LayoutMode::Narrow && self.is_reversed { 30.0 } else { 10.0 } + 26.0 * before as f64;
         self.path.at_length(if self.is_reversed { way } else { self.path.length() - way })
     }
 
     /// The fraction of the path's length at which it is closest to the handle.
-    fn share_at_handle(&self) -> f64 {
+    fn fraction_at_handle(&self) -> f64 {
         let distance = |share: &f64| {
             let at = self.path.at(*share);
             (at.x - self.handle.x).hypot(at.y - self.handle.y)
@@ -99,8 +103,8 @@ impl<'a> Line<'a> {
 }
 
 /// The lines to draw, each with its handle placed.
-pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<Line<'a>> {
-    let mut found: Vec<Line> = Vec::new();
+pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<LinkLine<'a>> {
+    let mut found: Vec<LinkLine> = Vec::new();
     // An external application that both produces and consumes has two cards.
     let ends = |link: &LinkView| {
         let (end, writer) = (node_index.end(link.from), node_index.writer(link.from));
@@ -108,35 +112,37 @@ pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &Nod
     };
     let all = view.links.iter().flat_map(|link| ends(link).map(move |from| (link, from)));
     for (link, from) in all {
-        let Some(mut line) = Line::of(link, from, layout, node_index).filter(|line| line.stands || link.changed) else { continue };
+        let Some(mut line) = LinkLine::of(link, from, layout, node_index).filter(|line| line.is_always_drawn || link.changed) else {
+            continue;
+        };
         // In portrait layouts, clients share the track to a port, so their handles are lined up along it.
         let before = found.iter().filter(|other| other.link.to == link.to && other.ends == line.ends).count();
         line.handle = line.handle_at(layout, before);
         found.push(line);
     }
-    if layout.fold != Fold::Wide {
-        widen_reach(&mut found, layout);
+    if layout.mode != LayoutMode::Wide {
+        enlarge_hit_areas(&mut found, layout);
     }
     found
 }
 
 /// Enlarges the handles for touch in portrait layouts. Each hit area extends halfway to the nearest other target.
-fn widen_reach(lines: &mut [Line], layout: &Layout) {
+fn enlarge_hit_areas(lines: &mut [LinkLine], layout: &Layout) {
     let power = layout.anatomy.power;
     let powers = layout.rows.iter().map(|row| Point::new(row.x + power.middle_x(), row.y + power.middle_y()));
     let targets: Vec<Point> = lines.iter().map(|line| line.handle).chain(powers).collect();
     for (own, line) in lines.iter_mut().enumerate() {
         let others = targets.iter().enumerate().filter(|(at, _)| *at != own);
         let nearest = others.map(|(_, at)| (at.x - line.handle.x).hypot(at.y - line.handle.y)).fold(44.0, f64::min);
-        line.reach = (nearest / 2.0).clamp(12.0, 22.0);
+        line.hit_radius = (nearest / 2.0).clamp(12.0, 22.0);
     }
 }
 
 /// Renders the plug symbols at which the lines of external applications end.
 pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
-    let writers = (0..view.outside.len()).map(|at| layout.client_line(End::Outside(at), 0).at(0.0));
+    let writers = (0..view.outside.len()).map(|at| layout.client_line(Endpoint::Outside(at), 0).at(0.0));
     let readers = view.consumers().enumerate().filter(|(_, consumer)| consumer.is_outside);
-    let ends: Vec<Point> = writers.chain(readers.map(|(at, _)| layout.client_line(End::Consumer(at), 0).end())).collect();
+    let ends: Vec<Point> = writers.chain(readers.map(|(at, _)| layout.client_line(Endpoint::Consumer(at), 0).end())).collect();
     html! {
         if layout.zoom <= Zoom::Bars {
             for end in ends {
@@ -147,7 +153,7 @@ pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
 }
 
 /// Renders the clients' lines, which are drawn behind the broker rows.
-pub(super) fn client_lines(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
+pub(super) fn client_lines(ui: &Ui, lines: &[LinkLine], layout: &Layout) -> Html {
     html! {
         <g>
             for line in lines.iter().filter(|line| line.ends.is_client()) {
@@ -158,11 +164,11 @@ pub(super) fn client_lines(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
 }
 
 /// Renders the lines between brokers and controllers, which are drawn in front of the broker rows.
-pub(super) fn rails(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
+pub(super) fn rails(ui: &Ui, lines: &[LinkLine], layout: &Layout) -> Html {
     html! {
         for line in lines.iter().filter(|line| !line.ends.is_client()) {
             { stroke(ui, line, layout) }
-            if line.ends == Ends::Brokers {
+            if line.ends == LinkKind::Brokers {
                 for stop in [line.path.at(0.0), line.path.end()] {
                     <circle class={classes!("link-stop", line.link.is_down.then_some("is-off"))} cx={n(stop.x)} cy={n(stop.y)} r="2.2" />
                 }
@@ -172,23 +178,23 @@ pub(super) fn rails(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
 }
 
 /// A link with a higher latency than this is drawn as slow.
-const SLOW: Micros = 5_000;
+const SLOW_LINK_DELAY: Micros = 5_000;
 
 /// Renders a line with its faults: a gap if it is cut, and a label with its latency or loss.
-fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
+fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     let (link, at) = (line.link, line.handle);
-    let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW);
+    let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW_LINK_DELAY);
     let loss = [link.forward.loss, link.backward.loss].into_iter().find(|(lost, _)| *lost > 0);
     let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
     // Keep the label inside the scene, because on a phone the lines run along its edge.
     let label_x = |label: &str| {
-        let half = width(label, Face::Sans, 10.0) / 2.0 + 1.0;
+        let half = width(label, FontFace::Sans, 10.0) / 2.0 + 1.0;
         at.x.min(layout.size.0 - half).max(half)
     };
     let gap = (link.forward.cut && link.backward.cut).then(|| {
         let length = line.path.length();
-        let is_centred = layout.fold == Fold::Wide || line.ends == Ends::Brokers;
-        let middle = length * if is_centred { 0.5 } else { line.share_at_handle() };
+        let is_centred = layout.mode == LayoutMode::Wide || line.ends == LinkKind::Brokers;
+        let middle = length * if is_centred { 0.5 } else { line.fraction_at_handle() };
         format!("{} 16 {}", n((middle - 8.0).max(0.0)), n(length))
     });
     html! {
@@ -212,9 +218,9 @@ fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
 
 /// Renders the marker of a cut. A full cut is two bars. A one-way cut is a bar with an arrowhead on the blocked side, plus an arrowhead for
 /// the open direction.
-fn cut_mark(line: &Line) -> Html {
+fn cut_mark(line: &LinkLine) -> Html {
     let at = line.handle;
-    let heading = line.path.heading(line.share_at_handle());
+    let heading = line.path.heading(line.fraction_at_handle());
     let along = if line.is_reversed { Point::new(-heading.x, -heading.y) } else { heading };
     let point = |way: f64, aside: f64| {
         let (x, y) = (at.x + along.x * way - along.y * aside, at.y + along.y * way + along.x * aside);
@@ -238,24 +244,24 @@ fn cut_mark(line: &Line) -> Html {
 }
 
 /// Renders the handles of all drawn lines. The handle at index `tab_stop` is the tab stop.
-pub(super) fn handles(ui: &Ui, view: &ClusterView, lines: &[Line], tab_stop: usize, selected: &Option<Selected>) -> Html {
+pub(super) fn handles(ui: &Ui, view: &ClusterView, lines: &[LinkLine], tab_stop: usize, selected: &Option<Selected>) -> Html {
     let is_selected = |link: &LinkView| match selected {
         Some(Selected::Link(a, b)) => (link.from, link.to) == (*a, *b) || (link.from, link.to) == (*b, *a),
         _ => false,
     };
     html! {
         <g role="group" aria-label={ui.say(Word::Links)}>
-            for (at, Line { link, handle, reach, .. }) in lines.iter().enumerate() {
+            for (at, LinkLine { link, handle, hit_radius, .. }) in lines.iter().enumerate() {
                 <g
                     class={classes!("link-handle", is_selected(link).then_some("is-selected"))}
-                    data-focus={Focus::Link(at).to_string()}
+                    data-focus={FocusTarget::Link(at).to_string()}
                     role="button"
                     tabindex={tab_index(at == tab_stop)}
                     aria-label={label(ui, view, link)}
                     aria-pressed={aria(is_selected(link))}
-                    data-hit={Hit::Link(link.from, link.to).to_string()}
+                    data-hit={HitTarget::Link(link.from, link.to).to_string()}
                 >
-                    <circle class="hit-area" cx={n(handle.x)} cy={n(handle.y)} r={n(*reach)} />
+                    <circle class="hit-area" cx={n(handle.x)} cy={n(handle.y)} r={n(*hit_radius)} />
                 </g>
             }
         </g>

@@ -14,11 +14,11 @@ pub(crate) mod painter;
 pub(crate) mod pieces;
 pub(crate) mod producer_card;
 mod quorum;
-pub(crate) mod racks;
 mod replica;
 pub(crate) mod rings;
 mod rows;
 pub(crate) mod scene;
+pub(crate) mod side_by_side;
 pub(crate) mod space_time;
 pub(crate) mod supposed;
 pub(crate) mod targets;
@@ -26,13 +26,13 @@ pub(crate) mod why;
 
 use crate::app::act::{NextRecord, Selected};
 use crate::app::ui::{Ui, XHTML};
-use group_card::{GroupCard, consumer, thing};
+use group_card::{GroupCard, consumer, consumer_selection};
 pub(crate) use hints::{Hint, clicks};
-use hit::Hit;
-use input::{Focus, GridCell};
+use hit::HitTarget;
+use input::{FocusTarget, GridCell};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{Card, Fold, Layout, Rect, Zoom};
+use kafka_playground::scene::layout::{CardSize, Layout, LayoutMode, Rect, Zoom};
 use kafka_playground::scene::path::{Point, n};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
@@ -41,21 +41,21 @@ use kafka_playground::world::fate::OffsetAndEpoch;
 use outside_card::OutsideCard;
 use pieces::rect;
 use producer_card::ProducerCard;
-use racks::side::{SideView, side_name, side_of};
 use rings::{Ring, rings};
-use rows::Rack;
+use rows::BrokerGrid;
+use side_by_side::side::{SideView, render_side, side_name};
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use supposed::{Supposed, supposed};
-use targets::{Targets, targets};
+use supposed::{WhatIfOverlay, what_if_overlay};
+use targets::{AnswerTargets, targets};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{Element, ResizeObserver};
-use why::Line;
+use why::ChainLine;
 use yew::prelude::*;
 
 /// The next record of each producer card, for the producers where the user has chosen it.
-pub(crate) type Cards = BTreeMap<NodeId, NextRecord>;
+pub(crate) type NextRecords = BTreeMap<NodeId, NextRecord>;
 
 #[derive(Clone, PartialEq, Properties)]
 pub(crate) struct StageProps {
@@ -66,19 +66,19 @@ pub(crate) struct StageProps {
     pub(crate) layout: Rc<Layout>,
     pub(crate) selected: Option<Selected>,
     #[prop_or_default]
-    pub(crate) cards: Rc<Cards>,
+    pub(crate) cards: Rc<NextRecords>,
     /// The acknowledged record that survived a failover.
     #[prop_or_default]
     pub(crate) survivor: Option<(TopicPartition, OffsetAndEpoch)>,
     /// The chain of causes for the selected item.
     #[prop_or_default]
-    pub(crate) why: Rc<Vec<Line>>,
+    pub(crate) why: Rc<Vec<ChainLine>>,
     /// The hypothetical failure of the expanded "What if" row.
     #[prop_or_default]
-    pub(crate) supposed: Option<Rc<Supposed>>,
+    pub(crate) supposed: Option<Rc<WhatIfOverlay>>,
     /// The items that the user can click to answer a question.
     #[prop_or_default]
-    pub(crate) targets: Option<Rc<Targets>>,
+    pub(crate) targets: Option<Rc<AnswerTargets>>,
     /// The nodes that may fail in a search.
     #[prop_or_default]
     pub(crate) rings: Vec<Ring>,
@@ -108,7 +108,7 @@ pub(crate) struct Stage {
     /// The link that is the tab stop, as an index into the drawn links.
     link: usize,
     /// The element to focus after the next render. In a large cluster, its part of the grid may not be rendered yet.
-    next_focus: Option<Focus>,
+    next_focus: Option<FocusTarget>,
     node_index: NodeIndex,
     observer: Option<(ResizeObserver, Closure<dyn FnMut()>)>,
 }
@@ -163,19 +163,19 @@ impl Component for Stage {
         match msg {
             StageMsg::Click(event) => self.click(ctx.props(), &event),
             StageMsg::Key(event) => self.key(ctx.props(), &event),
-            StageMsg::Focus(event) => self.focused(&event),
+            StageMsg::Focus(event) => self.on_focus(&event),
         }
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let StageProps { ui, layout, side, canvas, hint, .. } = ctx.props();
         let link = ctx.link();
-        let fold = match layout.fold {
-            Fold::Wide => "fold-wide",
-            Fold::Middle => "fold-middle",
-            Fold::Narrow => "fold-narrow",
-            Fold::Half => "fold-half",
-            Fold::Strip => "fold-strip",
+        let fold = match layout.mode {
+            LayoutMode::Wide => "fold-wide",
+            LayoutMode::Middle => "fold-middle",
+            LayoutMode::Narrow => "fold-narrow",
+            LayoutMode::Half => "fold-half",
+            LayoutMode::Strip => "fold-strip",
         };
         html! {
             <>
@@ -191,7 +191,7 @@ impl Component for Stage {
                 >
                     <g class={classes!(fold, (*hint == Hint::Guess).then_some("is-asking"))}>
                         { match side {
-                            Some(side) => side_of(ctx.props(), side, self.cell),
+                            Some(side) => render_side(ctx.props(), side, self.cell),
                             None => self.scene(ctx.props()),
                         } }
                         <g class="flight-labels" aria-hidden="true">
@@ -220,7 +220,7 @@ impl Stage {
                 { lanes(props) }
                 { links::client_lines(ui, &lines, layout) }
                 { quorum::card(ui, view, layout, selected) }
-                { Rack { ui, view, layout, selected, tab_stop: self.cell, first: (0, 0), differs: None }.draw() }
+                { BrokerGrid { ui, view, layout, selected, tab_stop: self.cell, first: (0, 0), differs: None }.draw() }
                 { quorum::bus(view, layout) }
                 { links::rails(ui, &lines, layout) }
                 { links::handles(ui, view, &lines, self.link, selected) }
@@ -230,14 +230,14 @@ impl Stage {
                 { consumers(props) }
                 { hints::survivor(props, &self.node_index).unwrap_or_default() }
                 if let Some(of) = &props.supposed {
-                    { supposed(ui, view, layout, of) }
+                    { what_if_overlay(ui, view, layout, of) }
                 }
                 if let Some(of) = &props.targets {
                     { targets(ui, view, layout, &self.node_index, of) }
                 }
                 { rings(ui, view, layout, &self.node_index, &props.rings) }
                 { hints::hints(props, &self.node_index) }
-                { hints::numbers(props, &self.node_index) }
+                { hints::chain_numbers(props, &self.node_index) }
             </>
         }
     }
@@ -306,16 +306,18 @@ fn outside_cards(props: &StageProps) -> Html {
 }
 
 /// The placeholder cards for applications that haven't connected yet: their offset from the top of the broker grid, and their height.
-const AWAITED: (f64, f64) = (36.0, 172.0);
+const PLACEHOLDER_OFFSET_AND_HEIGHT: (f64, f64) = (36.0, 172.0);
 
 fn producers(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, cards, hint, .. } = props;
     let is_awaited = *hint == Hint::Connect;
-    let vacant = match layout.fold {
-        Fold::Wide if is_awaited => Rect::new(20.0, layout.rack.y + AWAITED.0, 148.0, AWAITED.1),
-        Fold::Wide => Rect::new(20.0, layout.rack.middle_y() - 22.0, 148.0, 44.0),
-        Fold::Middle => Rect::new(30.0, 18.0, 528.0, 44.0),
-        Fold::Narrow | Fold::Half | Fold::Strip => Rect::new(16.0, 14.0, 328.0, 44.0),
+    let vacant = match layout.mode {
+        LayoutMode::Wide if is_awaited => {
+            Rect::new(20.0, layout.rack.y + PLACEHOLDER_OFFSET_AND_HEIGHT.0, 148.0, PLACEHOLDER_OFFSET_AND_HEIGHT.1)
+        }
+        LayoutMode::Wide => Rect::new(20.0, layout.rack.middle_y() - 22.0, 148.0, 44.0),
+        LayoutMode::Middle => Rect::new(30.0, 18.0, 528.0, 44.0),
+        LayoutMode::Narrow | LayoutMode::Half | LayoutMode::Strip => Rect::new(16.0, 14.0, 328.0, 44.0),
     };
     let sends = sender(view, selected.as_ref());
     let topics: Rc<[_]> = view.topics.iter().map(|topic| (topic.name.clone(), topic.partitions.len().max(1) as u32)).collect();
@@ -338,7 +340,7 @@ fn producers(props: &StageProps) -> Html {
             }
             if view.producers.is_empty() && view.outside.is_empty() {
                 if is_awaited {
-                    { hints::expected(vacant, ui.say(Word::ProducersAppear)) }
+                    { hints::placeholder_card(vacant, ui.say(Word::ProducersAppear)) }
                 } else {
                     { empty_card(vacant, ui.say(Word::AddProducer)) }
                 }
@@ -352,24 +354,24 @@ fn consumers(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, hint, .. } = props;
     let card = layout.consumer_card;
     let ungrouped = layout.groups.get(view.groups.len()).filter(|_| !view.ungrouped.is_empty());
-    let is_awaited = *hint == Hint::Connect && layout.fold == Fold::Wide && view.consumers().next().is_none();
+    let is_awaited = *hint == Hint::Connect && layout.mode == LayoutMode::Wide && view.consumers().next().is_none();
     html! {
         <>
             if is_awaited {
-                { hints::expected(Rect::new(layout.rack.right() + 48.0, layout.rack.y + AWAITED.0, 156.0, AWAITED.1), ui.say(Word::ConsumersAppear)) }
+                { hints::placeholder_card(Rect::new(layout.rack.right() + 48.0, layout.rack.y + PLACEHOLDER_OFFSET_AND_HEIGHT.0, 156.0, PLACEHOLDER_OFFSET_AND_HEIGHT.1), ui.say(Word::ConsumersAppear)) }
             }
             for (group, at) in view.groups.iter().zip(&layout.groups) {
-                { group_box(at.rect, layout.fold, html! { <GroupCard {ui} view={group} {card} selected={selected.clone()} /> }) }
+                { group_box(at.rect, layout.mode, html! { <GroupCard {ui} view={group} {card} selected={selected.clone()} /> }) }
             }
             if let Some(at) = ungrouped {
-                { group_box(at.rect, layout.fold, html! {
+                { group_box(at.rect, layout.mode, html! {
                     <>
-                        if card != Card::Line {
+                        if card != CardSize::Line {
                             <div class="group-head"><span class="dim">{ ui.say(Word::NoGroup) }</span></div>
                         }
-                        <div class={(card != Card::Full).then_some("group-members")}>
+                        <div class={(card != CardSize::Full).then_some("group-members")}>
                             for one in &view.ungrouped {
-                                { consumer(ui, one, card, *selected == Some(thing(one)), false) }
+                                { consumer(ui, one, card, *selected == Some(consumer_selection(one)), false) }
                             }
                         </div>
                     </>
@@ -379,10 +381,10 @@ fn consumers(props: &StageProps) -> Html {
     }
 }
 
-fn group_box(at: Rect, fold: Fold, inside: Html) -> Html {
+fn group_box(at: Rect, fold: LayoutMode, inside: Html) -> Html {
     html! {
         <>
-            { rect("group-box", at, if fold == Fold::Wide { "10" } else { "8" }) }
+            { rect("group-box", at, if fold == LayoutMode::Wide { "10" } else { "8" }) }
             <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
                 <div xmlns={XHTML}>{ inside }</div>
             </foreignObject>
@@ -393,7 +395,7 @@ fn group_box(at: Rect, fold: Fold, inside: Html) -> Html {
 /// Renders a dashed placeholder card that opens the Add panel.
 fn empty_card(at: Rect, word: &'static str) -> Html {
     html! {
-        <g class="empty-card" role="button" tabindex="0" aria-label={word} data-hit={Hit::Add.to_string()}>
+        <g class="empty-card" role="button" tabindex="0" aria-label={word} data-hit={HitTarget::Add.to_string()}>
             { rect("", at, "8") }
             <text class="text-12" text-anchor="middle" x={n(at.middle_x())} y={n(at.middle_y() + 4.0)}>{ "+ " }{ word }</text>
         </g>

@@ -1,14 +1,14 @@
 //! The state of the caption below the scene, which says what is happening and why. The user can page back through recent captions.
 
 use crate::app::act::Selected;
-use crate::app::browser::prefers;
+use crate::app::browser::matches_media;
 use crate::app::ui::set_if_changed;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::Question;
+use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::caption::Caption;
-use kafka_playground::scene::narrator::{Aside, Narrator, PastCaption};
+use kafka_playground::scene::narrator::{CaptionOverride, Narrator, PastCaption};
 use kafka_playground::scene::space_time;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::Micros;
@@ -20,7 +20,7 @@ use yew::NodeRef;
 
 /// The user's position in the history of captions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Earlier {
+pub(crate) struct CaptionHistory {
     pub(crate) count: usize,
     /// How many captions back the user has paged. 0 is the current caption.
     pub(crate) back: usize,
@@ -34,10 +34,10 @@ pub(crate) struct Narration {
     pub(crate) headline: Rc<Rich>,
     pub(crate) because: Rc<Rich>,
     /// The target of the "Why?" button beside the caption.
-    pub(crate) why: Option<Question>,
+    pub(crate) why: Option<WhyTarget>,
     /// The acknowledged record that survived a failover, while the caption mentions it.
     pub(crate) survivor: Option<(TopicPartition, OffsetAndEpoch)>,
-    pub(crate) earlier: Earlier,
+    pub(crate) earlier: CaptionHistory,
     /// The caption element.
     pub(crate) place: NodeRef,
     /// Whether the run belongs to a question, in which case captions suggest no actions.
@@ -48,15 +48,15 @@ pub(crate) struct Narration {
 
 impl Narration {
     /// Called after a seek, so that the next caption is shown immediately.
-    pub(crate) fn moved(&mut self) {
-        self.narrator.moved();
-        self.earlier = Earlier::default();
+    pub(crate) fn on_seek(&mut self) {
+        self.narrator.on_seek();
+        self.earlier = CaptionHistory::default();
     }
 
     /// Shows the caption from `back` captions ago. 0 returns to the current caption.
     pub(crate) fn reread(&mut self, back: usize) {
         self.earlier.back = back;
-        self.narrator.set_aside(None);
+        self.narrator.set_override(None);
     }
 
     /// Chooses the caption for the current instant.
@@ -64,12 +64,12 @@ impl Narration {
         // Hold the caption while it is hovered or focused: the user is reading it or about to click "Why?". Questions are exempt, because
         // they focus the caption themselves.
         self.narrator.is_held = !self.is_question
-            && prefers("(hover: hover)")
+            && matches_media("(hover: hover)")
             && self.place.cast::<Element>().is_some_and(|place| place.matches(":is(:hover, :focus-within)").unwrap_or(false));
         let present = self.narrator.refresh(player, cluster, &|caption| text::caption_time(lang, caption));
-        self.subject = match space_time::subject_of(player.lab.world(), &present) {
-            Some(Question::Record(partition, position)) => Some(Selected::Record(partition, position)),
-            Some(Question::Partition(partition)) => Some(Selected::Partition(partition)),
+        self.subject = match space_time::subject_for_caption(player.lab.world(), &present) {
+            Some(WhyTarget::Record(partition, position)) => Some(Selected::Record(partition, position)),
+            Some(WhyTarget::Partition(partition)) => Some(Selected::Partition(partition)),
             Some(question) => Some(Selected::Why(question)),
             None => self.subject.take(),
         };
@@ -80,36 +80,38 @@ impl Narration {
             _ => None,
         };
         let caption = self.earlier_caption(lang, player).unwrap_or(present);
-        self.why = caption.question();
+        self.why = caption.why_target();
         let (headline, because) = text::caption(lang, &caption, !self.is_question);
-        self.say(headline, because);
+        self.set_caption(headline, because);
     }
 
     /// The earlier caption that the user requested, if any. Playback waits for its reading time, and then the current caption returns.
     fn earlier_caption(&mut self, lang: Lang, player: &Player) -> Option<Caption> {
         let happened: Vec<&PastCaption> = self.narrator.past().filter(|past| has_happened(&player.lab, past)).collect();
         let (count, back) = (happened.len(), self.earlier.back);
-        self.earlier = Earlier { count, ..Earlier::default() };
+        self.earlier = CaptionHistory { count, ..CaptionHistory::default() };
         let PastCaption { caption, entry } = (*happened.get(back.checked_sub(1)?)?).clone();
-        self.narrator.set_aside(Some(Aside { reading_time: text::caption_time(lang, &caption).whole, last_true_at: entry.at }));
-        if player.playing && self.narrator.is_aside_read() {
+        self.narrator
+            .set_override(Some(CaptionOverride { reading_time: text::caption_time(lang, &caption).whole, last_true_at: entry.at }));
+        if player.playing && self.narrator.is_override_read() {
             return None;
         }
-        self.earlier = Earlier { count, back, at: entry.at };
+        self.earlier = CaptionHistory { count, back, at: entry.at };
         Some(caption)
     }
 
-    pub(crate) fn say(&mut self, headline: Rich, because: Rich) {
+    pub(crate) fn set_caption(&mut self, headline: Rich, because: Rich) {
         set_if_changed(&mut self.headline, headline);
         set_if_changed(&mut self.because, because);
     }
 
     /// Registers a question's own caption and the last instant at which it applies, or clears it. Playback then waits for that text instead
     /// of the normal caption.
-    pub(crate) fn recite(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
+    pub(crate) fn set_question_caption(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
         if self.earlier.back == 0 {
-            self.narrator
-                .set_aside(words.map(|(words, last_true_at)| Aside { reading_time: text::reading_time(lang, words), last_true_at }));
+            self.narrator.set_override(
+                words.map(|(words, last_true_at)| CaptionOverride { reading_time: text::reading_time(lang, words), last_true_at }),
+            );
         }
     }
 }

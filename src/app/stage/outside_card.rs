@@ -1,13 +1,13 @@
 //! The card of an external application: its client library, the time since its last ack, and the outcomes of its latest writes. It has no
 //! Send button, because the page can't send on its behalf.
 
-use super::hit::Hit;
-use super::producer_card::one_outcome;
+use super::hit::HitTarget;
+use super::producer_card::outcome_row;
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, XHTML, aria, icon};
 use kafka_playground::kafka::clients::library::Library;
-use kafka_playground::lab::why::Question;
-use kafka_playground::scene::layout::Card;
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::view::{AckView, OutcomeView, OutsideView, WriteView};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, outside};
@@ -15,14 +15,14 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// How many lines the card has for writes. An error's name takes an extra line.
-const LINES: usize = 4;
+const MAX_WRITE_LINES: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct OutsideCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<OutsideView>,
     /// The card's level of detail.
-    pub(super) card: Card,
+    pub(super) card: CardSize,
     pub(super) is_selected: bool,
 }
 
@@ -30,9 +30,9 @@ pub(super) struct OutsideCardProps {
 pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
     let OutsideCardProps { ui, view, card, is_selected } = props;
     let size = match card {
-        Card::Full => None,
-        Card::Short => Some("is-short"),
-        Card::Line => Some("is-line"),
+        CardSize::Full => None,
+        CardSize::Short => Some("is-short"),
+        CardSize::Line => Some("is-line"),
     };
     let name = html! {
         <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(*is_selected)} onclick={ui.select(Selected::Outside(view.node), *is_selected)}>
@@ -43,13 +43,13 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
         <div
             xmlns={XHTML}
             class={classes!("client-card", "outside", size, (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
-            data-hit={Hit::Outside(view.node).to_string()}
+            data-hit={HitTarget::Outside(view.node).to_string()}
         >
             { head(ui, name, (!view.up).then(|| ui.say(Word::Ended).to_owned())) }
             <div class="outside-body">
                 { library(&view.library) }
                 { last_ack(ui, view.ack) }
-                { writes(ui, view.node, &view.writes, LINES) }
+                { writes(ui, view.node, &view.writes, MAX_WRITE_LINES) }
             </div>
         </div>
     }
@@ -92,8 +92,8 @@ pub(crate) fn writes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) ->
         left > 0 || needed == 1
     };
     let row = |write: &WriteView| {
-        let record = write.position.zip(write.outcome.partition()).map(|(position, of)| Question::Record(of.clone(), position));
-        one_outcome(ui, record.unwrap_or(Question::Ack(node)), &write.outcome, false)
+        let record = write.position.zip(write.outcome.partition()).map(|(position, of)| WhyTarget::Record(of.clone(), position));
+        outcome_row(ui, record.unwrap_or(WhyTarget::Ack(node)), &write.outcome, false)
     };
     if list.is_empty() {
         return Html::default();

@@ -9,11 +9,11 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement, HtmlElement, Window};
 
 /// The highest device pixel ratio that the canvas follows.
-const MAX_RATIO: f64 = 2.0;
+const MAX_PIXEL_RATIO: f64 = 2.0;
 /// The width and height of a digit in the sprite sheet.
-const DIGIT: (f64, f64) = (8.0, 14.0);
+const DIGIT_SIZE_PX: (f64, f64) = (8.0, 14.0);
 /// The colours of digits, one for each row of the sprite sheet.
-const NUMERALS: [Ink; 2] = [Ink::OnRecord, Ink::OnLeader];
+const DIGIT_COLOURS: [Ink; 2] = [Ink::OnRecord, Ink::OnLeader];
 
 pub(crate) struct Painter {
     window: Window,
@@ -80,7 +80,7 @@ impl Painter {
 
     /// Resizes the canvas to its CSS box. Yew must not do this, because setting the size clears the canvas.
     fn fit(&mut self, scale: f64) {
-        let ratio = self.window.device_pixel_ratio().clamp(1.0, MAX_RATIO);
+        let ratio = self.window.device_pixel_ratio().clamp(1.0, MAX_PIXEL_RATIO);
         let (w, h) = (f64::from(self.canvas.client_width()), f64::from(self.canvas.client_height()));
         let size = ((w * ratio).round() as u32, (h * ratio).round() as u32);
         if size != self.size {
@@ -96,15 +96,15 @@ impl Painter {
     }
 
     /// The distance from the top of the canvas to the top of the SVG scene, in CSS pixels. A banner above the scene increases it.
-    fn above(&self) -> f64 {
+    fn scene_top_offset(&self) -> f64 {
         let scene = self.canvas.previous_element_sibling();
         scene.map_or(0.0, |scene| scene.get_bounding_client_rect().top() - self.canvas.get_bounding_client_rect().top())
     }
 
     fn draw_sprites(&mut self) {
         let k = self.ratio * self.scale;
-        self.sprites.set_width((DIGIT.0 * 10.0 * k).ceil() as u32);
-        self.sprites.set_height((DIGIT.1 * NUMERALS.len() as f64 * k).ceil() as u32);
+        self.sprites.set_width((DIGIT_SIZE_PX.0 * 10.0 * k).ceil() as u32);
+        self.sprites.set_height((DIGIT_SIZE_PX.1 * DIGIT_COLOURS.len() as f64 * k).ceil() as u32);
         let Some(context) = self.sprites.get_context("2d").ok().flatten().and_then(|c| c.dyn_into::<CanvasRenderingContext2d>().ok())
         else {
             return;
@@ -119,10 +119,10 @@ impl Painter {
         let _ = context.set_transform(k, 0.0, 0.0, k, 0.0, 0.0);
         context.set_font(&["11px ", &family].concat());
         context.set_text_align("center");
-        for (line, ink) in NUMERALS.iter().enumerate() {
+        for (line, ink) in DIGIT_COLOURS.iter().enumerate() {
             context.set_fill_style_str(self.colour(*ink));
             for digit in 0..10_u8 {
-                let (x, y) = (DIGIT.0 * (f64::from(digit) + 0.5), DIGIT.1 * line as f64 + 10.8);
+                let (x, y) = (DIGIT_SIZE_PX.0 * (f64::from(digit) + 0.5), DIGIT_SIZE_PX.1 * line as f64 + 10.8);
                 let _ = context.fill_text(&digit.to_string(), x, y);
             }
         }
@@ -137,7 +137,7 @@ impl Painter {
         let context = &self.context;
         let _ = context.set_transform(1.0, 0.0, 0.0, 1.0, 0.0, 0.0);
         context.clear_rect(0.0, 0.0, f64::from(self.size.0), f64::from(self.size.1));
-        let _ = context.set_transform(k, 0.0, 0.0, k, layout.origin.x * k, layout.origin.y * k + self.above() * self.ratio);
+        let _ = context.set_transform(k, 0.0, 0.0, k, layout.origin.x * k, layout.origin.y * k + self.scene_top_offset() * self.ratio);
         context.set_global_alpha(1.0);
         for (ink, rects) in &list.rects {
             context.set_fill_style_str(self.colour(*ink));
@@ -332,21 +332,21 @@ impl Painter {
 
     fn sprite_digits(&self, x: f64, y: f64, digits: &[i64], ink: Ink) {
         let k = self.ratio * self.scale;
-        let line = NUMERALS.iter().position(|i| *i == ink).unwrap_or(0) as f64;
+        let line = DIGIT_COLOURS.iter().position(|i| *i == ink).unwrap_or(0) as f64;
         self.context.set_global_alpha(1.0);
         let first = x - (digits.len() as f64 - 1.0) * self.advance / 2.0;
         for (i, digit) in digits.iter().enumerate() {
-            let left = first + i as f64 * self.advance - DIGIT.0 / 2.0;
+            let left = first + i as f64 * self.advance - DIGIT_SIZE_PX.0 / 2.0;
             let _ = self.context.draw_image_with_html_canvas_element_and_sw_and_sh_and_dx_and_dy_and_dw_and_dh(
                 &self.sprites,
-                DIGIT.0 * *digit as f64 * k,
-                DIGIT.1 * line * k,
-                DIGIT.0 * k,
-                DIGIT.1 * k,
+                DIGIT_SIZE_PX.0 * *digit as f64 * k,
+                DIGIT_SIZE_PX.1 * line * k,
+                DIGIT_SIZE_PX.0 * k,
+                DIGIT_SIZE_PX.1 * k,
                 left,
-                y - DIGIT.1 / 2.0,
-                DIGIT.0,
-                DIGIT.1,
+                y - DIGIT_SIZE_PX.1 / 2.0,
+                DIGIT_SIZE_PX.0,
+                DIGIT_SIZE_PX.1,
             );
         }
     }

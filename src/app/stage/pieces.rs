@@ -36,7 +36,7 @@ pub(crate) fn hexagon(x: f64, y: f64, size: f64, class: &'static str) -> Html {
 }
 
 /// Formats ascending numbers with consecutive ones as ranges, as in `0, 2–5`. Anything after the first `most` printed numbers becomes `…`.
-pub(crate) fn number_runs(numbers: impl Iterator<Item = i32>, most: usize) -> String {
+pub(crate) fn number_ranges(numbers: impl Iterator<Item = i32>, most: usize) -> String {
     let numbers: Vec<i32> = numbers.collect();
     let runs = numbers.chunk_by(|a, b| a + 1 == *b).flat_map(|run| match run {
         [first, _, .., last] => vec![(", ", first), ("–", last)],

@@ -1,15 +1,15 @@
 //! A producer's card: the key, the partition it maps to, the Send and "Keep sending" controls, and the outcomes of the latest records.
 
-use super::hit::Hit;
+use super::hit::HitTarget;
 use super::pieces::{client_kind, partition_name};
-use crate::app::act::{Act, ConfigOf, NextRecord, Selected};
-use crate::app::ui::still::{has, use_still};
-use crate::app::ui::{Ui, XHTML, aria, chosen};
+use crate::app::act::{Act, ConfigTarget, NextRecord, Selected};
+use crate::app::ui::still::{matches_or_contains, use_frozen};
+use crate::app::ui::{Ui, XHTML, aria, selected_value};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
-use kafka_playground::lab::why::Question;
-use kafka_playground::scene::layout::Card;
-use kafka_playground::scene::view::{ClusterView, OutcomeView, ProducerView, TopicView};
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::scene::layout::CardSize;
+use kafka_playground::scene::view::{ClusterView, OutcomeView, ProducerView, TopicColumnsView};
 use kafka_playground::text::{Word, key_choice};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ impl Default for NextRecord {
 
 impl NextRecord {
     /// The record's topic: the chosen one if it exists, otherwise the cluster's first topic.
-    pub(crate) fn topic<'a>(&self, cluster: &'a ClusterView) -> Option<&'a TopicView> {
+    pub(crate) fn topic<'a>(&self, cluster: &'a ClusterView) -> Option<&'a TopicColumnsView> {
         cluster.topics.iter().find(|topic| Some(&topic.name) == self.topic.as_ref()).or(cluster.topics.first())
     }
 }
@@ -39,7 +39,7 @@ pub(super) struct ProducerCardProps {
     /// The topics that the producer can send to, each with its partition count.
     pub(super) topics: Rc<[(Rc<str>, u32)]>,
     /// The card's level of detail.
-    pub(super) card: Card,
+    pub(super) card: CardSize,
     pub(super) is_selected: bool,
     /// Whether the S shortcut sends with this producer.
     pub(super) has_key: bool,
@@ -49,9 +49,9 @@ pub(super) struct ProducerCardProps {
 pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, topics, card, is_selected, has_key, .. } = props;
     let size = match card {
-        Card::Full => None,
-        Card::Short => Some("is-short"),
-        Card::Line => Some("is-line"),
+        CardSize::Full => None,
+        CardSize::Short => Some("is-short"),
+        CardSize::Line => Some("is-line"),
     };
     let select = ui.select(Selected::Producer(view.node), *is_selected);
     let name = html! {
@@ -61,13 +61,13 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
         <div
             xmlns={XHTML}
             class={classes!("client-card", "producer", size, (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
-            data-hit={Hit::Producer(view.node).to_string()}
+            data-hit={HitTarget::Producer(view.node).to_string()}
         >
             <div class="client-head">{ client_kind(ui.say(Word::Producer), &view.name) }{ name }</div>
             { acks(ui, view) }
-            if *card != Card::Line {
+            if *card != CardSize::Line {
                 { key_field(props) }
-                { how(props) }
+                { partition_choice(props) }
             }
             <button
                 type="button"
@@ -81,7 +81,7 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
                 }
                 <span class="visually-hidden">{ " (" }{ &*view.name }{ ")" }</span>
             </button>
-            if *card != Card::Line {
+            if *card != CardSize::Line {
                 <label class="producer-stream" title={ui.say(Word::RateWhy)}>
                     <input
                         type="checkbox"
@@ -91,7 +91,7 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
                     />
                     { ui.say(Word::Rate) }
                 </label>
-                <div class="producer-last">{ last_sends(ui, view, if *card == Card::Full { 2 } else { 1 }) }</div>
+                <div class="producer-last">{ last_sends(ui, view, if *card == CardSize::Full { 2 } else { 1 }) }</div>
             }
         </div>
     }
@@ -102,7 +102,7 @@ pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
     let choice = |word: Word, is_round_robin: bool| {
         let is_on = producer.is_round_robin == is_round_robin;
         let class = if is_round_robin { "org.apache.kafka.clients.producer.RoundRobinPartitioner" } else { "" };
-        let act = Act::Configure { of: ConfigOf::Client(producer.name.clone()), name: "partitioner.class".into(), value: class.into() };
+        let act = Act::Configure { of: ConfigTarget::Client(producer.name.clone()), name: "partitioner.class".into(), value: class.into() };
         html! {
             <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={(!is_on).then(|| ui.act(act))}>{ ui.say(word) }</button>
         }
@@ -119,7 +119,7 @@ pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
 fn acks(ui: &Ui, view: &ProducerView) -> Html {
     let name = view.name.clone();
     let onchange = ui.act_of(move |event: Event| {
-        Some(Act::Configure { of: ConfigOf::Client(name.clone()), name: "acks".into(), value: chosen(&event)?.into() })
+        Some(Act::Configure { of: ConfigTarget::Client(name.clone()), name: "acks".into(), value: selected_value(&event)?.into() })
     });
     let why = ui.say(Word::AcksWhy);
     // Never disable the selector: changing it closes the producer briefly, and a disabled field would lose the focus.
@@ -136,7 +136,7 @@ fn key_field(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, next, .. } = props;
     let (node, topic) = (view.node, next.topic.clone());
     let onchange = ui.act_of(move |event: Event| {
-        let key = chosen(&event)?;
+        let key = selected_value(&event)?;
         Some(Act::Next(node, NextRecord { key: (!key.is_empty()).then(|| key.into()), topic: topic.clone() }))
     });
     let current = next.key.as_deref().unwrap_or_default();
@@ -156,7 +156,7 @@ fn key_field(props: &ProducerCardProps) -> Html {
 }
 
 /// Renders how the next record's partition is chosen, with a topic selector if there are several topics.
-fn how(props: &ProducerCardProps) -> Html {
+fn partition_choice(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, next, topics, .. } = props;
     let chosen = topics.iter().find(|(name, _)| Some(name) == next.topic.as_ref()).or(topics.first());
     let Some((topic, partitions)) = chosen else { return Html::default() };
@@ -187,7 +187,7 @@ fn how(props: &ProducerCardProps) -> Html {
 
 fn choose_topic(ProducerCardProps { ui, view, next, .. }: &ProducerCardProps) -> Callback<Event> {
     let (node, key) = (view.node, next.key.clone());
-    ui.act_of(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(chosen(&event)?.into()) })))
+    ui.act_of(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(selected_value(&event)?.into()) })))
 }
 
 /// Renders the outcomes of the latest records. An open transaction takes one of the lines, because its records may still be aborted.
@@ -221,12 +221,12 @@ pub(crate) struct OutcomesProps {
 pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps) -> Html {
     let place = use_node_ref();
     let list = &list[list.len().saturating_sub(*room)..].to_vec();
-    let shown = use_still(&place, list, |list| has(list, ":hover"), |shown| shown.len() < list.len());
+    let shown = use_frozen(&place, list, |list| matches_or_contains(list, ":hover"), |shown| shown.len() < list.len());
     let newest = |id: &RecordId| list.iter().find(|(other, _)| other == id);
     html! {
         <ol ref={place} class="outcomes" aria-label={ui.say(Word::Outcomes)}>
             for (record, outcome) in shown.iter().map(|known| newest(&known.0).unwrap_or(known)) {
-                { one_outcome(ui, Question::Send(*record), outcome, differs.contains(record)) }
+                { outcome_row(ui, WhyTarget::Send(*record), outcome, differs.contains(record)) }
             }
         </ol>
     }
@@ -234,7 +234,7 @@ pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps
 
 /// Renders one record's outcome. Clicking its state explains `question`. `differs` highlights an outcome that differs in the side-by-side
 /// run.
-pub(super) fn one_outcome(ui: &Ui, question: Question, outcome: &OutcomeView, differs: bool) -> Html {
+pub(super) fn outcome_row(ui: &Ui, question: WhyTarget, outcome: &OutcomeView, differs: bool) -> Html {
     let at = |partition: &TopicPartition, offset: &Option<i64>| match offset {
         Some(offset) => partition_name(partition, &format!("@{offset}")),
         None => partition_name(partition, "@?"),

@@ -1,12 +1,12 @@
 //! The control plane: a card for the controllers or ZooKeeper, and the dotted line from it to every broker.
 
-use super::hit::Hit;
+use super::hit::HitTarget;
 use super::pieces::{cross, hexagon, rect};
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria};
-use kafka_playground::scene::layout::{Fold, Layout, Rect, Zoom};
+use kafka_playground::scene::layout::{Layout, LayoutMode, Rect, Zoom};
 use kafka_playground::scene::path::{Point, n};
-use kafka_playground::scene::view::{BrokerState, ClusterView, ControllerView};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
 use kafka_playground::text::{Word, controller_line, controller_state, zookeeper_line};
 use yew::prelude::*;
 
@@ -14,7 +14,7 @@ use yew::prelude::*;
 pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Option<Selected>) -> Html {
     let voters = view.controllers.len();
     let mut shown: Vec<&ControllerView> = view.controllers.iter().collect();
-    if layout.fold != Fold::Wide {
+    if layout.mode != LayoutMode::Wide {
         shown.sort_by_cached_key(|controller| !controller.active);
         shown.truncate(1);
     }
@@ -27,13 +27,13 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
                     role="button"
                     tabindex="0"
                     aria-pressed={aria(*selected == Some(Selected::Controller(controller.id)))}
-                    data-hit={Hit::Controller(controller.id).to_string()}
+                    data-hit={HitTarget::Controller(controller.id).to_string()}
                 >
                     <title>{ controller.name() }{ ", " }{ status(ui, controller, voters) }</title>
                     { rect("hit-area", *at, "8") }
                     { sign(controller, *at, number == 0, voters) }
-                    { match (layout.fold, number) {
-                        (Fold::Narrow, _) => name_alone(controller, *at),
+                    { match (layout.mode, number) {
+                        (LayoutMode::Narrow, _) => name_alone(controller, *at),
                         (_, 0) => first_line(ui, controller, *at, voters),
                         _ => voter(ui, controller, *at),
                     } }
@@ -99,23 +99,23 @@ fn voter(ui: &Ui, controller: &ControllerView, at: Rect) -> Html {
 
 /// Renders the line from the active controller, with a dot at every broker.
 pub(super) fn bus(view: &ClusterView, layout: &Layout) -> Html {
-    if layout.fold == Fold::Narrow || layout.zoom > Zoom::Bars || layout.rows.is_empty() {
+    if layout.mode == LayoutMode::Narrow || layout.zoom > Zoom::Bars || layout.rows.is_empty() {
         return Html::default();
     }
     let active = view.controllers.iter().position(|controller| controller.active);
     html! {
         <>
-            <path class={classes!("bus", active.is_none().then_some("is-off"))} d={layout.bus_line(active.unwrap_or(0)).d} />
+            <path class={classes!("bus", active.is_none().then_some("is-off"))} d={layout.control_rail(active.unwrap_or(0)).d} />
             for (row, broker) in view.brokers.iter().enumerate() {
-                { stop(broker.state, layout.bus_stop(row)) }
+                { stop(broker.state, layout.control_rail_point(row)) }
             }
         </>
     }
 }
 
-fn stop(state: BrokerState, at: Point) -> Html {
+fn stop(state: BrokerStatus, at: Point) -> Html {
     match state {
-        BrokerState::Down => html! { <path class="bus-stop-down" d={format!("M{} {}l6 6m0 -6l-6 6", n(at.x - 3.0), n(at.y - 3.0))} /> },
+        BrokerStatus::Down => html! { <path class="bus-stop-down" d={format!("M{} {}l6 6m0 -6l-6 6", n(at.x - 3.0), n(at.y - 3.0))} /> },
         _ => html! { <circle class="bus-stop" cx={n(at.x)} cy={n(at.y)} r="2.2" /> },
     }
 }

@@ -1,26 +1,26 @@
 //! Renders a replica's log, in the grid cell of its broker's row and its partition's column.
 
-use super::hit::Hit;
-use super::input::{Focus, GridCell, tab_index};
+use super::hit::HitTarget;
+use super::input::{FocusTarget, GridCell, tab_index};
 use super::pieces::{cross, marker, rect};
 use crate::app::ui::{Ui, term_name};
-use kafka_playground::scene::difference::{Differs, ReplicaDifference};
-use kafka_playground::scene::layout::{Anatomy, Rect, Zoom};
-use kafka_playground::scene::measure::{Face, width};
+use kafka_playground::scene::difference::{RecordDifference, ReplicaDifference};
+use kafka_playground::scene::layout::{Rect, RowGeometry, Zoom};
+use kafka_playground::scene::measure::{FontFace, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::view::{CellMark, CellView, ReplicaHealth, ReplicaView, Role};
-use kafka_playground::text::{Term, Word, behind, replica_name, standing};
+use kafka_playground::scene::view::{CellMark, CellView, DisplayedRole, ReplicaListing, ReplicaView};
+use kafka_playground::text::{Term, Word, behind, replica_listing, replica_name};
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// A replica's position in the scene and its level of detail.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Geometry {
+pub(super) struct ReplicaGeometry {
     pub(super) zoom: Zoom,
     /// The row's top edge.
     pub(super) top: f64,
     /// The positions of the elements within the row.
-    pub(super) anatomy: Anatomy,
+    pub(super) anatomy: RowGeometry,
     /// The lane's left edge and width.
     pub(super) lane: (f64, f64),
     /// The left edge of the first record slot.
@@ -30,14 +30,14 @@ pub(super) struct Geometry {
     pub(super) slots: usize,
 }
 
-impl Geometry {
+impl ReplicaGeometry {
     fn right(&self) -> f64 {
         self.lane.0 + self.lane.1
     }
 
     /// The top edge and the height of the log of a replica with this role.
-    fn log(&self, role: Role) -> (f64, f64) {
-        let (inset, height) = if role == Role::Leader { self.anatomy.leader } else { self.anatomy.follower };
+    fn log(&self, role: DisplayedRole) -> (f64, f64) {
+        let (inset, height) = if role == DisplayedRole::Leader { self.anatomy.leader } else { self.anatomy.follower };
         (self.top + inset, height)
     }
 }
@@ -46,7 +46,7 @@ impl Geometry {
 pub(super) struct ReplicaProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<ReplicaView>,
-    pub(super) geometry: Geometry,
+    pub(super) geometry: ReplicaGeometry,
     pub(super) grid_cell: GridCell,
     /// Whether the replica's partition is selected, in which case followers show their offsets too.
     pub(super) is_selected: bool,
@@ -59,11 +59,11 @@ pub(super) struct ReplicaProps {
 pub(super) fn Replica(props: &ReplicaProps) -> Html {
     let ReplicaProps { ui, view, geometry, grid_cell, is_selected, is_tab_stop, differs } = props;
     let role = match view.role {
-        Role::Leader => "log-leader",
-        Role::Follower | Role::Unknown => "log-follower",
-        Role::WasLeader | Role::WasFollower => "log-frozen",
+        DisplayedRole::Leader => "log-leader",
+        DisplayedRole::Follower | DisplayedRole::Unknown => "log-follower",
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => "log-frozen",
     };
-    let is_out = view.role == Role::Follower && !view.in_isr;
+    let is_out = view.role == DisplayedRole::Follower && !view.in_isr;
     let label = replica_name(
         ui.lang,
         &view.partition.to_string(),
@@ -81,11 +81,11 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
     html! {
         <g
             class={classes!("replica", role, is_out.then_some("is-out"), is_selected.then_some("is-selected"), has_words_apart.then_some("is-different"))}
-            data-focus={Focus::Cell(*grid_cell).to_string()}
+            data-focus={FocusTarget::Cell(*grid_cell).to_string()}
             role="gridcell"
             tabindex={tab_index(*is_tab_stop)}
             aria-label={(!has_words).then(|| label.clone())}
-            data-hit={Hit::Replica(view.broker, view.partition.clone()).to_string()}
+            data-hit={HitTarget::Replica(view.broker, view.partition.clone()).to_string()}
         >
             if has_words {
                 <title>{ label }</title>
@@ -101,34 +101,34 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
 }
 
 /// A one-word description of a replica: its ISR status if it is out of sync, otherwise its role.
-pub(super) fn role_or_standing(view: &ReplicaView) -> Word {
-    if view.in_isr || view.role == Role::Leader { role_word(view.role) } else { standing(view.standing) }
+pub(super) fn role_or_isr_status(view: &ReplicaView) -> Word {
+    if view.in_isr || view.role == DisplayedRole::Leader { role_word(view.role) } else { replica_listing(view.listing) }
 }
 
-fn role_word(role: Role) -> Word {
+fn role_word(role: DisplayedRole) -> Word {
     match role {
-        Role::Leader => Word::Leader,
-        Role::Follower => Word::Follower,
-        Role::WasLeader | Role::WasFollower => Word::Down,
-        Role::Unknown => Word::Starting,
+        DisplayedRole::Leader => Word::Leader,
+        DisplayedRole::Follower => Word::Follower,
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => Word::Down,
+        DisplayedRole::Unknown => Word::Starting,
     }
 }
 
 /// Renders the log as one cell per offset, with lines for leader epoch boundaries and the high watermark.
-fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, differs: Option<&ReplicaDifference>) -> Html {
-    let Geometry { anatomy, cells, slot, slots, top, .. } = geometry;
+fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected: bool, differs: Option<&ReplicaDifference>) -> Html {
+    let ReplicaGeometry { anatomy, cells, slot, slots, top, .. } = geometry;
     let (y, height) = geometry.log(view.role);
     let radius = match view.role {
-        Role::Leader => "1.5",
-        Role::WasLeader | Role::WasFollower => "3",
-        Role::Follower | Role::Unknown => "4.5",
+        DisplayedRole::Leader => "1.5",
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => "3",
+        DisplayedRole::Follower | DisplayedRole::Unknown => "4.5",
     };
     let x = |offset: i64| cells + (offset - view.base) as f64 * slot;
     let is_within = |offset: i64| (0..*slots as i64).contains(&(offset - view.base));
     let next = Rect { x: x(view.end_offset) + 0.5, y: y + 0.5, w: slot - 2.0, h: height - 1.0 };
     let beside = |cell: &CellView| match differs.and_then(|differs| differs.records.get(&cell.offset)) {
-        Some(Differs::OnlyHere) => Some("is-only-here"),
-        Some(Differs::Elsewhere) => Some("is-different"),
+        Some(RecordDifference::OnlyHere) => Some("is-only-here"),
+        Some(RecordDifference::Elsewhere) => Some("is-different"),
         None => None,
     };
     let epochs = view.epochs.iter().map(|(_, start)| *start);
@@ -140,7 +140,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
             if anatomy.role > 0.0 {
                 <g class={differs.filter(|differs| differs.role).map(|_| "is-different")}>{ role_line(ui, view, geometry) }</g>
             }
-            if view.older {
+            if view.has_older_records {
                 <path class="log-older" d={format!("M{} {}l-3 4l3 4", n(cells - 2.5), n(top + anatomy.cells_middle() - 4.0))} />
             }
             for cell in view.cells.iter().filter(|cell| is_within(cell.offset)) {
@@ -165,36 +165,37 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
 }
 
 /// Renders how far the replica is behind the leader, in the slots after the log's end at `x`, if the text fits.
-fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &Geometry, x: f64) -> Html {
-    let Geometry { anatomy, slot, top, .. } = geometry;
+fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, x: f64) -> Html {
+    let ReplicaGeometry { anatomy, slot, top, .. } = geometry;
     let x = if view.is_frozen() { x + 4.0 } else { x + slot + 2.0 };
     let words = behind(ui.lang, view.behind);
-    if x + width(&words, Face::Sans, 10.5) > geometry.right() {
+    if x + width(&words, FontFace::Sans, 10.5) > geometry.right() {
         return Html::default();
     }
     html! { <text class="text-10 dim num" x={n(x)} y={n(top + anatomy.digits)}>{ words }</text> }
 }
 
 /// Renders the replica's role and its ISR or ELR status.
-fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
+fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let (x, y) = (geometry.cells, geometry.top + geometry.anatomy.role);
     let right = geometry.right() - 4.0;
     let role = |class: &'static str, word: Word| html! { <text {class} x={n(x + 13.0)} y={n(y)}>{ ui.say(word) }</text> };
-    let is_heir = matches!(view.standing, ReplicaHealth::InElr | ReplicaHealth::LastKnown);
+    let is_heir = matches!(view.listing, ReplicaListing::InElr | ReplicaListing::LastKnown);
     // A narrow lane has room for only one of the two labels.
-    let has_both =
-        |role: Word, standing: &str| x + 17.0 + width(ui.say(role), Face::Sans, 11.0) + width(standing, Face::Strong, 10.5) <= right;
+    let has_both = |role: Word, standing: &str| {
+        x + 17.0 + width(ui.say(role), FontFace::Sans, 11.0) + width(standing, FontFace::Strong, 10.5) <= right
+    };
     let is_phone = geometry.anatomy.marks == 0.0;
-    let was = if view.role == Role::WasLeader { Word::WasLeader } else { Word::WasFollower };
+    let was = if view.role == DisplayedRole::WasLeader { Word::WasLeader } else { Word::WasFollower };
     let standing_word = || {
         let class = if is_heir { "text-10 control-text" } else { "text-10 fault-text" };
-        let term = if view.standing == ReplicaHealth::InElr { Term::Elr } else { Term::Isr };
+        let term = if view.listing == ReplicaListing::InElr { Term::Elr } else { Term::Isr };
         html! {
-            <text {class} text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(term)}><title />{ ui.say(standing(view.standing)) }</text>
+            <text {class} text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(term)}><title />{ ui.say(replica_listing(view.listing)) }</text>
         }
     };
     match view.role {
-        Role::Leader => html! {
+        DisplayedRole::Leader => html! {
             <>
                 <rect class="role-leader" x={n(x)} y={n(y - 8.5)} width="8" height="8" />
                 { role("text-11 strong log-leader-word", Word::Leader) }
@@ -205,11 +206,11 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
                 }
             </>
         },
-        Role::WasFollower if is_phone => Html::default(),
-        Role::Follower | Role::Unknown => html! {
+        DisplayedRole::WasFollower if is_phone => Html::default(),
+        DisplayedRole::Follower | DisplayedRole::Unknown => html! {
             <>
                 <circle class={classes!("role-follower", (!view.in_isr).then_some("is-out"))} cx={n(x + 4.0)} cy={n(y - 4.5)} r="3.6" />
-                if view.in_isr || has_both(role_word(view.role), ui.say(standing(view.standing))) {
+                if view.in_isr || has_both(role_word(view.role), ui.say(replica_listing(view.listing))) {
                     { role("text-11 dim", role_word(view.role)) }
                 }
                 if view.in_isr && !is_phone && has_both(role_word(view.role), "ISR") {
@@ -219,10 +220,10 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
                 }
             </>
         },
-        Role::WasLeader | Role::WasFollower => html! {
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => html! {
             <>
                 { cross(x, y - 8.0, "role-down") }
-                if !is_heir || has_both(was, ui.say(standing(view.standing))) {
+                if !is_heir || has_both(was, ui.say(replica_listing(view.listing))) {
                     { role("text-11 dim", was) }
                 }
                 if is_heir {
@@ -247,7 +248,7 @@ fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside
             <text class={classes!("log-offset", state, marker.map(|_| "is-marker"))} text-anchor="middle" x={n(at.middle_x())} y={n(baseline)}>
                 { marker.map_or(digits, str::to_owned) }
             </text>
-            if cell.is_yours {
+            if cell.is_manual {
                 <circle class="log-yours" cx={n(at.middle_x())} cy={n(at.y - 3.2)} r="1.7" />
             }
             if is_lost {
@@ -258,9 +259,9 @@ fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside
 }
 
 /// Renders the high watermark's line at `x`, and the offset labels below it.
-fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool) -> Html {
-    let Geometry { anatomy, slots, .. } = geometry;
-    let is_leader = view.role == Role::Leader;
+fn watermark(view: &ReplicaView, geometry: &ReplicaGeometry, x: f64, is_selected: bool) -> Html {
+    let ReplicaGeometry { anatomy, slots, .. } = geometry;
+    let is_leader = view.role == DisplayedRole::Leader;
     let (y, height) = geometry.log(view.role);
     let overhang = match (anatomy.marks > 0.0, is_leader) {
         (false, _) => 3.0,
@@ -277,7 +278,7 @@ fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool)
                 }
             }
             if anatomy.marks > 0.0 && (is_leader || is_selected) {
-                <g class="detail">{ marks(view, geometry, x) }</g>
+                <g class="detail">{ offset_labels(view, geometry, x) }</g>
             }
         </>
     }
@@ -285,12 +286,12 @@ fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool)
 
 /// Renders the labels below the cells: `HW 5` left of the watermark's line, `LEO 6` at the column's end if it differs, and from 100 on the
 /// full first offset, because cells show only two digits. Less important labels are omitted if they don't fit.
-fn marks(view: &ReplicaView, geometry: &Geometry, line: f64) -> Html {
+fn offset_labels(view: &ReplicaView, geometry: &ReplicaGeometry, line: f64) -> Html {
     const GAP: f64 = 5.5;
     let y = n(geometry.top + geometry.anatomy.marks);
     let first = view.cells.first().map(|first| first.offset).filter(|first| *first >= 100).map(|first| first.to_string());
     let (watermark, log_end) = (format!("HW {}", view.high_watermark), format!("LEO {}", view.end_offset));
-    let measure = |words: &str| width(words, Face::Strong, 10.5);
+    let measure = |words: &str| width(words, FontFace::Strong, 10.5);
     let (left, right, own) = (geometry.cells, geometry.right() - 1.0, measure(&watermark));
     let has_log_end = view.end_offset != view.high_watermark && own + GAP + measure(&log_end) <= right - left;
     let limit = if has_log_end { right - measure(&log_end) - GAP } else { right };
@@ -311,15 +312,15 @@ fn marks(view: &ReplicaView, geometry: &Geometry, line: f64) -> Html {
 }
 
 /// Renders the log as a bar: the committed part, the high watermark, and the uncommitted part after it.
-fn bar(view: &ReplicaView, geometry: &Geometry) -> Html {
+fn bar(view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let (y, height) = geometry.log(view.role);
     let x = |offset: i64| geometry.cells + (offset - view.base).clamp(0, geometry.slots as i64) as f64 * geometry.slot;
     let (begin, end) = (x(view.start_offset.max(view.base)), x(view.end_offset));
     let committed = if view.is_frozen() { end } else { x(view.high_watermark) };
     let (class, radius) = match view.role {
-        Role::Leader => ("fill-leader", "1"),
-        Role::WasLeader | Role::WasFollower => ("log-record", "4"),
-        Role::Follower | Role::Unknown => ("log-follower-bar", "4"),
+        DisplayedRole::Leader => ("fill-leader", "1"),
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => ("log-record", "4"),
+        DisplayedRole::Follower | DisplayedRole::Unknown => ("log-follower-bar", "4"),
     };
     html! {
         <>
@@ -339,15 +340,15 @@ fn bar(view: &ReplicaView, geometry: &Geometry) -> Html {
 }
 
 /// Renders only the symbol for the replica's role.
-fn glyph(view: &ReplicaView, geometry: &Geometry) -> Html {
+fn glyph(view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let (x, y) = (geometry.lane.0 + geometry.lane.1 / 2.0, geometry.top + geometry.anatomy.height / 2.0);
     let r = (geometry.lane.1 / 2.0 - 1.0).clamp(2.0, 4.0);
     match view.role {
-        Role::Leader => html! { <rect class="role-leader" x={n(x - r)} y={n(y - r)} width={n(2.0 * r)} height={n(2.0 * r)} /> },
-        Role::Follower | Role::Unknown => {
+        DisplayedRole::Leader => html! { <rect class="role-leader" x={n(x - r)} y={n(y - r)} width={n(2.0 * r)} height={n(2.0 * r)} /> },
+        DisplayedRole::Follower | DisplayedRole::Unknown => {
             html! { <circle class={if view.in_isr { "role-in-sync" } else { "role-follower is-out" }} cx={n(x)} cy={n(y)} r={n(r - 0.4)} /> }
         }
-        Role::WasLeader | Role::WasFollower => {
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => {
             let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(n);
             html! { <path class="role-down-small" d={format!("M{left} {top}L{right} {bottom}M{right} {top}L{left} {bottom}")} /> }
         }

@@ -1,11 +1,11 @@
 //! Dashed rings around the nodes that may fail in a search. Clicking a ring excludes its node.
 
-use super::targets::place;
-use crate::app::act::{Act, Search};
+use super::targets::bounds;
+use crate::app::act::{Act, SearchAct};
 use crate::app::ui::Ui;
-use kafka_playground::question::Thing;
+use kafka_playground::question::SceneObject;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{End, Layout, Zoom};
+use kafka_playground::scene::layout::{Endpoint, Layout, Zoom};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
@@ -16,19 +16,19 @@ use yew::prelude::*;
 pub(crate) struct Ring {
     pub(crate) node: NodeId,
     pub(crate) name: Rc<str>,
-    pub(crate) is_spared: bool,
+    pub(crate) is_excluded: bool,
 }
 
 /// Renders the rings. They are hidden from screen readers, because the search form offers the same choices.
 pub(crate) fn rings(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, rings: &[Ring]) -> Html {
-    let ring = |Ring { node, name, is_spared }: &Ring| {
-        let (at, power) = (place(view, layout, node_index, &Thing::Node(*node), None)?, layout.anatomy.power);
+    let ring = |Ring { node, name, is_excluded: is_spared }: &Ring| {
+        let (at, power) = (bounds(view, layout, node_index, &SceneObject::Node(*node), None)?, layout.anatomy.power);
         let (x, y, radius) = match node_index.end(*node)? {
-            End::Broker(_) if layout.zoom <= Zoom::Bars && power.w > 0.0 => (at.x + power.middle_x(), at.y + power.middle_y(), 20.0),
-            End::Broker(_) => (at.x, at.middle_y(), (at.h / 2.0).min(12.0)),
+            Endpoint::Broker(_) if layout.zoom <= Zoom::Bars && power.w > 0.0 => (at.x + power.middle_x(), at.y + power.middle_y(), 20.0),
+            Endpoint::Broker(_) => (at.x, at.middle_y(), (at.h / 2.0).min(12.0)),
             _ => (at.right() - 2.0, at.y + 2.0, 12.0),
         };
-        let act = Act::Search(Search::Spare(name.clone()));
+        let act = Act::Search(SearchAct::ToggleExcluded(name.clone()));
         let onclick = ui.act_of(move |event: MouseEvent| {
             event.stop_propagation();
             Some(act.clone())

@@ -1,35 +1,36 @@
 //! The broker grid: topic names, partition headers, and a row for each broker.
 
 use super::chosen_partition;
-use super::hit::Hit;
-use super::input::{Focus, GridCell, tab_index};
+use super::hit::HitTarget;
+use super::input::{FocusTarget, GridCell, tab_index};
 use super::pieces::rect;
-use super::replica::{Geometry, Replica};
+use super::replica::{Replica, ReplicaGeometry};
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, term_name};
-use kafka_playground::scene::difference::Difference;
-use kafka_playground::scene::layout::{Column, Fold, Layout, Rect, TopicHead, Zoom};
-use kafka_playground::scene::measure::{Face, fitted, fitted_partition, width};
+use kafka_playground::scene::difference::SceneDifference;
+use kafka_playground::scene::layout::{Column, Layout, LayoutMode, Rect, TopicHead, Zoom};
+use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::view::{BrokerState, BrokerView, ClusterView, PartitionView, Role, TopicView};
+use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView, DisplayedRole, PartitionView, TopicColumnsView};
 use kafka_playground::text::{Term, Word, list, replicas, topic_shape};
 use yew::prelude::*;
 
 /// Renders a topic's heading above its columns: its name, then as many details as fit.
-pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &Layout, is_selected: bool) -> Html {
+pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, layout: &Layout, is_selected: bool) -> Html {
     const SIZE: f64 = 12.0;
     let Some(at) = head.text else { return Html::default() };
     let room = head.right - head.left;
     let kind = format!("{} ", ui.say(Word::Topic));
     let shape = format!(" · {}", topic_shape(ui.lang, topic.partitions.len() as i64, i64::from(topic.replication_factor)));
     let min_isr = format!(" · min.insync.replicas={}", topic.min_insync_replicas);
-    let mut left = room - width(&topic.name, Face::Mono, SIZE);
+    let mut left = room - width(&topic.name, FontFace::Mono, SIZE);
     let is_whole = left >= 0.0;
-    let mut has_room = |words: &str, face: Face| {
+    let mut has_room = |words: &str, face: FontFace| {
         left -= width(words, face, SIZE);
         left >= 0.0
     };
-    let (has_kind, has_shape, has_min_isr) = (has_room(&kind, Face::Sans), has_room(&shape, Face::Sans), has_room(&min_isr, Face::Mono));
+    let (has_kind, has_shape, has_min_isr) =
+        (has_room(&kind, FontFace::Sans), has_room(&shape, FontFace::Sans), has_room(&min_isr, FontFace::Mono));
     html! {
         <>
             if let Some(y) = head.bracket.filter(|_| layout.zoom <= Zoom::Bars) {
@@ -40,7 +41,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
                 role="button"
                 tabindex="0"
                 aria-label={(!is_whole).then(|| format!("{kind}{}", topic.name))}
-                data-hit={Hit::Topic(topic.name.clone()).to_string()}
+                data-hit={HitTarget::Topic(topic.name.clone()).to_string()}
             >
                 if !is_whole {
                     <title>{ &*topic.name }</title>
@@ -50,7 +51,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
                     if has_kind {
                         <tspan class="dim">{ kind }</tspan>
                     }
-                    <tspan class="mono strong">{ fitted(&topic.name, Face::Mono, SIZE, room) }</tspan>
+                    <tspan class="mono strong">{ truncate_to_width(&topic.name, FontFace::Mono, SIZE, room) }</tspan>
                     if has_shape {
                         <tspan class="dim">{ shape }</tspan>
                     }
@@ -64,7 +65,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
 }
 
 /// Renders the grid of brokers by partitions, or the part of it that `layout` covers.
-pub(super) struct Rack<'a> {
+pub(super) struct BrokerGrid<'a> {
     pub(super) ui: &'a Ui,
     pub(super) view: &'a ClusterView,
     pub(super) layout: &'a Layout,
@@ -74,12 +75,12 @@ pub(super) struct Rack<'a> {
     /// The indexes of the layout's first row and first column. They can be nonzero for the lens, which magnifies a part of a large grid.
     pub(super) first: (usize, usize),
     /// The differences from the side-by-side run, if there is one.
-    pub(super) differs: Option<&'a Difference>,
+    pub(super) differs: Option<&'a SceneDifference>,
 }
 
-impl Rack<'_> {
+impl BrokerGrid<'_> {
     pub(super) fn draw(&self) -> Html {
-        if self.layout.zoom == Zoom::Pixels { self.field() } else { self.grid() }
+        if self.layout.zoom == Zoom::Pixels { self.overview() } else { self.grid() }
     }
 
     /// The columns, each with its 1-based index in the whole grid.
@@ -110,7 +111,7 @@ impl Rack<'_> {
     }
 
     fn header(&self, number: usize, column: &Column, partition: &PartitionView) -> Html {
-        let Rack { ui, layout, .. } = self;
+        let BrokerGrid { ui, layout, .. } = self;
         let (head, cell) = (column.head, (0, number));
         let no_leader = partition.leader.is_none().then(|| ui.say(Word::NoLeader));
         let under_min_isr = partition.under_min_isr.then(|| ui.say(Word::UnderMinIsr));
@@ -121,20 +122,20 @@ impl Rack<'_> {
         html! {
             <g
                 class={classes!("partition-head", (chosen_partition(self.selected) == Some(&partition.partition)).then_some("is-selected"))}
-                data-focus={Focus::Cell(cell).to_string()}
+                data-focus={FocusTarget::Cell(cell).to_string()}
                 role="columnheader"
                 tabindex={tab_index(cell == self.tab_stop)}
                 aria-label={label.clone()}
-                data-hit={Hit::Partition(partition.partition.clone()).to_string()}
+                data-hit={HitTarget::Partition(partition.partition.clone()).to_string()}
             >
                 <title>{ label }</title>
                 { rect("hit-area", head, "5") }
                 { match layout.zoom {
                     // This layout shows a single partition, so it needs no column header.
-                    Zoom::Cells if layout.fold == Fold::Strip => Html::default(),
+                    Zoom::Cells if layout.mode == LayoutMode::Strip => Html::default(),
                     Zoom::Cells => {
                         let differs = self.differs.is_some_and(|differs| differs.partitions.contains(&partition.partition));
-                        named_header(ui, head, partition, layout.fold == Fold::Narrow, differs)
+                        named_header(ui, head, partition, layout.mode == LayoutMode::Narrow, differs)
                     }
                     Zoom::Bars => html! {
                         <>
@@ -163,14 +164,14 @@ impl Rack<'_> {
     }
 
     fn row(&self, number: usize, at: Rect, broker: &BrokerView) -> Html {
-        let Rack { layout, selected, .. } = self;
+        let BrokerGrid { layout, selected, .. } = self;
         let height = layout.anatomy.height;
-        let (wire, has_wire) = (n(at.y + layout.anatomy.wire), height > 20.0 && layout.fold != Fold::Strip);
+        let (wire, has_wire) = (n(at.y + layout.anatomy.wire), height > 20.0 && layout.mode != LayoutMode::Strip);
         let (state, texture) = match broker.state {
-            BrokerState::Down => (Some("is-down"), Some("broker-hatch")),
-            BrokerState::Fenced => (Some("is-fenced"), None),
-            BrokerState::Paused => (None, Some("broker-stripes")),
-            BrokerState::Alive | BrokerState::Starting | BrokerState::Stopping => (None, None),
+            BrokerStatus::Down => (Some("is-down"), Some("broker-hatch")),
+            BrokerStatus::Fenced => (Some("is-fenced"), None),
+            BrokerStatus::Paused => (None, Some("broker-stripes")),
+            BrokerStatus::Alive | BrokerStatus::Starting | BrokerStatus::Stopping => (None, None),
         };
         let radius = if height > 20.0 { "8" } else { "2" };
         let chosen = chosen_partition(selected).filter(|_| layout.zoom <= Zoom::Bars);
@@ -179,7 +180,7 @@ impl Rack<'_> {
             <g
                 class={classes!("broker", state, (**selected == Some(Selected::Broker(broker.id))).then_some("is-selected"))}
                 role="row"
-                data-hit={Hit::Broker(broker.id).to_string()}
+                data-hit={HitTarget::Broker(broker.id).to_string()}
             >
                 { rect("stage-card", at, radius) }
                 if let Some((_, (Column { lane, .. }, _))) = chosen {
@@ -194,7 +195,7 @@ impl Rack<'_> {
                 { self.face(number, at, broker) }
                 { self.replicas(number, at, broker) }
                 if layout.zoom == Zoom::Glyphs {
-                    { lead_count(at, broker.leads.len(), layout.fold) }
+                    { lead_count(at, broker.leads.len(), layout.mode) }
                 }
                 if has_wire {
                     <circle class="broker-port" cx={n(at.x)} cy={wire.clone()} r="3.2" />
@@ -205,17 +206,17 @@ impl Rack<'_> {
     }
 
     fn replicas(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
-        let Rack { ui, layout, .. } = *self;
+        let BrokerGrid { ui, layout, .. } = *self;
         let chosen = chosen_partition(self.selected);
         let replica = |(number, (column, partition)): (usize, (&Column, &PartitionView))| {
             let view = partition.log_on(broker.id)?;
-            let geometry = Geometry {
+            let geometry = ReplicaGeometry {
                 zoom: layout.zoom,
                 top: at.y,
                 anatomy: layout.anatomy,
                 lane: (column.lane.x, column.lane.w),
                 cells: column.cells,
-                slot: layout.slot,
+                slot: layout.slot_width,
                 slots: layout.slots,
             };
             let (grid_cell, is_selected) = ((row, number), chosen == Some(&partition.partition));
@@ -230,13 +231,13 @@ impl Rack<'_> {
 
     /// Renders the pixel zoom level: an overview of the whole grid without text, and a lens that shows a part of it at the glyph zoom
     /// level.
-    fn field(&self) -> Html {
-        let Rack { view, layout, .. } = self;
+    fn overview(&self) -> Html {
+        let BrokerGrid { view, layout, .. } = self;
         let bad = self.columns().filter(|(_, (_, partition))| partition.leader.is_none() || partition.is_under_replicated());
         let bad: String = bad.map(|(_, (column, _))| bar(column.lane.x, layout.rack.y - 8.0, column.lane.w, 4.0)).collect();
         let Rect { x, y, w, h } = layout.rack;
-        let through = layout.through_lens(self.tab_stop);
-        let lens = through.as_ref().map(|(layout, first)| Rack { layout, first: *first, ..*self });
+        let through = layout.lens_layout(self.tab_stop);
+        let lens = through.as_ref().map(|(layout, first)| BrokerGrid { layout, first: *first, ..*self });
         html! {
             <>
                 <g class="pixels" data-overview="true" aria-hidden="true">
@@ -245,7 +246,7 @@ impl Rack<'_> {
                         { self.pixels(*at, broker) }
                     }
                     <path class="fill-fault" d={bad} />
-                    if let Some(seen) = lens.as_ref().and_then(|lens| lens.seen_in(layout)) {
+                    if let Some(seen) = lens.as_ref().and_then(|lens| lens.area_in_overview(layout)) {
                         { rect("lens", seen, "2") }
                     }
                 </g>
@@ -266,8 +267,8 @@ impl Rack<'_> {
         for (_, (column, partition)) in self.columns() {
             let Some(replica) = partition.log_on(broker.id) else { continue };
             let path = match replica.role {
-                Role::Leader => &mut leaders,
-                Role::Follower | Role::Unknown if replica.in_isr => &mut followers,
+                DisplayedRole::Leader => &mut leaders,
+                DisplayedRole::Follower | DisplayedRole::Unknown if replica.in_isr => &mut followers,
                 _ => &mut others,
             };
             path.push_str(&bar(column.lane.x, at.y, column.lane.w, at.h));
@@ -282,7 +283,7 @@ impl Rack<'_> {
     }
 
     /// The rectangle that this lens covers in the overview.
-    fn seen_in(&self, field: &Layout) -> Option<Rect> {
+    fn area_in_overview(&self, field: &Layout) -> Option<Rect> {
         let (row, column) = self.first;
         let rows = field.rows.get(row..row + self.layout.rows.len())?;
         let columns = field.columns.get(column..column + self.layout.columns.len())?;
@@ -309,13 +310,13 @@ impl Rack<'_> {
 fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
     let (x, room) = (n(head.x + inset), head.w - 2.0 * inset);
-    let fits = |words: &str| width(words, Face::Sans, 11.0) <= room;
+    let fits = |words: &str| width(words, FontFace::Sans, 11.0) <= room;
     let (kind, ids) = (format!("{} ", ui.say(Word::OnBrokers)), list(partition.replicas.iter().map(i32::to_string)));
     let is_bad = partition.leader.is_none() || partition.is_under_replicated();
     let state = match partition.leader {
         None => html! { <tspan class="fault-text">{ ui.say(Word::NoLeader) }</tspan> },
         Some(_) if fits(&ids) => {
-            html! { <>if fits(&format!("{kind}{ids}")) { <tspan class="dim">{ kind }</tspan> }{ in_order(partition) }</> }
+            html! { <>if fits(&format!("{kind}{ids}")) { <tspan class="dim">{ kind }</tspan> }{ replica_list(partition) }</> }
         }
         // If the replica list doesn't fit, show only the ISR's size. The label and the panel list the replicas.
         Some(_) => html! {
@@ -329,7 +330,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
                 <rect class="fill-fault" x={n(head.x)} y={n(head.y + state_y + 3.0)} width={n(head.w)} height="3" />
             }
             <text class={classes!(class, (!is_bad).then_some("partition-head-name"))} x={x.clone()} y={n(head.y + name_y)}>
-                { fitted_partition(&partition.partition, Face::Mono, size, room) }
+                { truncate_partition_name(&partition.partition, FontFace::Mono, size, room) }
             </text>
             <text
                 class={classes!("text-11", "num", (!is_bad).then_some("detail"), differs.then_some("is-different"))}
@@ -344,7 +345,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
 }
 
 /// Renders a partition's replicas in leader preference order. Out-of-sync replicas are struck through.
-fn in_order(partition: &PartitionView) -> Html {
+fn replica_list(partition: &PartitionView) -> Html {
     let replica = |(at, id): (usize, &i32)| {
         let class = if partition.isr.contains(id) { "dim" } else { "partition-head-out" };
         html! { <>if at > 0 { <tspan class="dim">{ ", " }</tspan> }<tspan {class}>{ id }</tspan></> }
@@ -358,10 +359,10 @@ fn bad_mark(x: f64, head: Rect) -> Html {
 }
 
 /// Renders the number of partitions that a broker leads, at the right end of its row.
-fn lead_count(at: Rect, count: usize, fold: Fold) -> Html {
+fn lead_count(at: Rect, count: usize, fold: LayoutMode) -> Html {
     html! {
         <>
-            if fold == Fold::Wide {
+            if fold == LayoutMode::Wide {
                 <rect class="fill-leader" x={n(at.right() - 70.0)} y={n(at.middle_y() - 4.0)} width={n((count as f64 * 6.0).min(46.0))} height="8" />
             }
             <text class="text-10 num dim" text-anchor="end" x={n(at.right() - 4.0)} y={n(at.middle_y() + 4.0)}>{ count }</text>

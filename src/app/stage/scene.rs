@@ -2,12 +2,12 @@
 
 use super::painter::Painter;
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::compose::{Composer, DisplayList, Kind, NodeIndex, Picture};
+use kafka_playground::scene::compose::{Composer, DisplayList, FrameInput, MessageKind, NodeIndex};
 use kafka_playground::scene::flight::{FlightView, flights};
-use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan};
-use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
+use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::path::Point;
-use kafka_playground::scene::pulse::{moved_line, pulses};
+use kafka_playground::scene::pulse::{leader_change_arrow, pulses};
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros};
@@ -17,16 +17,16 @@ use web_sys::HtmlCanvasElement;
 use yew::{Callback, NodeRef};
 
 /// Kinds of messages that are background traffic.
-const BACKGROUND: &[Kind] = &[Kind::Heartbeat, Kind::Metadata, Kind::Fetch, Kind::Group];
+const BACKGROUND_KINDS: &[MessageKind] = &[MessageKind::Heartbeat, MessageKind::Metadata, MessageKind::Fetch, MessageKind::Group];
 /// The most leadership changes that are drawn at once.
-const MOVES: usize = 8;
+const MAX_LEADER_MOVES: usize = 8;
 
 /// In a live run, messages with a shorter flight time are hidden, because they would only flicker.
-const VISIBLE: Micros = 100 * MILLISECOND;
+const MIN_VISIBLE_FLIGHT_DURATION: Micros = 100 * MILLISECOND;
 
 pub(crate) struct Scene {
     pub(crate) view: Rc<ClusterView>,
-    pub(crate) memory: Memory,
+    pub(crate) memory: SceneHistory,
     pub(crate) layout: Rc<Layout>,
     /// The stage's size in CSS pixels.
     size: (f64, f64),
@@ -60,7 +60,7 @@ impl Scene {
         let probed = drawn.clone();
         Scene {
             view: Rc::default(),
-            memory: Memory::default(),
+            memory: SceneHistory::default(),
             layout: Rc::default(),
             size: (1116.0, 556.0),
             node_index: NodeIndex::default(),
@@ -84,7 +84,7 @@ impl Scene {
     }
 
     /// Reads the cluster state and the messages in flight. Reads again if the new layout changes the number of record slots per replica.
-    pub(crate) fn refresh(&mut self, lab: &Lab, fold: Fold, options: ViewOptions) {
+    pub(crate) fn refresh(&mut self, lab: &Lab, fold: LayoutMode, options: ViewOptions) {
         self.memory.follow(lab.facts());
         let slots = self.layout.slots;
         let view = view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
@@ -92,8 +92,8 @@ impl Scene {
             self.view = Rc::new(view);
             self.node_index = NodeIndex::of(&self.view);
         }
-        let plan = Plan { fold, size: self.size, counts: Counts::of(&self.view) };
-        if self.layout.plan != plan {
+        let plan = LayoutInput { mode: fold, size: self.size, counts: SceneCounts::of(&self.view) };
+        if self.layout.input != plan {
             self.layout = Rc::new(Layout::new(plan));
             self.composer.layout_changed();
             if self.layout.slots != slots {
@@ -121,30 +121,33 @@ impl Scene {
     /// Composes and paints the moving parts at the playhead.
     pub(crate) fn paint(&mut self, lab: &Lab, options: &PaintOptions) {
         let Some(painter) = &mut self.painter else { return };
-        if self.layout.fold == Fold::Strip {
+        if self.layout.mode == LayoutMode::Strip {
             // This layout has no room for messages between its rows.
             return painter.paint(&DisplayList::default(), &self.layout);
         }
         let mut flights = self.flights.take().unwrap_or_else(|| flights(lab.world()));
         if options.is_live {
-            flights.retain(|flight| flight.held || flight.arrives_at - flight.sent_at >= VISIBLE);
+            flights.retain(|flight| flight.held || flight.arrives_at - flight.sent_at >= MIN_VISIBLE_FLIGHT_DURATION);
         }
         let (now, rate) = (lab.now(), options.rate);
-        let pulses =
-            if options.is_still { Vec::new() } else { pulses(lab.facts().latest(), now, rate, &self.layout, &self.view, &self.node_index) };
-        let moves = self.memory.moves().rev().take(MOVES);
-        let moved: Vec<_> = moves.filter_map(|moved| moved_line(moved, now, rate, &self.layout, &self.node_index)).collect();
-        let list = self.composer.compose(&Picture {
+        let pulses = if options.is_still {
+            Vec::new()
+        } else {
+            pulses(lab.facts().newest_first(), now, rate, &self.layout, &self.view, &self.node_index)
+        };
+        let moves = self.memory.leader_changes().rev().take(MAX_LEADER_MOVES);
+        let moved: Vec<_> = moves.filter_map(|moved| leader_change_arrow(moved, now, rate, &self.layout, &self.node_index)).collect();
+        let list = self.composer.compose(&FrameInput {
             view: &self.view,
             layout: &self.layout,
             node_index: &self.node_index,
             flights: &flights,
             pulses: &pulses,
-            moved: &moved,
+            leader_arrows: &moved,
             at: now,
             selected: options.selected,
-            hidden: if options.has_background { &[] } else { BACKGROUND },
-            still: options.is_still,
+            hidden: if options.has_background { &[] } else { BACKGROUND_KINDS },
+            reduced_motion: options.is_still,
             paused: options.is_paused,
         });
         painter.paint(&list, &self.layout);

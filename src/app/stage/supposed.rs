@@ -1,8 +1,8 @@
 //! The scene overlay for a "What if" row: frames around the failing brokers, and the simulated impact below each partition's lane.
 
 use crate::app::ui::Ui;
-use kafka_playground::scene::layout::{Fold, Layout, Zoom};
-use kafka_playground::scene::measure::{Face, fitted, width};
+use kafka_playground::scene::layout::{Layout, LayoutMode, Zoom};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::{Impact, Word};
@@ -10,24 +10,24 @@ use yew::prelude::*;
 
 /// The brokers that would fail, and the impact on each partition.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Supposed {
+pub(crate) struct WhatIfOverlay {
     pub(crate) brokers: Vec<i32>,
     /// The impact on each partition, in the order of the scene's columns.
     pub(crate) impacts: Vec<Impact>,
 }
 
-pub(crate) fn supposed(ui: &Ui, view: &ClusterView, layout: &Layout, supposed: &Supposed) -> Html {
+pub(crate) fn what_if_overlay(ui: &Ui, view: &ClusterView, layout: &Layout, supposed: &WhatIfOverlay) -> Html {
     let failing = view.brokers.iter().zip(&layout.rows).filter(|(broker, _)| supposed.brokers.contains(&broker.id));
     // At other zoom levels the tag would cover names. On a phone, the open tab already says "What if".
-    let has_tag = layout.zoom <= Zoom::Bars && layout.fold != Fold::Narrow;
+    let has_tag = layout.zoom <= Zoom::Bars && layout.mode != LayoutMode::Narrow;
     // Place the labels between the last row and the elements below the grid.
     let y = n(layout.rack.bottom() + 13.0);
     let fates = layout.columns.iter().zip(&supposed.impacts).map(|(column, impact)| {
         let (lane, room) = (column.lane, column.lane.w - 4.0);
-        let label = if width(&impact.label, Face::Strong, 11.0) <= room { &impact.label } else { &impact.short };
+        let label = if width(&impact.label, FontFace::Strong, 11.0) <= room { &impact.label } else { &impact.short };
         html! {
             <text class={classes!("text-11", impact.is_trouble.then_some("bad"))} x={n(lane.x + 4.0)} y={y.clone()}>
-                { fitted(label, Face::Strong, 11.0, room) }
+                { truncate_to_width(label, FontFace::Strong, 11.0, room) }
             </text>
         }
     });

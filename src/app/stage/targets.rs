@@ -1,28 +1,28 @@
 //! Dashed frames around the items on the scene that the user can click to answer a question.
 
-use crate::app::act::{Act, Questions};
+use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::Ui;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::question::Thing;
+use kafka_playground::question::SceneObject;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{End, Layout, Rect, Zoom};
+use kafka_playground::scene::layout::{Endpoint, Layout, Rect, Zoom};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::ClusterView;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Targets {
+pub(crate) struct AnswerTargets {
     /// The answer options that are items on the scene, each with its option index.
-    pub(crate) things: Vec<(usize, Thing)>,
+    pub(crate) things: Vec<(usize, SceneObject)>,
     /// The partition that the question is about. For a broker option, only its replica of this partition is framed.
     pub(crate) partition: Option<TopicPartition>,
 }
 
 /// Renders the frames. They are hidden from screen readers, because the buttons below the scene offer the same choices.
-pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &Targets) -> Html {
-    let frame = |(option, thing): &(usize, Thing)| {
-        let at = place(view, layout, node_index, thing, targets.partition.as_ref())?;
-        let act = Act::Questions(Questions::Guess(*option));
+pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &AnswerTargets) -> Html {
+    let frame = |(option, thing): &(usize, SceneObject)| {
+        let at = bounds(view, layout, node_index, thing, targets.partition.as_ref())?;
+        let act = Act::Questions(QuestionAct::Guess(*option));
         let onclick = ui.act_of(move |event: MouseEvent| {
             event.stop_propagation();
             Some(act.clone())
@@ -40,30 +40,30 @@ pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: 
 }
 
 /// An item's bounding box on the scene. For a broker, `about` narrows it to that partition's replica.
-pub(super) fn place(
+pub(super) fn bounds(
     view: &ClusterView,
     layout: &Layout,
     node_index: &NodeIndex,
-    thing: &Thing,
+    thing: &SceneObject,
     about: Option<&TopicPartition>,
 ) -> Option<Rect> {
     let lane = |partition: &TopicPartition| layout.columns.get(node_index.column(partition)?).map(|column| column.lane);
     match thing {
-        Thing::Node(node) => match node_index.end(*node)? {
-            End::Broker(row) => {
+        SceneObject::Node(node) => match node_index.end(*node)? {
+            Endpoint::Broker(row) => {
                 let row = *layout.rows.get(row)?;
                 let lane = about.and_then(lane).filter(|_| layout.zoom <= Zoom::Bars);
                 let (inset, height) = layout.anatomy.strip;
                 Some(lane.map_or(row, |lane| Rect::new(lane.x - 1.5, row.y + inset, lane.w + 3.0, height)))
             }
-            End::Controller(at) => layout.controllers.get(at).copied(),
-            End::Producer(at) => layout.producers.get(at).copied(),
-            End::Outside(at) => layout.outside.get(at).copied(),
-            End::Consumer(at) => layout.groups.iter().flat_map(|group| &group.members).nth(at).copied(),
-            End::Admin => None,
+            Endpoint::Controller(at) => layout.controllers.get(at).copied(),
+            Endpoint::Producer(at) => layout.producers.get(at).copied(),
+            Endpoint::Outside(at) => layout.outside.get(at).copied(),
+            Endpoint::Consumer(at) => layout.groups.iter().flat_map(|group| &group.members).nth(at).copied(),
+            Endpoint::Admin => None,
         },
-        Thing::Partition(partition) | Thing::Record(partition, _) => lane(partition),
-        Thing::Group(name) => layout.groups.get(view.groups.iter().position(|group| group.name == *name)?).map(|group| group.rect),
-        Thing::Topic(_) => None,
+        SceneObject::Partition(partition) | SceneObject::Record(partition, _) => lane(partition),
+        SceneObject::Group(name) => layout.groups.get(view.groups.iter().position(|group| group.name == *name)?).map(|group| group.rect),
+        SceneObject::Topic(_) => None,
     }
 }

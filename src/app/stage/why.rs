@@ -1,65 +1,65 @@
 //! "Why?": the numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
 
-use crate::app::act::{Act, Selected, Time};
+use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::why::{CauseStep, Question, What, why_all};
-use kafka_playground::scene::cursor::Cursor;
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, why_all};
+use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Lang, Rich, Sentence, Voice, Word, happens, moment};
+use kafka_playground::text::{Lang, Rich, Sentence, SubjectRole, Word, describe_cause_step, describe_command};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::Entry;
+use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// One step of a chain of causes, with its sentence.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Line {
+pub(crate) struct ChainLine {
     pub(crate) at: Micros,
     /// The node where the step happened.
     pub(crate) node: Option<NodeId>,
     pub(crate) moment: CauseStep,
-    told: Sentence,
+    sentence: Sentence,
 }
 
-impl Line {
-    pub(crate) fn new(lang: Lang, world: &World, told: &CauseStep) -> Line {
-        Line { told: moment(lang, world, told), node: told.node(world), at: told.at, moment: told.clone() }
+impl ChainLine {
+    pub(crate) fn new(lang: Lang, world: &World, told: &CauseStep) -> ChainLine {
+        ChainLine { sentence: describe_cause_step(lang, world, told), node: told.node(world), at: told.at, moment: told.clone() }
     }
 
     /// Builds a line for a step of a question's scenario or of the scene's setup. Its commands aren't attributed to the user.
-    pub(crate) fn of_story(lang: Lang, world: &World, told: &CauseStep) -> Line {
-        let line = Line::new(lang, world, told);
+    pub(crate) fn scripted(lang: Lang, world: &World, told: &CauseStep) -> ChainLine {
+        let line = ChainLine::new(lang, world, told);
         match &told.what {
-            What::Command(command) => Line { told: happens(lang, world, command, told.acks.as_deref()), ..line },
+            CauseKind::Command(command) => ChainLine { sentence: describe_command(lang, world, command, told.acks.as_deref()), ..line },
             _ => line,
         }
     }
 
     pub(crate) fn is_yours(&self) -> bool {
-        self.told.voice == Voice::You
+        self.sentence.voice == SubjectRole::You
     }
 }
 
 /// The chain of causes for the selected item. It is recomputed only after a fact that may change it.
 #[derive(Default)]
-pub(crate) struct Chain {
-    pub(crate) lines: Rc<Vec<Line>>,
+pub(crate) struct CauseChain {
+    pub(crate) lines: Rc<Vec<ChainLine>>,
     /// Whether the run belongs to a question.
     pub(crate) is_story: bool,
     selected: Option<Selected>,
-    question: Option<Question>,
+    question: Option<WhyTarget>,
     /// The subject of a question that has just been decided. For a partition, it includes the deciding fact, with which the chain ends.
     /// Other subjects get no chain, because the question explains them better.
-    outcome: Option<(Selected, Option<Rc<Entry>>)>,
+    outcome: Option<(Selected, Option<Rc<TraceEntry>>)>,
     lang: Lang,
     /// How far the run's facts have been read.
-    cursor: Cursor,
+    cursor: FactCursor,
 }
 
-impl Chain {
+impl CauseChain {
     /// Called when a question about the selected item is decided. `outcome` is the number of the deciding fact.
-    pub(crate) fn decided(&mut self, lab: &Lab, selected: Option<&Selected>, outcome: Option<u64>) {
+    pub(crate) fn on_question_decided(&mut self, lab: &Lab, selected: Option<&Selected>, outcome: Option<u64>) {
         let fact = outcome.and_then(|fact| lab.facts().get(fact)).cloned();
         let fact = fact.filter(|_| matches!(selected, Some(Selected::Partition(_))));
         self.outcome = selected.cloned().map(|selected| (selected, fact));
@@ -78,62 +78,62 @@ impl Chain {
         self.outcome.take_if(|(of, _)| Some(&*of) != selected);
         // Keep explaining a selected message after it has arrived.
         let is_gone = is_same && matches!(selected, Some(Selected::Message(_)));
-        let question = selected.and_then(|selected| question(world, selected)).map(|question| question.settled(world));
+        let question = selected.and_then(|selected| why_target(world, selected)).map(|question| question.resolved(world));
         let question = question.or_else(|| self.question.clone().filter(|_| is_gone));
-        let changes = |(_, entry): (u64, &Rc<Entry>)| question.as_ref().is_some_and(|question| question.may_change_by(entry));
+        let changes = |(_, entry): (u64, &Rc<TraceEntry>)| question.as_ref().is_some_and(|question| question.is_affected_by(entry));
         if question != self.question || read.is_none_or(|read| facts.since(read).any(changes)) {
             // Find the fact by identity, because fact numbers differ between runs.
-            let number = |fact: &Rc<Entry>| all.since(0).rev().find(|(_, entry)| Rc::ptr_eq(entry, fact)).map(|(number, _)| number);
-            let asked: Vec<Question> = match &self.outcome {
+            let number = |fact: &Rc<TraceEntry>| all.since(0).rev().find(|(_, entry)| Rc::ptr_eq(entry, fact)).map(|(number, _)| number);
+            let asked: Vec<WhyTarget> = match &self.outcome {
                 Some((_, None)) => Vec::new(),
-                Some((_, Some(fact))) => question.iter().cloned().chain(number(fact).map(Question::Fact)).collect(),
+                Some((_, Some(fact))) => question.iter().cloned().chain(number(fact).map(WhyTarget::Fact)).collect(),
                 None => question.iter().cloned().collect(),
             };
             let chain = why_all(lab, &asked);
-            let set_up = || lab.commands().iter().take(lab.opening());
+            let set_up = || lab.commands().iter().take(lab.setup_len());
             let is_of_scene = |told: &CauseStep| match &told.what {
-                What::Command(command) => self.is_story || set_up().any(|recorded| Rc::ptr_eq(&recorded.command, command)),
+                CauseKind::Command(command) => self.is_story || set_up().any(|recorded| Rc::ptr_eq(&recorded.command, command)),
                 _ => false,
             };
-            let line = |told| if is_of_scene(told) { Line::of_story(lang, world, told) } else { Line::new(lang, world, told) };
+            let line = |told| if is_of_scene(told) { ChainLine::scripted(lang, world, told) } else { ChainLine::new(lang, world, told) };
             self.lines = Rc::new(chain.iter().map(line).collect());
         }
         (self.selected, self.question, self.lang) = (selected.cloned(), question, lang);
-        self.cursor = Cursor::after(facts);
+        self.cursor = FactCursor::after(facts);
     }
 }
 
-fn question(world: &World, selected: &Selected) -> Option<Question> {
+fn why_target(world: &World, selected: &Selected) -> Option<WhyTarget> {
     Some(match selected {
-        Selected::Broker(id) | Selected::Controller(id) => Question::Node(NodeId(*id)),
-        Selected::Producer(node) | Selected::Consumer(node) => Question::Node(*node),
-        Selected::Outside(node) => Question::Ack(*node),
-        Selected::Partition(partition) => Question::Partition(partition.clone()),
-        Selected::Record(partition, position) => Question::Record(partition.clone(), *position),
-        Selected::Topic(topic) => Question::Topic(topic.clone()),
-        Selected::Group(group) => Question::Group(group.clone()),
-        Selected::Link(from, to) => Question::Link(*from, *to),
-        Selected::Message(id) => Question::Origin(world.messages().find(|(flight, ..)| flight.id == *id)?.0.origin),
+        Selected::Broker(id) | Selected::Controller(id) => WhyTarget::Node(NodeId(*id)),
+        Selected::Producer(node) | Selected::Consumer(node) => WhyTarget::Node(*node),
+        Selected::Outside(node) => WhyTarget::Ack(*node),
+        Selected::Partition(partition) => WhyTarget::Partition(partition.clone()),
+        Selected::Record(partition, position) => WhyTarget::Record(partition.clone(), *position),
+        Selected::Topic(topic) => WhyTarget::Topic(topic.clone()),
+        Selected::Group(group) => WhyTarget::Group(group.clone()),
+        Selected::Link(from, to) => WhyTarget::Link(*from, *to),
+        Selected::Message(id) => WhyTarget::Origin(world.messages().find(|(flight, ..)| flight.id == *id)?.0.origin),
         Selected::Why(question) => question.clone(),
     })
 }
 
-pub(crate) fn chain(ui: &Ui, lines: &[Line]) -> Html {
+pub(crate) fn chain(ui: &Ui, lines: &[ChainLine]) -> Html {
     html! { <ol class="chain" aria-label={ui.say(Word::Why)}>{ for lines.iter().enumerate().map(|line| row(ui, line)) }</ol> }
 }
 
 /// Renders a numbered line of a chain. Clicking it seeks to its instant.
-pub(crate) fn row(ui: &Ui, line: (usize, &Line)) -> Html {
-    row_to(ui, line, Act::Time(Time::At(line.1.at)))
+pub(crate) fn row(ui: &Ui, line: (usize, &ChainLine)) -> Html {
+    row_with_action(ui, line, Act::Time(TimeAct::At(line.1.at)))
 }
 
 /// Renders a numbered line of a chain. Clicking it emits `act`.
-pub(crate) fn row_to(ui: &Ui, (index, line): (usize, &Line), act: Act) -> Html {
+pub(crate) fn row_with_action(ui: &Ui, (index, line): (usize, &ChainLine), act: Act) -> Html {
     html! {
-        <li class={voice_class(line.told.voice)}>
+        <li class={voice_class(line.sentence.voice)}>
             <button type="button" onclick={ui.act(act)}>
                 <span class="chain-number num">{ index + 1 }</span>
-                <span class="chain-said">{ statement(ui, &line.told.who, &line.told.said) }</span>
+                <span class="chain-said">{ statement(ui, &line.sentence.who, &line.sentence.said) }</span>
                 <time>{ &*clock_at(line.at) }</time>
             </button>
         </li>
@@ -146,13 +146,13 @@ pub(crate) fn statement(ui: &Ui, who: &str, said: &Rich) -> Html {
 }
 
 /// The CSS class for a sentence, by the kind of its subject.
-pub(crate) fn voice_class(voice: Voice) -> &'static str {
+pub(crate) fn voice_class(voice: SubjectRole) -> &'static str {
     match voice {
-        Voice::Producer => "voice-producer",
-        Voice::Consumer => "voice-consumer",
-        Voice::Leader => "voice-leader",
-        Voice::Follower => "voice-follower",
-        Voice::Controller => "voice-controller",
-        Voice::You => "voice-you",
+        SubjectRole::Producer => "voice-producer",
+        SubjectRole::Consumer => "voice-consumer",
+        SubjectRole::Leader => "voice-leader",
+        SubjectRole::Follower => "voice-follower",
+        SubjectRole::Controller => "voice-controller",
+        SubjectRole::You => "voice-you",
     }
 }

@@ -1,10 +1,10 @@
 //! Two timeline lanes that compare the record outcomes of a run and its twin. Only the differences are coloured.
 
-use super::lanes::{percent, sign};
+use super::lanes::{mark_symbol, percent};
 use super::read::{MarkKind, X, kind};
-use kafka_playground::scene::measure::{Face, width};
+use kafka_playground::scene::measure::{FontFace, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::timeline::{Mark, PlacedMark, Timeline};
+use kafka_playground::scene::timeline::{PlacedMark, TimelineLayout, TimelineMark};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
 use std::rc::Rc;
@@ -12,33 +12,33 @@ use yew::prelude::*;
 
 /// The outcome of a record, and whether it differs in the other run.
 #[derive(Clone, Debug, PartialEq)]
-struct Beat {
+struct RecordMark {
     x: X,
     kind: MarkKind,
     differs: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Beside {
-    lanes: [Vec<Beat>; 2],
+pub(crate) struct TwinLanes {
+    lanes: [Vec<RecordMark>; 2],
     /// The position and label of the first difference.
     first: Option<(X, Rc<str>)>,
 }
 
 /// Builds the lanes of both runs, on the axis of `own`.
-pub(super) fn read(own: &Timeline, other: &Timeline, first: Option<(Micros, &'static str)>) -> Beside {
-    let lane = |of: &Timeline, other: &Timeline| {
-        let records = of.marks.iter().filter(|placed| matches!(placed.mark, Mark::Record { .. }));
+pub(super) fn read(own: &TimelineLayout, other: &TimelineLayout, first: Option<(Micros, &'static str)>) -> TwinLanes {
+    let lane = |of: &TimelineLayout, other: &TimelineLayout| {
+        let records = of.marks.iter().filter(|placed| matches!(placed.mark, TimelineMark::Record { .. }));
         let is_there = |placed: &PlacedMark| other.marks.iter().any(|there| there.mark == placed.mark);
-        records.map(|placed| Beat { x: own.axis.x(placed.at), kind: kind(&placed.mark), differs: !is_there(placed) }).collect()
+        records.map(|placed| RecordMark { x: own.axis.x(placed.at), kind: kind(&placed.mark), differs: !is_there(placed) }).collect()
     };
-    Beside { lanes: [lane(own, other), lane(other, own)], first: first.map(|(at, words)| (own.axis.x(at), words.into())) }
+    TwinLanes { lanes: [lane(own, other), lane(other, own)], first: first.map(|(at, words)| (own.axis.x(at), words.into())) }
 }
 
-pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
-    let beat = |beat: &Beat| {
+pub(super) fn lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
+    let beat = |beat: &RecordMark| {
         let class = if beat.differs { "timeline-beat is-different" } else { "timeline-beat" };
-        html! { <svg x={percent(beat.x)} overflow="visible"><g {class}>{ sign(beat.kind) }</g></svg> }
+        html! { <svg x={percent(beat.x)} overflow="visible"><g {class}>{ mark_symbol(beat.kind) }</g></svg> }
     };
     let [own, other] = lanes;
     html! {
@@ -50,7 +50,7 @@ pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
                 <svg x={percent(*x)} overflow="visible">
                     <path class="timeline-difference" d="M0 16v72" />
                     <g class="timeline-label timeline-difference-words">
-                        <rect y="18" width={n(width(words, Face::Strong, 11.0) + 10.0)} height="15" />
+                        <rect y="18" width={n(width(words, FontFace::Strong, 11.0) + 10.0)} height="15" />
                         <text x="5" y="29">{ &**words }</text>
                     </g>
                 </svg>
@@ -60,4 +60,4 @@ pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
 }
 
 /// The labels of the two lanes.
-pub(super) const NAMES: [Word; 2] = [Word::RunA, Word::RunB];
+pub(super) const LANE_NAMES: [Word; 2] = [Word::RunA, Word::RunB];

@@ -4,7 +4,7 @@
 use super::lanes::percent;
 use super::read::X;
 use kafka_playground::scene::metrics::{Metric, Metrics};
-use kafka_playground::scene::timeline::{Axis, WIDTH};
+use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
 use kafka_playground::sim::Micros;
 use yew::prelude::*;
 
@@ -28,7 +28,7 @@ pub(crate) struct ChartView {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ChartsView {
     pub(crate) charts: Vec<ChartView>,
-    pub(crate) axis: Axis,
+    pub(crate) axis: TimeAxis,
 }
 
 impl ChartsView {
@@ -39,7 +39,7 @@ impl ChartsView {
 }
 
 /// The chosen metrics as charts.
-pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &Axis, now: Micros) -> ChartsView {
+pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis, now: Micros) -> ChartsView {
     let chart = |metric: &Metric| {
         let mut points: Vec<(X, i64)> = Vec::new();
         for (at, value) in metrics.points(*metric) {
@@ -53,7 +53,7 @@ pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &Axis, now: Micro
         ChartView {
             name: metric.names().0.into(),
             is_meter: metric.is_meter(),
-            is_trouble: metric.is_trouble(),
+            is_trouble: metric.indicates_problem(),
             rows: 1,
             points,
             now: metrics.at(*metric, now),
@@ -82,32 +82,32 @@ impl ChartView {
 
     /// The chart's height in CSS pixels.
     fn height(&self) -> i64 {
-        HEIGHT * self.rows as i64
+        ROW_HEIGHT_PX * self.rows as i64
     }
 
     /// The `y` and `height` of the bar for a value, in CSS pixels.
-    fn room(&self, value: i64) -> (i64, i64) {
-        let height = (value * (self.height() - ABOVE * self.rows as i64) / self.highest()).max(3);
+    fn bar_extent(&self, value: i64) -> (i64, i64) {
+        let height = (value * (self.height() - HEADROOM_PX * self.rows as i64) / self.highest()).max(3);
         (self.height() - 1 - height, height)
     }
 }
 
 /// The height of a small chart.
-const HEIGHT: i64 = 33;
+const ROW_HEIGHT_PX: i64 = 33;
 /// The space left free above the highest value, per row of height. A tall chart has two lines of text there.
-const ABOVE: i64 = 17;
+const HEADROOM_PX: i64 = 17;
 /// A step is labelled with its value only if it is at least this wide.
-const LABELLED: X = 400;
+const MIN_LABELLED_STEP_WIDTH: X = 400;
 
 /// Renders the charts, showing their values at `looks_at`, or else at the playhead. The part after the playhead is dimmed, except in tall
 /// charts, which show other runs.
 pub(crate) fn charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) -> Html {
     let line = |class: &'static str, x: X| html! { <line {class} x1={percent(x)} x2={percent(x)} y1="0" y2="100%" /> };
-    let clear = HEIGHT * view.charts.iter().filter(|chart| chart.rows > 1).map(|chart| chart.rows as i64).sum::<i64>();
+    let clear = ROW_HEIGHT_PX * view.charts.iter().filter(|chart| chart.rows > 1).map(|chart| chart.rows as i64).sum::<i64>();
     html! {
         <>
             { for view.charts.iter().map(|one| chart(one, lived, looks_at)) }
-            <svg class="charts-heads" width="100%" height={(HEIGHT * view.rows() as i64).to_string()} aria-hidden="true">
+            <svg class="charts-heads" width="100%" height={(ROW_HEIGHT_PX * view.rows() as i64).to_string()} aria-hidden="true">
                 if lived > head {
                     <rect class="timeline-future" x={percent(head)} y={clear.to_string()} width={percent(lived - head)} height="100%" />
                 }
@@ -152,7 +152,7 @@ fn chart(chart: &ChartView, lived: X, looks_at: Option<X>) -> Html {
 /// A meter: a bar for each count.
 fn bars(chart: &ChartView) -> Html {
     let bar = |(x, count): &(X, i64)| {
-        let (y, height) = chart.room(*count);
+        let (y, height) = chart.bar_extent(*count);
         html! {
             <svg x={percent(*x)} overflow="visible">
                 <rect class={classes!("chart-meter", chart.colour())} x="-1.5" y={y.to_string()} width="3" height={height.to_string()} />
@@ -166,7 +166,7 @@ fn bars(chart: &ChartView) -> Html {
 fn steps(chart: &ChartView, lived: X) -> Html {
     let step = |(at, (x, value)): (usize, &(X, i64))| {
         let end = chart.points.get(at + 1).map_or(lived, |(next, _)| *next);
-        let (y, height) = chart.room(*value);
+        let (y, height) = chart.bar_extent(*value);
         let wide = percent(end.saturating_sub(*x));
         html! {
             <rect class={classes!("chart-gauge", chart.colour())} x={percent(*x)} y={y.to_string()} width={wide} height={height.to_string()} />
@@ -178,13 +178,14 @@ fn steps(chart: &ChartView, lived: X) -> Html {
 /// Draws a gauge as a single path, since there can be hundreds of steps. Wide steps are labelled with their value.
 fn area(chart: &ChartView, lived: X) -> Html {
     let (height, ground) = (chart.height(), chart.height() - 1);
-    let path: String = chart.points.iter().map(|(x, value)| format!("H{x}V{}", chart.room(*value).0)).collect();
+    let path: String = chart.points.iter().map(|(x, value)| format!("H{x}V{}", chart.bar_extent(*value).0)).collect();
     let line = format!("M0 {ground}{path}H{lived}");
     let value = |(at, (x, value)): (usize, &(X, i64))| {
         let end = chart.points.get(at + 1).map_or(lived, |(next, _)| *next);
         let wide = end.saturating_sub(*x);
-        let y = (chart.room(*value).0 - 4).to_string();
-        (wide >= LABELLED).then(|| html! { <text class="chart-value" x={percent(x + wide / 2)} {y} text-anchor="middle">{ value }</text> })
+        let y = (chart.bar_extent(*value).0 - 4).to_string();
+        (wide >= MIN_LABELLED_STEP_WIDTH)
+            .then(|| html! { <text class="chart-value" x={percent(x + wide / 2)} {y} text-anchor="middle">{ value }</text> })
     };
     html! {
         <>

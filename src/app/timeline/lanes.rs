@@ -1,6 +1,6 @@
 //! The timeline's lanes: the ruler, folded idle periods, and the marks for the user, the cluster, the brokers and the records.
 
-use super::beside::{self, Beside};
+use super::beside::{self, TwinLanes};
 use super::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
 use super::rhythm::{self, Rhythm};
 use crate::app::ui::badge;
@@ -9,7 +9,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// The distance from the end of the run to the line that marks the target of skipping ahead.
-const SKIPPED: X = 600;
+const SKIP_LINE_OFFSET: X = 600;
 
 /// Formats an axis position as a CSS percentage of the width.
 pub(crate) fn percent(x: X) -> String {
@@ -22,7 +22,7 @@ pub(crate) struct LanesProps {
     #[prop_or_default]
     pub(crate) rhythm: Option<Rc<Rhythm>>,
     #[prop_or_default]
-    pub(crate) beside: Option<Rc<Beside>>,
+    pub(crate) beside: Option<Rc<TwinLanes>>,
 }
 
 /// The static part of the timeline: everything that does not move with the playhead.
@@ -30,7 +30,8 @@ pub(crate) struct LanesProps {
 pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
     let rows = view.brokers.len();
     let is_of_record = |kind: MarkKind| matches!(kind, MarkKind::Acknowledged | MarkKind::Pending | MarkKind::Lost);
-    let is_shown = |mark: &&Mark| (rhythm.is_none() || mark.kind == MarkKind::You) && (beside.is_none() || !is_of_record(mark.kind));
+    let is_shown =
+        |mark: &&Mark| (rhythm.is_none() || mark.kind == MarkKind::UserCommand) && (beside.is_none() || !is_of_record(mark.kind));
     html! {
         <svg class="timeline-lanes" width="100%" height="100%" aria-hidden="true">
             <line class="timeline-rule" x1="0" x2="100%" y1="15.5" y2="15.5" />
@@ -42,16 +43,16 @@ pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
             if let Some(beside) = beside {
                 { beside::lanes(beside) }
             } else {
-                { for view.brokers.iter().enumerate().map(|(row, downs)| broker(row, rows, downs, view.lived)) }
+                { for view.brokers.iter().enumerate().map(|(row, downs)| broker(row, rows, downs, view.simulated_until)) }
             }
             if let Some(words) = &view.next {
-                <svg x={percent(view.lived)} overflow="visible">
+                <svg x={percent(view.simulated_until)} overflow="visible">
                     <rect class="timeline-next" x="34" y="39.5" width="52" height="9" rx="2" />
                     <text class="timeline-note" x="14" y="29">{ &**words }</text>
                 </svg>
             }
             if view.skips {
-                <line class="timeline-skip" x1={percent(view.lived + SKIPPED)} x2={percent(view.lived + SKIPPED)} y1="16" y2="88" />
+                <line class="timeline-skip" x1={percent(view.simulated_until + SKIP_LINE_OFFSET)} x2={percent(view.simulated_until + SKIP_LINE_OFFSET)} y1="16" y2="88" />
             }
             { for view.levels.iter().map(level) }
             { for view.marks.iter().filter(is_shown).map(mark) }
@@ -116,26 +117,26 @@ fn broker(row: usize, rows: usize, downs: &[(X, X)], lived: X) -> Html {
 fn mark(mark: &Mark) -> Html {
     let label = |words: &Rc<str>| {
         let (x, y) = match mark.kind {
-            MarkKind::You => ("12", "29"),
+            MarkKind::UserCommand => ("12", "29"),
             MarkKind::Title => ("0", "29"),
             _ => ("12", "48"),
         };
         html! { <text class="timeline-label" {x} {y}>{ &**words }</text> }
     };
-    html! { <svg x={percent(mark.x)} overflow="visible">{ sign(mark.kind) }{ mark.label.as_ref().map(label) }</svg> }
+    html! { <svg x={percent(mark.x)} overflow="visible">{ mark_symbol(mark.kind) }{ mark.label.as_ref().map(label) }</svg> }
 }
 
 /// Draws the step numbers of a causal chain at their instants, with user commands in their own lane. Overlapping numbers are shifted to the
 /// right.
 pub(super) fn numbers(why: &[(X, bool)], track: u32) -> Html {
-    const PITCH: f64 = 17.0;
+    const NUMBER_SPACING_PX: f64 = 17.0;
     // The first free x coordinate in each lane, in CSS pixels.
     let mut taken = [0.0; 2];
     let number = |(index, (x, is_yours)): (usize, &(X, bool))| {
         let at = f64::from(*x) * f64::from(track) / f64::from(WIDTH);
         let taken = &mut taken[usize::from(*is_yours)];
         let moved = (*taken - at).max(0.0);
-        *taken = at + moved + PITCH;
+        *taken = at + moved + NUMBER_SPACING_PX;
         html! {
             <svg x={percent(*x)} overflow="visible">
                 { badge(index + 1, 15.0 + moved, if *is_yours { 24.0 } else { 44.0 }, index + 1 == why.len()) }
@@ -146,9 +147,9 @@ pub(super) fn numbers(why: &[(X, bool)], track: u32) -> Html {
 }
 
 /// The SVG symbol of a mark, in coordinates where (0, 44) is the centre of the cluster lane.
-pub(crate) fn sign(kind: MarkKind) -> Html {
+pub(crate) fn mark_symbol(kind: MarkKind) -> Html {
     match kind {
-        MarkKind::You => html! {
+        MarkKind::UserCommand => html! {
             <>
                 <path class="mark-pole" d="M0 17v14" />
                 <path class="mark-flag" d="M0 17.5h8.5L6 20.6l2.5 3.200H0z" />
@@ -157,7 +158,7 @@ pub(crate) fn sign(kind: MarkKind) -> Html {
         MarkKind::Election => html! { <path class="mark-election" d="M0 38l6 6l-6 6l-6 -6z" /> },
         MarkKind::Fence => html! { <path class="mark-fence" d="M-4.5 39.5h9v9h-9zM-2.5 41.5l5 5m0 -5l-5 5" /> },
         MarkKind::Unclean => html! { <path class="mark-unclean" d="M0 38l6 6l-6 6l-6 -6z" /> },
-        MarkKind::Back => html! { <path class="mark-fence" d="M-4.5 39.5h9v9h-9z" /> },
+        MarkKind::BrokerRejoined => html! { <path class="mark-fence" d="M-4.5 39.5h9v9h-9z" /> },
         MarkKind::Title => Html::default(),
         MarkKind::IsrShrinks => html! { <path class="mark-isr" d="M-6 40h12l-6 9z" /> },
         MarkKind::IsrGrows => html! { <path class="mark-isr" d="M-6 49h12l-6 -9z" /> },

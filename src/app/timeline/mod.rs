@@ -8,23 +8,23 @@ pub(crate) mod rhythm;
 mod transport;
 pub(crate) mod view;
 
-use crate::app::act::Time;
+use crate::app::act::TimeAct;
 use crate::app::session::{Session, Speed};
-use crate::app::stage::why::Line;
+use crate::app::stage::why::ChainLine;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
-use beside::Beside;
+use beside::TwinLanes;
 use charts::ChartsView;
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::pair::Pair;
+use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::control::fenced_next;
-use kafka_playground::scene::director::{Director, Pace, Reason};
+use kafka_playground::scene::director::{Director, PaceReason, PlaybackPace};
 use kafka_playground::scene::narrator::Narrator;
-use kafka_playground::scene::timeline::{Chronicle, CloseUp, Timeline as Axes, TimelineInput};
+use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput, TimelineLayout as Axes};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang, Word};
-pub(crate) use lanes::{percent, sign};
+pub(crate) use lanes::{mark_symbol, percent};
 use read::{TimelineView, X};
 use rhythm::Rhythm;
 use std::rc::Rc;
@@ -34,12 +34,12 @@ use view::Timeline;
 use yew::{Html, html};
 
 /// Skipping ahead stops this long before the next event.
-const BEFORE: Micros = MILLISECOND;
+const SKIP_LEAD_DURATION: Micros = MILLISECOND;
 /// The skip button is only offered for longer idle periods: a shorter one ends before the user can read the button.
-const WORTH_SKIPPING: Micros = 4 * SECOND;
+const MIN_SKIP_DURATION: Micros = 4 * SECOND;
 
 /// The page shows "catching up" when it lags the server's cluster by more than this.
-const BEHIND: Micros = SECOND;
+const MAX_LIVE_LAG_DURATION: Micros = SECOND;
 
 /// Limits how much of a run is shown while a question asks what happens next: everything after `at` is hidden.
 #[derive(Clone, Copy)]
@@ -54,23 +54,23 @@ pub(crate) struct Horizon {
 impl Horizon {
     /// A horizon at the current playhead.
     pub(crate) fn of(lab: &Lab, is_asking: bool) -> Horizon {
-        Horizon { facts: lab.happened(), commands: lab.applied(), at: lab.now(), is_asking }
+        Horizon { facts: lab.fact_count_at_playhead(), commands: lab.applied(), at: lab.now(), is_asking }
     }
 }
 
 #[derive(Default)]
 pub(crate) struct TimelineState {
-    chronicle: Chronicle,
+    chronicle: TimelineBuilder,
     pub(crate) axes: Axes,
     view: Rc<TimelineView>,
     /// The event history of the twin run.
-    twin: Chronicle,
+    twin: TimelineBuilder,
     /// The two lanes that compare the run with its twin.
-    beside: Option<Rc<Beside>>,
+    beside: Option<Rc<TwinLanes>>,
     /// The time of the next difference between the run and its twin.
     difference: Option<Micros>,
     director: Director,
-    pub(crate) pace: Pace,
+    pub(crate) pace: PlaybackPace,
     pub(crate) horizon: Option<Horizon>,
     /// The time ranges shown by the space-time view, which shares its axis and playhead with the timeline.
     pub(crate) close_up: Option<CloseUp>,
@@ -96,17 +96,17 @@ impl TimelineState {
     }
 
     /// Applies a playback action: moves the playhead or changes the speed.
-    pub(crate) fn act(&mut self, session: &mut Session, time: Time) {
+    pub(crate) fn act(&mut self, session: &mut Session, time: TimeAct) {
         let player = &mut session.player;
         let lab = &mut player.lab;
         match time {
-            Time::Toggle => player.playing = !player.playing,
-            Time::Director => session.speed = Speed::Director,
-            Time::Fixed(rate) => {
+            TimeAct::Toggle => player.playing = !player.playing,
+            TimeAct::Director => session.speed = Speed::Director,
+            TimeAct::Fixed(rate) => {
                 session.speed = Speed::Fixed(rate);
-                self.pace = Pace { rate, reason: Reason::Fixed };
+                self.pace = PlaybackPace { rate, reason: PaceReason::Fixed };
             }
-            Time::Steps(count) => {
+            TimeAct::Steps(count) => {
                 player.playing = false;
                 for _ in 0..count.unsigned_abs().min(100_000) {
                     if count < 0 {
@@ -116,33 +116,33 @@ impl TimelineState {
                     }
                 }
             }
-            Time::PreviousMark | Time::NextMark => {
-                if let Some(at) = self.axes.adjacent_mark(lab.now(), time == Time::NextMark) {
+            TimeAct::PreviousMark | TimeAct::NextMark => {
+                if let Some(at) = self.axes.adjacent_mark(lab.now(), time == TimeAct::NextMark) {
                     lab.seek(at);
                     player.playing = false;
-                } else if let Some(at) = self.director.next_event().filter(|at| time == Time::NextMark && *at > lab.now()) {
+                } else if let Some(at) = self.director.next_event().filter(|at| time == TimeAct::NextMark && *at > lab.now()) {
                     // Stop just before the event so that the user sees it happen. A second skip goes to the event itself.
-                    lab.seek(if at - BEFORE > lab.now() { at - BEFORE } else { at });
+                    lab.seek(if at - SKIP_LEAD_DURATION > lab.now() { at - SKIP_LEAD_DURATION } else { at });
                 }
             }
-            Time::Scrub(x) => lab.seek(self.axes.axis.at(x).clamp(EPOCH, lab.end_at())),
-            Time::At(at) => {
+            TimeAct::Scrub(x) => lab.seek(self.axes.axis.at(x).clamp(EPOCH, lab.end_at())),
+            TimeAct::At(at) => {
                 lab.seek(at);
                 player.playing = false;
             }
-            Time::First => lab.seek(EPOCH),
-            Time::Last if lab.is_followed() => player.go_live(),
-            Time::Last => lab.seek(lab.end_at()),
-            Time::Replay => {
-                lab.seek(self.axes.last_moment(lab.now()) - BEFORE);
+            TimeAct::First => lab.seek(EPOCH),
+            TimeAct::Last if lab.is_followed() => player.go_live(),
+            TimeAct::Last => lab.seek(lab.end_at()),
+            TimeAct::Replay => {
+                lab.seek(self.axes.replay_start(lab.now()) - SKIP_LEAD_DURATION);
                 player.playing = true;
             }
         }
     }
 
     /// Whether the `]` key would skip an idle period longer than `MIN_SKIP_DURATION`.
-    fn skips(&self, lab: &Lab) -> bool {
-        let has_silence = self.director.next_event().is_some_and(|at| at - lab.now() > WORTH_SKIPPING);
+    fn can_skip(&self, lab: &Lab) -> bool {
+        let has_silence = self.director.next_event().is_some_and(|at| at - lab.now() > MIN_SKIP_DURATION);
         has_silence && !lab.is_followed() && self.horizon.is_none() && self.axes.adjacent_mark(lab.now(), true).is_none()
     }
 
@@ -153,13 +153,13 @@ impl TimelineState {
 
     /// Call this when the playhead was moved by anything other than playback.
     pub(crate) fn moved(&mut self) {
-        self.director.moved();
+        self.director.on_seek();
     }
 
     pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, cluster: &ClusterView, window: f64) {
         let lab = &player.lab;
         // At a fixed speed only the skip button needs the look-ahead, and each look-ahead clones the world.
-        if self.pace.reason == Reason::Fixed && player.playing {
+        if self.pace.reason == PaceReason::Fixed && player.playing {
             self.director.look_ahead(lab);
         }
         let whole = Horizon { facts: lab.all_facts().len(), commands: lab.commands().len(), at: lab.end_at(), is_asking: false };
@@ -170,14 +170,14 @@ impl TimelineState {
         self.axes =
             self.chronicle.timeline(&TimelineInput { lab, commands: shown.commands, brokers: &brokers, end_at: shown.at, close_up });
         let track = if window < 560.0 { window - 24.0 } else { window - 112.0 };
-        let skips = self.skips(lab);
+        let skips = self.can_skip(lab);
         let next = if lab.is_in_past() { None } else { fenced_next(lab.world(), cluster) };
         set_if_changed(&mut self.view, read::timeline(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips));
     }
 
     /// Updates the comparison lanes from the twin run, if there is one.
-    pub(crate) fn refresh_beside(&mut self, lang: Lang, now: Micros, pair: Option<&Pair>) {
-        self.difference = pair.and_then(|pair| pair.next(now)).map(|next| next.entry.at);
+    pub(crate) fn refresh_twin(&mut self, lang: Lang, now: Micros, pair: Option<&TwinPair>) {
+        self.difference = pair.and_then(|pair| pair.next_difference(now)).map(|next| next.entry.at);
         let Some(pair) = pair else {
             self.beside = None;
             return;
@@ -200,7 +200,7 @@ impl TimelineState {
         session: &Session,
         (charts, shown): &(Rc<ChartsView>, Option<usize>),
         rhythm: &Option<Rc<Rhythm>>,
-        chain: &[Line],
+        chain: &[ChainLine],
         unfolded: Unfolded,
     ) -> Html {
         let chain: Rc<Vec<(X, bool)>> = Rc::new(chain.iter().map(|line| (self.axes.axis.x(line.at), line.is_yours())).collect());
@@ -215,7 +215,7 @@ impl TimelineState {
         let is_asking = self.horizon.is_some_and(|horizon| horizon.is_asking);
         let why = match self.pace.reason {
             _ if is_asking => Word::WaitsForGuess,
-            Reason::Live if lab.heard_until() - lab.end_at() > BEHIND => Word::CatchingUp,
+            PaceReason::Live if lab.remote_end_at() - lab.end_at() > MAX_LIVE_LAG_DURATION => Word::CatchingUp,
             reason => text::reason(reason),
         };
         let is_live = lab.is_followed().then_some(player.is_live());
@@ -235,8 +235,8 @@ impl TimelineState {
                     {is_live}
                     speed={self.pace.rate}
                     {why}
-                    has_asked={asked(player).is_some() && !is_asking}
-                    skips={self.skips(lab) && self.beside.is_none()}
+                    has_asked={pending_command(player).is_some() && !is_asking}
+                    skips={self.can_skip(lab) && self.beside.is_none()}
                     difference={self.difference}
                     can_undo={player.can_undo()}
                     in_past={lab.is_in_past() && self.horizon.is_none()}
@@ -263,12 +263,12 @@ impl TimelineState {
 
 /// Whether the server's cluster is running but no application has connected yet.
 pub(crate) fn is_waiting(player: &Player) -> bool {
-    player.is_live() && player.lab.acts(player.opening()).next().is_none() && !player.lab.world().has_been_connected()
+    player.is_live() && player.lab.user_actions(player.setup_len()).next().is_none() && !player.lab.world().has_been_connected()
 }
 
 /// The command that the user issued at the current instant, as text, if playback is paused and the command has had no effect yet.
-pub(crate) fn asked(player: &Player) -> Option<String> {
+pub(crate) fn pending_command(player: &Player) -> Option<String> {
     let lab = &player.lab;
-    let (_, last) = lab.acts(lab.opening()).next_back()?;
+    let (_, last) = lab.user_actions(lab.setup_len()).next_back()?;
     (!player.playing && !lab.is_in_past() && last.when.at == lab.now()).then(|| last.command.to_string())
 }

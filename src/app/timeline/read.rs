@@ -1,6 +1,6 @@
 //! Builds the timeline's view model from a run: marks, intervals, and those labels that fit.
 
-use kafka_playground::scene::timeline::{self, PlacedMark, Timeline, WIDTH};
+use kafka_playground::scene::timeline::{self, PlacedMark, TimelineLayout, WIDTH};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, Word, clock_short, span, to_be_fenced};
 use std::rc::Rc;
@@ -11,7 +11,7 @@ pub(crate) type X = u32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MarkKind {
     /// A command issued by the user.
-    You,
+    UserCommand,
     Election,
     Fence,
     IsrShrinks,
@@ -25,7 +25,7 @@ pub(crate) enum MarkKind {
     /// An unclean leader election.
     Unclean,
     /// A broker rejoined the cluster.
-    Back,
+    BrokerRejoined,
     /// A text label for an event, without a symbol.
     Title,
 }
@@ -73,7 +73,7 @@ pub(crate) struct TimelineView {
     /// The number of leaderless partitions over time, shown in the lowest lane. A simulated run shows its records there instead.
     pub(crate) levels: Vec<Level>,
     /// The position up to which the run has been simulated.
-    pub(crate) lived: X,
+    pub(crate) simulated_until: X,
     /// The label of the next expected event (a broker being fenced), unless something intervenes.
     pub(crate) next: Option<Rc<str>>,
     /// Whether to draw the line that marks the target of skipping ahead.
@@ -81,7 +81,7 @@ pub(crate) struct TimelineView {
 }
 
 /// Builds the view model. `width` is the timeline's width in CSS pixels, and `next` is the broker that will be fenced next.
-pub(crate) fn timeline(lang: Lang, timeline: &Timeline, width: u32, next: Option<i32>, skips: bool) -> TimelineView {
+pub(crate) fn timeline(lang: Lang, timeline: &TimelineLayout, width: u32, next: Option<i32>, skips: bool) -> TimelineView {
     let track = Track(width);
     let (marks, flags) = marks(timeline, &track);
     let next = next.map(|broker| {
@@ -96,7 +96,7 @@ pub(crate) fn timeline(lang: Lang, timeline: &Timeline, width: u32, next: Option
         groups: groups(lang, timeline, &track),
         brokers: timeline.brokers.iter().map(|(_, downs)| downs.iter().map(|down| down.x).collect()).collect(),
         levels: Vec::new(),
-        lived: timeline.end,
+        simulated_until: timeline.end,
         next,
         skips,
     }
@@ -112,7 +112,7 @@ impl Track {
     }
 
     /// The estimated width of a text in axis units, given the width of a letter and the padding in CSS pixels.
-    fn words(&self, words: &str, letter: u32, beside: u32) -> X {
+    fn text_width(&self, words: &str, letter: u32, beside: u32) -> X {
         // A syllable of Hangul is as wide as two Latin letters.
         let letters: u32 = words.chars().map(|c| if c.is_ascii() { 1 } else { 2 }).sum();
         self.pixels(letters * letter + beside)
@@ -120,21 +120,21 @@ impl Track {
 }
 
 /// Returns the marks, and the range covered by each user command's flag and label.
-fn marks(timeline: &Timeline, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
+fn marks(timeline: &TimelineLayout, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     let (mut marks, mut flags) = (Vec::<Mark>::new(), Vec::new());
     // The first free position in the cluster lane, the current instant, and the index of that instant's first mark.
     let (mut free_from, mut instant, mut first) = (0, EPOCH, 0);
     for (at, placed) in timeline.marks.iter().enumerate() {
         let kind = kind(&placed.mark);
         let (mut x, mut label) = (placed.x, None);
-        if let timeline::Mark::Command { line, .. } = &placed.mark {
-            let next = timeline.marks.iter().skip(at + 1).find(|other| matches!(other.mark, timeline::Mark::Command { .. }));
+        if let timeline::TimelineMark::Command { line, .. } = &placed.mark {
+            let next = timeline.marks.iter().skip(at + 1).find(|other| matches!(other.mark, timeline::TimelineMark::Command { .. }));
             let words = first_two_words(line);
-            let end = x + track.words(words, 7, 18);
+            let end = x + track.text_width(words, 7, 18);
             let is_free = next.is_none_or(|next| end <= next.x);
             label = is_free.then(|| words.into());
             flags.push((x, if is_free { end } else { x + track.pixels(12) }));
-        } else if is_of_cluster(placed) {
+        } else if is_cluster_mark(placed) {
             // Marks of the same instant are merged if they are of the same kind, and placed side by side otherwise.
             if instant != placed.at {
                 (instant, first) = (placed.at, marks.len());
@@ -150,32 +150,32 @@ fn marks(timeline: &Timeline, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     (marks, flags)
 }
 
-pub(super) fn kind(mark: &timeline::Mark) -> MarkKind {
+pub(super) fn kind(mark: &timeline::TimelineMark) -> MarkKind {
     match mark {
-        timeline::Mark::Command { .. } => MarkKind::You,
-        timeline::Mark::Election => MarkKind::Election,
-        timeline::Mark::Fence => MarkKind::Fence,
-        timeline::Mark::Back => MarkKind::IsrGrows,
-        timeline::Mark::Less => MarkKind::IsrShrinks,
-        timeline::Mark::Record { lost: true, .. } | timeline::Mark::Record { failed: true, .. } => MarkKind::Lost,
-        timeline::Mark::Record { acknowledged: true, .. } => MarkKind::Acknowledged,
-        timeline::Mark::Record { .. } => MarkKind::Pending,
+        timeline::TimelineMark::Command { .. } => MarkKind::UserCommand,
+        timeline::TimelineMark::Election => MarkKind::Election,
+        timeline::TimelineMark::Fence => MarkKind::Fence,
+        timeline::TimelineMark::Recovered => MarkKind::IsrGrows,
+        timeline::TimelineMark::Degraded => MarkKind::IsrShrinks,
+        timeline::TimelineMark::Record { lost: true, .. } | timeline::TimelineMark::Record { failed: true, .. } => MarkKind::Lost,
+        timeline::TimelineMark::Record { acknowledged: true, .. } => MarkKind::Acknowledged,
+        timeline::TimelineMark::Record { .. } => MarkKind::Pending,
     }
 }
 
-fn is_of_cluster(placed: &PlacedMark) -> bool {
-    !matches!(placed.mark, timeline::Mark::Command { .. } | timeline::Mark::Record { .. })
+fn is_cluster_mark(placed: &PlacedMark) -> bool {
+    !matches!(placed.mark, timeline::TimelineMark::Command { .. } | timeline::TimelineMark::Record { .. })
 }
 
 fn first_two_words(line: &str) -> &str {
     line.match_indices(' ').nth(1).map_or(line, |(end, _)| &line[..end])
 }
 
-fn gaps(lang: Lang, timeline: &Timeline, track: &Track, flags: &[(X, X)]) -> Vec<Interval> {
-    let gap = |gap: &timeline::Interval| {
+fn gaps(lang: Lang, timeline: &TimelineLayout, track: &Track, flags: &[(X, X)]) -> Vec<Interval> {
+    let gap = |gap: &timeline::TimelineSpan| {
         let (from, to) = gap.x;
         let words = span(lang, gap.at.1 - gap.at.0);
-        let (middle, half) = ((from + to) / 2, track.words(&words, 6, 8) / 2);
+        let (middle, half) = ((from + to) / 2, track.text_width(&words, 6, 8) / 2);
         let is_free = 2 * half <= to - from + track.pixels(8)
             && flags.iter().all(|(start, end)| *end < middle.saturating_sub(half) || *start > middle + half);
         Interval { from, to, label: if is_free { words.into() } else { Rc::default() } }
@@ -183,25 +183,25 @@ fn gaps(lang: Lang, timeline: &Timeline, track: &Track, flags: &[(X, X)]) -> Vec
     timeline.gaps.iter().map(gap).collect()
 }
 
-fn groups(lang: Lang, timeline: &Timeline, track: &Track) -> Vec<Interval> {
-    let group = |(name, interval): &(Rc<str>, timeline::Interval)| {
+fn groups(lang: Lang, timeline: &TimelineLayout, track: &Track) -> Vec<Interval> {
+    let group = |(name, interval): &(Rc<str>, timeline::TimelineSpan)| {
         let (from, to) = interval.x;
         let words = format!("{} {name}", Word::Group.of(lang));
-        let end = to + track.words(&words, 6, 16);
-        let is_free = !timeline.marks.iter().any(|mark| is_of_cluster(mark) && mark.x + 60 > to && mark.x < end)
+        let end = to + track.text_width(&words, 6, 16);
+        let is_free = !timeline.marks.iter().any(|mark| is_cluster_mark(mark) && mark.x + 60 > to && mark.x < end)
             && !timeline.rebalances.iter().any(|(_, other)| other.x.0 > to && other.x.0 < end);
         Interval { from, to, label: if is_free { words.into() } else { Rc::default() } }
     };
     timeline.rebalances.iter().map(group).collect()
 }
 
-fn ticks(timeline: &Timeline, track: &Track) -> Vec<(X, Rc<str>)> {
+fn ticks(timeline: &TimelineLayout, track: &Track) -> Vec<(X, Rc<str>)> {
     let mut ticks = Vec::new();
     let mut free_from = 0;
     for (x, at) in &timeline.ticks {
         let words: Rc<str> = clock_short(at - EPOCH).into();
         if *x >= free_from {
-            free_from = x + track.words(&words, 6, 12);
+            free_from = x + track.text_width(&words, 6, 12);
             ticks.push((*x, words));
         }
     }

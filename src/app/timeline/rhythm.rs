@@ -2,47 +2,47 @@
 
 use super::lanes::percent;
 use super::read::{Interval, X};
-use kafka_playground::scene::measure::{Face, width};
-use kafka_playground::scene::timeline::{Axis, WIDTH};
+use kafka_playground::scene::measure::{FontFace, width};
+use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
 use kafka_playground::text::Lang;
 use kafka_playground::text::promise::stall;
-use kafka_playground::world::account::{Lane, Report, Wait};
+use kafka_playground::world::account::{AccountReport, ActivityTimeline, ClientWait};
 use yew::prelude::*;
 
 /// The font size of the labels in the bars.
-const FONT: f64 = 11.0;
+const FONT_SIZE_PX: f64 = 11.0;
 
 #[derive(Clone, Debug, PartialEq)]
-struct Beats {
+struct ActivityLane {
     beats: Vec<X>,
     stalls: Vec<Interval>,
 }
 
 /// The lanes of acks and of reads.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Rhythm([Beats; 2]);
+pub(crate) struct Rhythm([ActivityLane; 2]);
 
 /// `track` is the timeline's width in CSS pixels.
-pub(crate) fn read(lang: Lang, report: &Report, axis: &Axis, track: u32) -> Rhythm {
-    let beats = |lane: &Lane, is_ack: bool| {
-        let mut beats: Vec<X> = lane.beats.iter().map(|at| axis.x(*at)).collect();
+pub(crate) fn read(lang: Lang, report: &AccountReport, axis: &TimeAxis, track: u32) -> Rhythm {
+    let beats = |lane: &ActivityTimeline, is_ack: bool| {
+        let mut beats: Vec<X> = lane.event_times.iter().map(|at| axis.x(*at)).collect();
         // Drop marks that are less than 5 pixels after the previous one.
         let apart = 5 * WIDTH / track.max(1);
         beats.dedup_by(|next, before| *next < *before + apart);
-        let stall = |wait: &Wait| {
+        let stall = |wait: &ClientWait| {
             let (from, to) = (axis.x(wait.from), axis.x(wait.to));
             let words = stall(lang, wait, is_ack);
-            let has_room = f64::from((to - from) * track / WIDTH) >= width(&words, Face::Sans, FONT) + 10.0;
+            let has_room = f64::from((to - from) * track / WIDTH) >= width(&words, FontFace::Sans, FONT_SIZE_PX) + 10.0;
             Interval { from, to, label: if has_room { words.into() } else { "".into() } }
         };
-        Beats { beats, stalls: lane.stalls.iter().map(stall).collect() }
+        ActivityLane { beats, stalls: lane.stalls.iter().map(stall).collect() }
     };
     Rhythm([beats(&report.acks, true), beats(&report.reads, false)])
 }
 
 pub(super) fn lanes(Rhythm(lanes): &Rhythm) -> Html {
     // The two lanes replace the cluster lane and the records lane.
-    let lane = |(beats, y): (&Beats, u32)| {
+    let lane = |(beats, y): (&ActivityLane, u32)| {
         let beat = |x: &X| html! { <svg x={percent(*x)} overflow="visible"><rect class="mark-record" x="-1.5" y={y.to_string()} width="3" height="11" rx="1" /></svg> };
         let stall = |stall: &Interval| {
             html! {

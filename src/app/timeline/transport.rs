@@ -1,15 +1,15 @@
 //! The playback controls: play and step buttons, the clock, the speed and the reason for it, undo, and toggles for parts of the page.
 
-use crate::app::act::{Act, Setting, Time};
-use crate::app::ui::{Ui, aria, chosen, icon};
-use kafka_playground::lab::player::{REAL_TIME, Rate};
+use crate::app::act::{Act, Setting, TimeAct};
+use crate::app::ui::{Ui, aria, icon, selected_value};
+use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, speed};
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// The fixed speeds that the user can choose, in millionths of real time.
-const SPEEDS: [Rate; 8] = [1_000, 5_000, 20_000, 100_000, 500_000, 1_000_000, 10_000_000, 100_000_000];
+const SPEEDS: [PlaybackRate; 8] = [1_000, 5_000, 20_000, 100_000, 500_000, 1_000_000, 10_000_000, 100_000_000];
 
 /// Which parts of the page the user has expanded.
 #[derive(Clone, Copy, PartialEq)]
@@ -25,11 +25,11 @@ pub(crate) struct TransportProps {
     pub(crate) playing: bool,
     pub(crate) clock: Rc<str>,
     /// The speed that the user chose, or `None` if the director chooses it.
-    pub(crate) fixed: Option<Rate>,
+    pub(crate) fixed: Option<PlaybackRate>,
     /// Whether the playhead follows the server's cluster. `None` if there is no server.
     pub(crate) is_live: Option<bool>,
     /// The current speed.
-    pub(crate) speed: Rate,
+    pub(crate) speed: PlaybackRate,
     /// The reason for the current speed.
     pub(crate) why: Word,
     /// Whether the user has issued a command that will only take effect when playback resumes.
@@ -49,36 +49,36 @@ pub(crate) struct TransportProps {
 #[function_component]
 pub(crate) fn Transport(props: &TransportProps) -> Html {
     let TransportProps { ui, playing, clock, .. } = props;
-    let time = |name: &'static str, word: Word, time: Time| ui.icon_button(name, word, Act::Time(time));
+    let time = |name: &'static str, word: Word, time: TimeAct| ui.icon_button(name, word, Act::Time(time));
     let (name, play) = if *playing { ("pause", Word::Pause) } else { ("play", Word::Play) };
     let play = ui.say(play);
     html! {
         <div class="transport">
             <div class="transport-steps" role="group" aria-label={ui.say(Word::Transport)}>
-                { time("prev", Word::PrevMark, Time::PreviousMark) }
-                { time("stepb", Word::StepBack, Time::Steps(-1)) }
-                <button type="button" class="transport-play" aria-label={play} title={play} onclick={ui.act(Act::Time(Time::Toggle))}>
+                { time("prev", Word::PrevMark, TimeAct::PreviousMark) }
+                { time("stepb", Word::StepBack, TimeAct::Steps(-1)) }
+                <button type="button" class="transport-play" aria-label={play} title={play} onclick={ui.act(Act::Time(TimeAct::Toggle))}>
                     { icon(name) }
                 </button>
-                { time("stepf", Word::Step, Time::Steps(1)) }
-                { time("next", Word::NextMark, Time::NextMark) }
+                { time("stepf", Word::Step, TimeAct::Steps(1)) }
+                { time("next", Word::NextMark, TimeAct::NextMark) }
             </div>
             <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.say(Word::Clock)}>{ &**clock }</div>
             { pacing(props) }
             if props.has_asked {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(Time::Toggle))}>
+                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::Toggle))}>
                     { icon("play") }<span>{ ui.say(Word::PressPlay) }</span>
                 </button>
             } else if let Some(at) = props.difference {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(Time::At(at)))} title={ui.say(Word::NextDifference)}>
+                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::At(at)))} title={ui.say(Word::NextDifference)}>
                     { icon("next") }<span>{ ui.say(Word::NextDifference) }</span><kbd aria-hidden="true">{ "]" }</kbd>
                 </button>
             } else if props.in_past && props.is_live.is_none() {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(Time::Last))} title={ui.say(Word::BackToNow)}>
+                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::Last))} title={ui.say(Word::BackToNow)}>
                     { icon("next") }<span>{ ui.say(Word::Now) }</span><kbd aria-hidden="true">{ "End" }</kbd>
                 </button>
             } else if props.skips {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(Time::NextMark))} title={ui.say(Word::SkipAhead)}>
+                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::NextMark))} title={ui.say(Word::SkipAhead)}>
                     { icon("next") }<span>{ ui.say(Word::SkipAhead) }</span><kbd aria-hidden="true">{ "]" }</kbd>
                 </button>
             }
@@ -96,8 +96,8 @@ fn pacing(props: &TransportProps) -> Html {
         (false, true) => Word::InThePast,
         (false, false) => Word::Paused,
     };
-    let printed = |rate: Rate| speed(i64::try_from(rate).unwrap_or(i64::MAX), ui.lang);
-    let choice = |word: Word, is_on: bool, time: Time| {
+    let printed = |rate: PlaybackRate| speed(i64::try_from(rate).unwrap_or(i64::MAX), ui.lang);
+    let choice = |word: Word, is_on: bool, time: TimeAct| {
         html! {
             <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={ui.act(Act::Time(time))}>
                 { ui.say(word) }
@@ -108,18 +108,18 @@ fn pacing(props: &TransportProps) -> Html {
         <div class="pace">
             <div class={classes!("segmented", is_live.map(|_| "pace-live"))} role="group" aria-label={ui.say(Word::Pacing)}>
                 if let Some(is_live) = *is_live {
-                    { choice(Word::Live, is_live, Time::Last) }
-                    { choice(Word::Replay, !is_live, Time::Replay) }
+                    { choice(Word::Live, is_live, TimeAct::Last) }
+                    { choice(Word::Replay, !is_live, TimeAct::Replay) }
                 } else {
-                    { choice(Word::Director, fixed.is_none(), Time::Director) }
-                    { choice(Word::Fixed, fixed.is_some(), Time::Fixed(fixed.unwrap_or(REAL_TIME))) }
+                    { choice(Word::Director, fixed.is_none(), TimeAct::Director) }
+                    { choice(Word::Fixed, fixed.is_some(), TimeAct::Fixed(fixed.unwrap_or(REAL_TIME))) }
                 }
             </div>
             if let Some(fixed) = fixed.filter(|_| is_live.is_none()) {
                 <select
                     class="pace-speed num picker"
                     aria-label={ui.say(Word::Speed)}
-                    onchange={ui.act_of(|event| Some(Act::Time(Time::Fixed(chosen(&event)?.parse().ok()?))))}
+                    onchange={ui.act_of(|event| Some(Act::Time(TimeAct::Fixed(selected_value(&event)?.parse().ok()?))))}
                 >
                     for rate in SPEEDS {
                         <option value={rate.to_string()} selected={rate == fixed}>{ printed(rate) }</option>

@@ -1,11 +1,11 @@
 //! The timeline component: the run's events on the director's folded time axis, and a playhead that responds to dragging, clicks and keys.
 
-use super::beside::{Beside, NAMES};
+use super::beside::{LANE_NAMES, TwinLanes};
 use super::charts::{ChartsView, charts};
 use super::lanes::{Lanes, numbers, percent};
 use super::read::{TimelineView, X};
 use super::rhythm::Rhythm;
-use crate::app::act::{Act, Time};
+use crate::app::act::{Act, TimeAct};
 use crate::app::ui::{Ui, clock_at};
 use kafka_playground::scene::timeline::WIDTH;
 use kafka_playground::text::Word;
@@ -27,7 +27,7 @@ pub(crate) struct TimelineProps {
     pub(crate) rhythm: Option<Rc<Rhythm>>,
     /// If set, the records of two runs replace the brokers and records lanes.
     #[prop_or_default]
-    pub(crate) beside: Option<Rc<Beside>>,
+    pub(crate) beside: Option<Rc<TwinLanes>>,
     /// The position of each step of the causal chain that answers "Why?", and whether the step was a user command.
     pub(crate) why: Rc<Vec<(X, bool)>>,
     /// The position of the playhead.
@@ -47,14 +47,14 @@ pub(crate) enum TimelineMsg {
     /// The pointer is over the charts.
     Hover(PointerEvent),
     /// Moves the chart cursor. `None` returns it to the playhead.
-    Look(Option<X>),
+    SetChartCursor(Option<X>),
 }
 
 pub(crate) struct Timeline {
     track: NodeRef,
-    is_held: bool,
+    is_dragging: bool,
     /// The position at which the charts show their values. `None` means the playhead.
-    looks_at: Option<X>,
+    chart_cursor: Option<X>,
 }
 
 impl Component for Timeline {
@@ -62,26 +62,26 @@ impl Component for Timeline {
     type Properties = TimelineProps;
 
     fn create(_: &Context<Self>) -> Self {
-        Timeline { track: NodeRef::default(), is_held: false, looks_at: None }
+        Timeline { track: NodeRef::default(), is_dragging: false, chart_cursor: None }
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: TimelineMsg) -> bool {
         match msg {
             TimelineMsg::Down(event) => {
-                self.is_held = true;
+                self.is_dragging = true;
                 if let Some(track) = self.track.cast::<Element>() {
                     let _ = track.set_pointer_capture(event.pointer_id());
                 }
                 self.scrub(ctx, &event);
             }
-            TimelineMsg::Move(event) if self.is_held => self.scrub(ctx, &event),
+            TimelineMsg::Move(event) if self.is_dragging => self.scrub(ctx, &event),
             TimelineMsg::Move(_) => {}
-            TimelineMsg::Up => self.is_held = false,
+            TimelineMsg::Up => self.is_dragging = false,
             TimelineMsg::Hover(event) => {
-                let lived = ctx.props().view.lived;
-                return self.refresh(self.x(&event).filter(|x| *x > 0 && *x <= lived));
+                let lived = ctx.props().view.simulated_until;
+                return self.set_chart_cursor(self.x(&event).filter(|x| *x > 0 && *x <= lived));
             }
-            TimelineMsg::Look(x) => return self.refresh(x),
+            TimelineMsg::SetChartCursor(x) => return self.set_chart_cursor(x),
         }
         false
     }
@@ -89,7 +89,7 @@ impl Component for Timeline {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let TimelineProps { ui, view, charts, acts, records, rhythm, beside, why, .. } = ctx.props();
         let (cluster, records) = if rhythm.is_some() { (Word::LaneAcks, Word::LaneReads) } else { (Word::LaneCluster, *records) };
-        let (brokers, records) = if beside.is_some() { NAMES.into() } else { (Word::LaneBrokers, records) };
+        let (brokers, records) = if beside.is_some() { LANE_NAMES.into() } else { (Word::LaneBrokers, records) };
         let link = ctx.link();
         html! {
             <>
@@ -131,19 +131,19 @@ impl Timeline {
 
     fn scrub(&self, ctx: &Context<Self>, event: &PointerEvent) {
         if let Some(x) = self.x(event) {
-            ctx.props().ui.on.emit(Act::Time(Time::Scrub(x)));
+            ctx.props().ui.on.emit(Act::Time(TimeAct::Scrub(x)));
         }
     }
 
     /// Returns true if the cursor moved.
-    fn refresh(&mut self, x: Option<X>) -> bool {
-        std::mem::replace(&mut self.looks_at, x) != x
+    fn set_chart_cursor(&mut self, x: Option<X>) -> bool {
+        std::mem::replace(&mut self.chart_cursor, x) != x
     }
 
     /// Renders the charts, with a cursor line that follows the pointer or the arrow keys.
     fn charts(&self, ctx: &Context<Self>) -> Html {
         let TimelineProps { ui, view, charts: shown, head, .. } = ctx.props();
-        let (link, looks_at, lived) = (ctx.link(), self.looks_at, view.lived);
+        let (link, looks_at, lived) = (ctx.link(), self.chart_cursor, view.simulated_until);
         let x = looks_at.unwrap_or(*head);
         let time = clock_at(shown.axis.at(x));
         let onkeydown = link.batch_callback(move |event: KeyboardEvent| {
@@ -156,7 +156,7 @@ impl Timeline {
             };
             event.prevent_default();
             event.stop_propagation();
-            Some(TimelineMsg::Look(next))
+            Some(TimelineMsg::SetChartCursor(next))
         });
         let label = shown.charts.first().filter(|chart| chart.rows > 1).map_or(ui.say(Word::Metrics).into(), |chart| chart.name.clone());
         let flag = |x: X| {
@@ -181,7 +181,7 @@ impl Timeline {
                 aria-valuetext={time.clone()}
                 {onkeydown}
                 onpointermove={link.callback(TimelineMsg::Hover)}
-                onpointerleave={link.callback(|_| TimelineMsg::Look(None))}
+                onpointerleave={link.callback(|_| TimelineMsg::SetChartCursor(None))}
             >
                 { charts(shown, *head, lived, looks_at) }
                 { looks_at.map(flag) }
@@ -195,8 +195,8 @@ fn playhead(props: &TimelineProps) -> Html {
     let TimelineProps { ui, view, head, clock, live, .. } = props;
     html! {
         <svg class="timeline-heads" width="100%" height="100%">
-            if view.lived > *head {
-                <rect class="timeline-future" x={percent(*head)} y="16" width={percent(view.lived - head)} height="72" />
+            if view.simulated_until > *head {
+                <rect class="timeline-future" x={percent(*head)} y="16" width={percent(view.simulated_until - head)} height="72" />
             }
             if let Some(live) = live {
                 { live_mark(ui, view, live) }
@@ -210,10 +210,10 @@ fn playhead(props: &TimelineProps) -> Html {
                 role="slider"
                 aria-label={ui.say(Word::Playhead)}
                 aria-valuemin="0"
-                aria-valuemax={view.lived.max(*head).to_string()}
+                aria-valuemax={view.simulated_until.max(*head).to_string()}
                 aria-valuenow={head.to_string()}
                 aria-valuetext={clock.clone()}
-                onkeydown={ui.act_of(walk)}
+                onkeydown={ui.act_of(playhead_key_act)}
             >
                 <path class="playhead-line" d="M0 8V92" />
                 <rect class="hit-area" x="-12" y="-6" width="24" height="24" rx="4" />
@@ -227,10 +227,10 @@ fn playhead(props: &TimelineProps) -> Html {
 fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
     let words = format!("{} {clock}", ui.say(Word::LiveAt));
     let width = 24 + 7 * words.chars().count() as u32;
-    let has_room = (WIDTH - view.lived) * view.track / WIDTH > width;
+    let has_room = (WIDTH - view.simulated_until) * view.track / WIDTH > width;
     let x = if has_room { 4 } else { -4 - width as i32 };
     html! {
-        <svg class="timeline-live" x={percent(view.lived)} overflow="visible">
+        <svg class="timeline-live" x={percent(view.simulated_until)} overflow="visible">
             <path d="M0 8V92" />
             <rect x={x.to_string()} y="18" width={width.to_string()} height="18" rx="4" />
             <circle cx={(x + 10).to_string()} cy="27" r="3" />
@@ -240,14 +240,14 @@ fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
 }
 
 /// Maps a key press to a playhead movement.
-fn walk(event: KeyboardEvent) -> Option<Act> {
+fn playhead_key_act(event: KeyboardEvent) -> Option<Act> {
     let time = match event.key().as_str() {
-        "ArrowLeft" | "ArrowDown" => Time::Steps(-1),
-        "ArrowRight" | "ArrowUp" => Time::Steps(1),
-        "PageDown" => Time::Steps(-100),
-        "PageUp" => Time::Steps(100),
-        "Home" => Time::First,
-        "End" => Time::Last,
+        "ArrowLeft" | "ArrowDown" => TimeAct::Steps(-1),
+        "ArrowRight" | "ArrowUp" => TimeAct::Steps(1),
+        "PageDown" => TimeAct::Steps(-100),
+        "PageUp" => TimeAct::Steps(100),
+        "Home" => TimeAct::First,
+        "End" => TimeAct::Last,
         _ => return None,
     };
     event.prevent_default();

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 /// Moves the focus to the nearest element with `data-roam` in the direction of the arrow key. Only one such element needs to be in the tab
 /// order.
-pub(crate) fn roam(event: KeyboardEvent) {
+pub(crate) fn move_focus_by_arrow_key(event: KeyboardEvent) {
     let Some(here) = event.target_dyn_into::<Element>().and_then(|target| target.closest("[data-roam]").ok().flatten()) else { return };
     let way = match event.key().as_str() {
         "ArrowLeft" => (-1.0, 0.0),
@@ -41,7 +41,7 @@ fn nearest(all: &Element, here: &Element, (right, down): (f64, f64)) -> Option<E
 
 /// Whether the key activates the focused shape; if so, its default action is prevented. W (why) counts, because selecting an item shows its
 /// explanation.
-pub(crate) fn presses(event: &KeyboardEvent) -> bool {
+pub(crate) fn is_activation_key(event: &KeyboardEvent) -> bool {
     let presses = matches!(event.key().as_str(), "Enter" | " " | "w" | "W");
     if presses {
         event.prevent_default();

@@ -53,11 +53,11 @@ impl Component for Gloss {
         match msg {
             // Keep the card open while the pointer is over it, so that it can be read with a screen magnifier.
             GlossMsg::Over(element) if before.is_some() && element.closest(".gloss").ok().flatten().is_some() => {}
-            GlossMsg::Over(element) => self.shown = explained(&element),
+            GlossMsg::Over(element) => self.shown = term_at(&element),
             // A tap is followed by a focus event, which must not hide the card.
             GlossMsg::Focus(element) => {
                 if element.has_attribute("data-term") {
-                    self.shown = explained(&element);
+                    self.shown = term_at(&element);
                 }
             }
             GlossMsg::Hide => self.shown = None,
@@ -92,7 +92,7 @@ impl Component for Gloss {
 }
 
 /// The term of an element or of its closest ancestor that has one, and the bounds of that word.
-fn explained(element: &Element) -> Option<(Term, DomRect)> {
+fn term_at(element: &Element) -> Option<(Term, DomRect)> {
     let word = element.closest("[data-term]").ok().flatten()?;
     let term = Term::ALL.get(word.get_attribute("data-term")?.parse::<usize>().ok()?)?;
     Some((*term, word.get_bounding_client_rect()))

@@ -10,7 +10,7 @@ pub(crate) mod still;
 use crate::app::act::{Act, RailPage, Selected};
 use kafka_playground::scene::path::n;
 use kafka_playground::sim::{EPOCH, Micros};
-use kafka_playground::text::{Kind, Lang, Rich, Term, Word, clock};
+use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, clock};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{FormData, HtmlElement, HtmlFormElement, HtmlInputElement, HtmlSelectElement};
@@ -68,11 +68,11 @@ impl Ui {
     }
 
     /// A submit handler that maps the form's fields to an optional [`Act`] and emits it.
-    pub(crate) fn submit(&self, make: impl Fn(&Fields) -> Option<Act> + 'static) -> Callback<SubmitEvent> {
+    pub(crate) fn submit(&self, make: impl Fn(&FormFields) -> Option<Act> + 'static) -> Callback<SubmitEvent> {
         self.act_of(move |event: SubmitEvent| {
             event.prevent_default();
             let form = event.target()?.dyn_into::<HtmlFormElement>().ok()?;
-            make(&Fields::of(form)?)
+            make(&FormFields::of(form)?)
         })
     }
 
@@ -125,24 +125,24 @@ pub(crate) fn icon(name: &'static str) -> Html {
 
 /// Renders rich text, with names in bold and code in monospace.
 pub(crate) fn rich(sentence: &Rich) -> Html {
-    set(sentence, |text| html! { text })
+    render_pieces(sentence, |text| html! { text })
 }
 
 /// Like [`rich`], but Kafka terms get tooltips. Do not use it inside a button or link, which cannot contain focusable elements.
 pub(crate) fn explained(sentence: &Rich) -> Html {
-    set(sentence, words)
+    render_pieces(sentence, with_term_tooltips)
 }
 
-fn set(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
-    let piece = |piece: &kafka_playground::text::Piece| {
+fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
+    let piece = |piece: &kafka_playground::text::RichPiece| {
         let text = &*piece.text;
         let set = match piece.kind {
-            Kind::Plain => plain(text),
-            Kind::Name | Kind::Strong => html! { <b>{ text }</b> },
-            Kind::Code => html! { <code>{ text }</code> },
+            PieceStyle::Plain => plain(text),
+            PieceStyle::Name | PieceStyle::Strong => html! { <b>{ text }</b> },
+            PieceStyle::Code => html! { <code>{ text }</code> },
         };
         match piece.kind {
-            Kind::Plain | Kind::Code | Kind::Strong if piece.tail.is_empty() => set,
+            PieceStyle::Plain | PieceStyle::Code | PieceStyle::Strong if piece.tail.is_empty() => set,
             _ => html! { <span class="nowrap">{ set }{ &piece.tail }</span> },
         }
     };
@@ -160,9 +160,9 @@ pub(crate) fn badge(number: usize, x: f64, y: f64, is_last: bool) -> Html {
 }
 
 /// Renders plain text with a tooltip on each Kafka term.
-fn words(text: &str) -> Html {
+fn with_term_tooltips(text: &str) -> Html {
     let piece = |(piece, found): (&str, Option<Term>)| found.map_or_else(|| html! { piece }, |found| term(found, piece));
-    Term::marked(text).into_iter().map(piece).collect()
+    Term::split_marked(text).into_iter().map(piece).collect()
 }
 
 /// The value of the `data-term` attribute, by which the `gloss` module finds the term to explain.
@@ -186,14 +186,14 @@ pub(crate) fn pair(name: &'static str, value: Html) -> Html {
 }
 
 /// The values of a form's fields.
-pub(crate) struct Fields {
+pub(crate) struct FormFields {
     data: FormData,
     form: HtmlFormElement,
 }
 
-impl Fields {
-    pub(crate) fn of(form: HtmlFormElement) -> Option<Fields> {
-        Some(Fields { data: FormData::new_with_form(&form).ok()?, form })
+impl FormFields {
+    pub(crate) fn of(form: HtmlFormElement) -> Option<FormFields> {
+        Some(FormFields { data: FormData::new_with_form(&form).ok()?, form })
     }
 
     /// Resets every field to its default value.
@@ -207,7 +207,7 @@ impl Fields {
     }
 
     /// A field's trimmed text, or `None` if it is empty.
-    pub(crate) fn given(&self, name: &str) -> Option<Rc<str>> {
+    pub(crate) fn non_empty(&self, name: &str) -> Option<Rc<str>> {
         Some(self.text(name)).filter(|text| !text.is_empty()).map(Rc::from)
     }
 
@@ -256,7 +256,7 @@ pub(crate) fn choice_field(name: &'static str, label: &'static str, options: imp
 }
 
 /// The value of the `<select>` that fired the event.
-pub(crate) fn chosen(event: &Event) -> Option<String> {
+pub(crate) fn selected_value(event: &Event) -> Option<String> {
     event.target()?.dyn_into::<HtmlSelectElement>().ok().map(|select| select.value())
 }
 
@@ -273,7 +273,7 @@ pub(crate) fn focus(place: &NodeRef) {
 }
 
 /// Focuses an element only if nothing else has focus, as happens when the focused element was removed.
-pub(crate) fn focus_unless_held(place: &NodeRef) {
+pub(crate) fn focus_if_lost(place: &NodeRef) {
     let document = web_sys::window().and_then(|window| window.document());
     let holder = document.and_then(|document| document.active_element());
     if holder.is_none_or(|holder| holder.tag_name() == "BODY") {

@@ -1,6 +1,6 @@
 //! The notice bar above the scene: the result of opening a shared link, or a description of a simulated incident.
 
-use crate::app::act::{Act, Time};
+use crate::app::act::{Act, TimeAct};
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::incident::simulate::Simulation;
 use kafka_playground::lab::link::LinkError;
@@ -49,7 +49,7 @@ pub(crate) fn NoticeBar(NoticeProps { ui, notice, headline }: &NoticeProps) -> H
             { icon(if is_bad { "x" } else { "flag" }) }
             <p class="grow">{ text }</p>
             if matches!(notice, Notice::Shared { .. }) {
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Time(Time::Toggle))}>
+                <button type="button" class="button is-primary" onclick={ui.act(Act::Time(TimeAct::Toggle))}>
                     { icon("play") }{ ui.say(Word::Play) }
                 </button>
             }

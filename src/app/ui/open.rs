@@ -6,7 +6,7 @@ use crate::app::browser::{storage, window_width};
 use web_sys::Element;
 use yew::NodeRef;
 
-pub(crate) struct Open {
+pub(crate) struct OpenPanels {
     pub(crate) main: MainView,
     pub(crate) page: RailPage,
     pub(crate) tab: Tab,
@@ -21,11 +21,11 @@ pub(crate) struct Open {
     pub(crate) scrolls: [NodeRef; 2],
 }
 
-impl Open {
+impl OpenPanels {
     /// The state when the page loads.
-    pub(crate) fn first() -> Open {
+    pub(crate) fn initial() -> OpenPanels {
         let has_events = storage::is_on("events", false);
-        Open {
+        OpenPanels {
             main: MainView::Cluster,
             page: RailPage::None,
             tab: if has_events { Tab::Facts } else { Tab::Selected },
@@ -38,7 +38,7 @@ impl Open {
     }
 
     /// Shows a page of the rail.
-    pub(crate) fn page(&mut self, page: RailPage) {
+    pub(crate) fn show_page(&mut self, page: RailPage) {
         self.page = page;
         if page == RailPage::None {
             self.sheet = Sheet::Peek;
@@ -64,19 +64,19 @@ impl Open {
     /// Expands or collapses the event list and the console.
     pub(crate) fn show_events(&mut self, is_on: bool) {
         if is_on {
-            return self.tab(Tab::Facts);
+            return self.show_tab(Tab::Facts);
         }
-        self.has_events = storage::switch("events", false);
-        self.page(self.page);
+        self.has_events = storage::set_flag("events", false);
+        self.show_page(self.page);
     }
 
     /// Shows a tab of the sheet.
-    pub(crate) fn tab(&mut self, tab: Tab) {
+    pub(crate) fn show_tab(&mut self, tab: Tab) {
         if tab == Tab::Selected && self.page == RailPage::None {
             self.page = RailPage::Reading;
         }
         if matches!(tab, Tab::Facts | Tab::Console) {
-            self.has_events = storage::switch("events", true);
+            self.has_events = storage::set_flag("events", true);
         }
         self.tab = tab;
         self.has_send_form |= tab == Tab::Send;
@@ -85,14 +85,14 @@ impl Open {
 
     /// Switches to the summary of how an ongoing failure affects the clients, if the rail is already open. A sheet would hide the scene, so
     /// it is not expanded and only its tab changes.
-    pub(crate) fn sum_up(&mut self) {
+    pub(crate) fn auto_show_summary(&mut self) {
         if matches!(self.page, RailPage::Reading | RailPage::None) && !self.is_folded() && !self.has_closed_summary {
             self.page = RailPage::Summary;
         }
     }
 
     /// Scrolls the rail to the top, for the content that it shows next.
-    pub(crate) fn show_from_top(&self) {
+    pub(crate) fn scroll_to_top(&self) {
         self.scrolls.iter().filter_map(|part| part.cast::<Element>()).for_each(|part| part.set_scroll_top(0));
     }
 }

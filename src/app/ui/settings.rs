@@ -1,7 +1,7 @@
 //! The user's display settings, which are saved in browser storage.
 
 use crate::app::act::Setting;
-use crate::app::browser::{parameter, prefers, storage};
+use crate::app::browser::{matches_media, query_parameter, storage};
 use kafka_playground::text::Lang;
 
 pub(crate) struct Settings {
@@ -13,16 +13,16 @@ pub(crate) struct Settings {
     pub(crate) has_background: bool,
     pub(crate) has_single_keys: bool,
     /// Whether the user prefers reduced motion.
-    pub(crate) is_still: bool,
+    pub(crate) prefers_reduced_motion: bool,
     /// Whether the page is embedded in an iframe (the `?embed` parameter).
     pub(crate) is_embedded: bool,
 }
 
 impl Settings {
-    pub(crate) fn remembered() -> Settings {
-        let is_embedded = parameter("embed").is_some();
+    pub(crate) fn load() -> Settings {
+        let is_embedded = query_parameter("embed").is_some();
         // Links from the front page carry the language in which it was read.
-        let linked = parameter("lang");
+        let linked = query_parameter("lang");
         if let Some(tag) = linked.as_ref().filter(|_| !is_embedded) {
             _ = storage::set("lang", Lang::from_tag(tag).tag());
         }
@@ -35,7 +35,7 @@ impl Settings {
             has_timeline: is_embedded || storage::is_on("timeline", false),
             has_background: true,
             has_single_keys: storage::is_on("keys", true),
-            is_still: prefers("(prefers-reduced-motion: reduce)"),
+            prefers_reduced_motion: matches_media("(prefers-reduced-motion: reduce)"),
             is_embedded,
         }
     }
@@ -47,14 +47,14 @@ impl Settings {
                 _ = storage::set("lang", lang.tag());
             }
             Setting::Theme => {
-                let is_dark = !self.is_dark.unwrap_or_else(|| prefers("(prefers-color-scheme: dark)"));
+                let is_dark = !self.is_dark.unwrap_or_else(|| matches_media("(prefers-color-scheme: dark)"));
                 self.is_dark = Some(is_dark);
                 _ = storage::set("theme", theme(is_dark));
             }
             Setting::Background(is_shown) => self.has_background = is_shown,
-            Setting::SingleKeys(is_on) => self.has_single_keys = storage::switch("keys", is_on),
-            Setting::Details(is_on) => self.has_details = storage::switch("details", is_on),
-            Setting::Timeline(is_on) => self.has_timeline = storage::switch("timeline", is_on),
+            Setting::SingleKeys(is_on) => self.has_single_keys = storage::set_flag("keys", is_on),
+            Setting::Details(is_on) => self.has_details = storage::set_flag("details", is_on),
+            Setting::Timeline(is_on) => self.has_timeline = storage::set_flag("timeline", is_on),
             // `OpenPanels` stores this setting, because the rail's tabs also change it.
             Setting::Events(_) => {}
         }

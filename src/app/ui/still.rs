@@ -7,7 +7,7 @@ use yew::prelude::*;
 /// Returns the value to render at `place`. This is `newest`, except while `is_used` holds for the element: then the previous value is kept,
 /// unless it is outdated.
 #[hook]
-pub(crate) fn use_still<T: Clone + 'static>(
+pub(crate) fn use_frozen<T: Clone + 'static>(
     place: &NodeRef,
     newest: &T,
     is_used: fn(&Element) -> bool,
@@ -38,6 +38,6 @@ pub(crate) fn use_still<T: Clone + 'static>(
 }
 
 /// Whether an element or one of its descendants matches one of the selectors.
-pub(crate) fn has(place: &Element, selectors: &str) -> bool {
+pub(crate) fn matches_or_contains(place: &Element, selectors: &str) -> bool {
     place.matches(selectors).unwrap_or(false) || place.query_selector(selectors).is_ok_and(|found| found.is_some())
 }

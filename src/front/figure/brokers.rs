@@ -1,26 +1,26 @@
 //! Draws the cluster of a figure: partitions, brokers with their logs, cut links and the controller.
 
-use super::layout::{Layout, Rect};
+use super::layout::{FigureLayout, Rect};
 use super::shapes::{circle, cross, path, record, rect, text};
 use kafka_playground::scene::path::{Path, Point, n};
-use kafka_playground::scene::view::{BrokerState, BrokerView, CellView, PartitionView, ReplicaView};
-use kafka_playground::story::Detail;
-use kafka_playground::story::picture::Picture;
-use kafka_playground::text::story::{self, Label};
+use kafka_playground::scene::view::{BrokerStatus, BrokerView, CellView, PartitionView, ReplicaView};
+use kafka_playground::story::FigureDetail;
+use kafka_playground::story::picture::FigureView;
+use kafka_playground::text::story::{self, StoryLabel};
 use kafka_playground::text::{Lang, list};
 use yew::prelude::*;
 
 /// The duration of a full ring in the controller's countdown: the default `broker.session.timeout.ms`.
 const RING_SECONDS: i64 = 9;
 
-pub(super) fn lanes(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+pub(super) fn lanes(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     let Some(topic) = picture.cluster.topics.first().filter(|_| layout.has_lanes()) else { return Html::default() };
     let lane = |number: i32| {
         let (area, is_lit) = (layout.lane(number), picture.lane == Some(number));
         html! {
             <g class={classes!("lane", is_lit.then_some("is-lit"))} data-lane={is_lit.then(|| number.to_string())}>
-                { rect("body", area, layout.fold(10.0, 7.0)) }
-                { text("centered", area.center().x, area.y + layout.fold(20.0, 12.0), layout.fold(15.0, 12.0), story::partition(lang, number)) }
+                { rect("body", area, layout.pick(10.0, 7.0)) }
+                { text("centered", area.center().x, area.y + layout.pick(20.0, 12.0), layout.pick(15.0, 12.0), story::partition(lang, number)) }
             </g>
         }
     };
@@ -29,7 +29,7 @@ pub(super) fn lanes(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
     html! {
         <g aria-hidden="true">
             if !layout.is_narrow {
-                { text("pale centered", middle, 6.0, 15.0, named(Label::Topic.of(lang), &topic.name)) }
+                { text("pale centered", middle, 6.0, 15.0, named(StoryLabel::Topic.of(lang), &topic.name)) }
                 { path("bracket", format!("M{} 14v-8H{}m{} 0H{}v8", n(left), n(middle - gap), n(2.0 * gap), n(right))) }
             }
             { for (0..layout.partitions as i32).map(lane) }
@@ -42,20 +42,20 @@ pub(super) fn named(noun: &str, name: &str) -> Html {
     html! { <>{ format!("{noun} ") }<tspan class="name">{ name }</tspan></> }
 }
 
-pub(super) fn broker_name(picture: &Picture, id: i32, lang: Lang) -> String {
-    if picture.cluster.brokers.len() == 1 { Label::Broker.of(lang).to_owned() } else { story::broker(lang, id) }
+pub(super) fn broker_name(picture: &FigureView, id: i32, lang: Lang) -> String {
+    if picture.cluster.brokers.len() == 1 { StoryLabel::Broker.of(lang).to_owned() } else { story::broker(lang, id) }
 }
 
-pub(super) fn broker(layout: &Layout, picture: &Picture, broker: &BrokerView, lang: Lang) -> Html {
-    let (row, wire, radius) = (layout.row(broker.id), layout.wire(broker.id), layout.fold(12.0, 10.0));
-    let is_off = broker.state == BrokerState::Down;
+pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &BrokerView, lang: Lang) -> Html {
+    let (row, wire, radius) = (layout.row(broker.id), layout.wire_y(broker.id), layout.pick(12.0, 10.0));
+    let is_off = broker.state == BrokerStatus::Down;
     let name = broker_name(picture, broker.id, lang);
     let state = match broker.state {
-        BrokerState::Down => Some(("state is-off", Label::Off)),
-        BrokerState::Starting => Some(("state", Label::Starting)),
+        BrokerStatus::Down => Some(("state is-off", StoryLabel::Off)),
+        BrokerStatus::Starting => Some(("state", StoryLabel::Starting)),
         _ => None,
     };
-    let (name_x, name_y) = (row.x + layout.fold(28.0, 12.0), row.y + layout.fold(41.0, 16.0));
+    let (name_x, name_y) = (row.x + layout.pick(28.0, 12.0), row.y + layout.pick(41.0, 16.0));
     let state_text = state.map(|(class, label)| match (layout.is_narrow, layout.has_switches) {
         (false, true) => text(class, name_x + 57.0, name_y + 36.0, 14.0, label.of(lang)),
         (false, false) => text(class, name_x, name_y + 28.0, 15.0, label.of(lang)),
@@ -68,8 +68,8 @@ pub(super) fn broker(layout: &Layout, picture: &Picture, broker: &BrokerView, la
     let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.of(lang)));
     let description = std::iter::once(heading).chain(described).collect::<Vec<_>>().join(". ");
     let lit = picture.lane.filter(|_| layout.has_lanes() && !is_off).map(|lane| {
-        let (lane, top) = (layout.lane(lane), layout.fold(row.y - 1.0, wire));
-        rect("lit", Rect::new(lane.x, top, lane.width, row.bottom() - top + layout.fold(1.0, -3.0)), 0.0)
+        let (lane, top) = (layout.lane(lane), layout.pick(row.y - 1.0, wire));
+        rect("lit", Rect::new(lane.x, top, lane.width, row.bottom() - top + layout.pick(1.0, -3.0)), 0.0)
     });
     html! {
         <g class={classes!("broker", is_off.then_some("is-off"))} role="img" aria-label={description}>
@@ -82,7 +82,7 @@ pub(super) fn broker(layout: &Layout, picture: &Picture, broker: &BrokerView, la
             }
             { circle("port", Point::new(row.x, wire), 3.3) }
             if !layout.consumers.is_empty() { { circle("port", Point::new(row.right(), wire), 3.3) } }
-            { text("name", name_x, name_y, layout.fold(lang.pick(18.0, 17.0), 14.0), name) }
+            { text("name", name_x, name_y, layout.pick(lang.pick(18.0, 17.0), 14.0), name) }
             { for state_text }
             { for logs.iter().map(|(partition, log)| replica(layout, picture, broker, partition, log, lang)) }
         </g>
@@ -90,32 +90,39 @@ pub(super) fn broker(layout: &Layout, picture: &Picture, broker: &BrokerView, la
 }
 
 /// The role that the controller has given a replica. A fenced broker has none.
-fn role(layout: &Layout, broker: &BrokerView, partition: &PartitionView) -> Option<Label> {
-    let role = if partition.leader == Some(broker.id) { Label::Leader } else { Label::Follower };
+fn role(layout: &FigureLayout, broker: &BrokerView, partition: &PartitionView) -> Option<StoryLabel> {
+    let role = if partition.leader == Some(broker.id) { StoryLabel::Leader } else { StoryLabel::Follower };
     (layout.has_roles && !broker.fenced).then_some(role)
 }
 
 /// Describes a replica for screen readers.
-fn describe(layout: &Layout, partition: &PartitionView, log: &ReplicaView, role: Option<Label>, lang: Lang) -> String {
+fn describe(layout: &FigureLayout, partition: &PartitionView, log: &ReplicaView, role: Option<StoryLabel>, lang: Lang) -> String {
     let cell = |cell: &CellView| {
-        let key = cell.key.as_deref().unwrap_or(Label::NoKey.of(lang));
+        let key = cell.key.as_deref().unwrap_or(StoryLabel::NoKey.of(lang));
         match (cell.mark.is_some(), cell.pending) {
-            (true, _) => format!("{key} ({})", Label::Lost.of(lang)),
-            (_, true) => format!("{key} ({})", Label::Uncommitted.of(lang)),
+            (true, _) => format!("{key} ({})", StoryLabel::Lost.of(lang)),
+            (_, true) => format!("{key} ({})", StoryLabel::Uncommitted.of(lang)),
             _ => key.to_owned(),
         }
     };
-    let records = if log.cells.is_empty() { Label::Empty.of(lang).to_owned() } else { list(log.cells.iter().map(cell)) };
+    let records = if log.cells.is_empty() { StoryLabel::Empty.of(lang).to_owned() } else { list(log.cells.iter().map(cell)) };
     let name = layout.has_lanes().then(|| story::partition(lang, partition.partition.partition));
     let names: Vec<&str> = name.as_deref().into_iter().chain(role.map(|role| role.of(lang))).collect();
     if names.is_empty() { records } else { format!("{}: {records}", list(names)) }
 }
 
-fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &PartitionView, log: &ReplicaView, lang: Lang) -> Html {
+fn replica(
+    layout: &FigureLayout,
+    picture: &FigureView,
+    broker: &BrokerView,
+    partition: &PartitionView,
+    log: &ReplicaView,
+    lang: Lang,
+) -> Html {
     let number = partition.partition.partition;
-    let (area, role, is_off) = (layout.replica(broker.id, number), role(layout, broker, partition), broker.state == BrokerState::Down);
-    let leads = role == Some(Label::Leader) || !layout.has_roles;
-    let radius = if leads { 2.0 } else { layout.fold(8.0, 5.0) };
+    let (area, role, is_off) = (layout.replica(broker.id, number), role(layout, broker, partition), broker.state == BrokerStatus::Down);
+    let leads = role == Some(StoryLabel::Leader) || !layout.has_roles;
+    let radius = if leads { 2.0 } else { layout.pick(8.0, 5.0) };
     let window = layout.window(partition, log, 0);
     let cells = log.cells.iter().filter(|cell| cell.offset >= window.first).map(|cell| {
         let (place, is_keyed) = layout.cell(log, &window, cell.offset);
@@ -130,42 +137,42 @@ fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &
         html! {
             <>
                 { record(class, place, radius, &cell.key.clone().filter(|_| is_keyed)) }
-                if layout.draws(Detail::Offsets) {
-                    { text("pale centered", place.center().x, area.bottom() + layout.fold(14.0, 11.0), layout.fold(14.0, 12.0), cell.offset) }
+                if layout.draws(FigureDetail::Offsets) {
+                    { text("pale centered", place.center().x, area.bottom() + layout.pick(14.0, 11.0), layout.pick(14.0, 12.0), cell.offset) }
                 }
                 if cell.mark.is_some() && place.right() + 44.0 < area.right() {
-                    { text("state is-off", place.right() + 10.0, place.center().y, layout.fold(15.0, 12.0), Label::Lost.of(lang)) }
+                    { text("state is-off", place.right() + 10.0, place.center().y, layout.pick(15.0, 12.0), StoryLabel::Lost.of(lang)) }
                 }
             </>
         }
     });
     let has_free_places = !is_off && log.cells.iter().all(|cell| cell.mark.is_none());
-    let free = (layout.places_before(&window, log.end_offset)..layout.places() as i64).filter(|_| has_free_places);
+    let free = (layout.slots_before(&window, log.end_offset)..layout.slot_count() as i64).filter(|_| has_free_places);
     let bookmark = picture.cluster.consumers().flat_map(|consumer| &consumer.positions).find(|at| at.partition == partition.partition);
-    let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.draws(Detail::Bookmark) && leads).map(|next| {
+    let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.draws(FigureDetail::Bookmark) && leads).map(|next| {
         let place = layout.cell(log, &window, next).0;
         // A position before the visible records points at the marker for earlier records.
         let x = if next < window.first { area.x } else { place.center().x };
-        let top = area.bottom() + layout.fold(25.0, 19.0);
+        let top = area.bottom() + layout.pick(25.0, 19.0);
         html! {
             <g class="bookmark">
                 <path d={format!("M{}l6 8h-12z", Point::new(x, top))} />
-                { text("centered", x.max(area.x + 28.0), top + layout.fold(19.0, 17.0), layout.fold(14.0, 12.0), Label::Bookmark.of(lang)) }
+                { text("centered", x.max(area.x + 28.0), top + layout.pick(19.0, 17.0), layout.pick(14.0, 12.0), StoryLabel::Bookmark.of(lang)) }
             </g>
         }
     });
-    let band = Rect { height: layout.band(), ..area };
+    let band = Rect { height: layout.band_height(), ..area };
     html! {
         <g class={classes!("replica", if leads { "is-leader" } else { "is-follower" })}>
-            { rect("frame", area, if leads { 3.0 } else { layout.fold(14.0, 10.0) }) }
+            { rect("frame", area, if leads { 3.0 } else { layout.pick(14.0, 10.0) }) }
             if let Some(role) = role {
                 if leads { { rect("band", band, 3.0) } }
-                { text("role", area.x + layout.fold(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.fold(14.0, 12.0), role.of(lang)) }
+                { text("role", area.x + layout.pick(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.pick(14.0, 12.0), role.of(lang)) }
             }
-            { for free.map(|place| rect("free", layout.place(broker.id, number, place, 1), radius)) }
+            { for free.map(|place| rect("free", layout.slot_rect(broker.id, number, place, 1), radius)) }
             { for cells }
             if window.first > 0 {
-                { path("earlier", format!("M{}l-4 4 4 4", Point::new(area.x + layout.fold(6.0, 3.0), layout.place(broker.id, number, 0, 1).center().y - 4.0))) }
+                { path("earlier", format!("M{}l-4 4 4 4", Point::new(area.x + layout.pick(6.0, 3.0), layout.slot_rect(broker.id, number, 0, 1).center().y - 4.0))) }
             }
             { for bookmark }
         </g>
@@ -173,7 +180,7 @@ fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &
 }
 
 /// A cross between any two brokers whose link is cut.
-pub(super) fn cuts(layout: &Layout, picture: &Picture) -> Html {
+pub(super) fn cuts(layout: &FigureLayout, picture: &FigureView) -> Html {
     let is_broker = |id: i32| picture.cluster.broker(id).is_some();
     let cut = picture
         .cluster
@@ -190,7 +197,7 @@ pub(super) fn cuts(layout: &Layout, picture: &Picture) -> Html {
     html! { <g aria-hidden="true">{ for marks }</g> }
 }
 
-pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     if !picture.has_controller {
         return Html::default();
     }
@@ -202,8 +209,8 @@ pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html
         });
         return html! { <g class="controller">{ for in_row }{ election(layout, picture) }</g> };
     };
-    let radius = layout.fold(21.0, 18.0);
-    let center = Point::new(card.x + radius + layout.fold(12.0, 10.0), card.center().y);
+    let radius = layout.pick(21.0, 18.0);
+    let center = Point::new(card.x + radius + layout.pick(12.0, 10.0), card.center().y);
     let countdown = picture.countdown.map(|(_, left)| {
         let (cx, cy, r) = (n(center.x), n(center.y), n(radius));
         html! {
@@ -218,37 +225,37 @@ pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html
                     stroke-dasharray={format!("{left} {RING_SECONDS}")}
                     transform={format!("rotate(-90 {center})")}
                 />
-                { text("label centered", center.x, center.y - 0.5, layout.fold(15.0, 13.0), story::seconds(lang, left)) }
+                { text("label centered", center.x, center.y - 0.5, layout.pick(15.0, 13.0), story::seconds(lang, left)) }
             </>
         }
     });
     let ends = picture.cluster.brokers.iter().map(|broker| {
         let row = layout.row(broker.id);
-        (broker, Point::new(layout.fold(row.x + 14.0, row.right() - 74.0), row.y + layout.fold(41.0, 16.0)))
+        (broker, Point::new(layout.pick(row.x + 14.0, row.right() - 74.0), row.y + layout.pick(41.0, 16.0)))
     });
     let line = ends.clone().next_back().filter(|_| !layout.is_narrow).map(|(_, last)| {
         path("control-line", Path::from(card.right(), center.y).corner(last.x, center.y, last.x, last.y, 10.0).line(last.x, last.y).d)
     });
     let dots = ends.map(|(broker, at)| {
-        let is_off = broker.state == BrokerState::Down;
+        let is_off = broker.state == BrokerStatus::Down;
         // `session` is the time since the controller's last received heartbeat, in 40ths of the session timeout.
-        let is_beating = layout.draws(Detail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
+        let is_beating = layout.draws(FigureDetail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
         html! { <>if is_beating { { circle("pulse", at, 9.0) } }{ circle(if is_off { "beat is-off" } else { "beat" }, at, 4.0) }</> }
     });
     html! {
-        <g class="controller" role="img" aria-label={waits.unwrap_or_else(|| Label::Controller.of(lang).to_owned())}>
+        <g class="controller" role="img" aria-label={waits.unwrap_or_else(|| StoryLabel::Controller.of(lang).to_owned())}>
             { for line }
-            { rect("card", card, layout.fold(12.0, 10.0)) }
+            { rect("card", card, layout.pick(12.0, 10.0)) }
             { countdown.unwrap_or_else(|| hexagon(center, radius - 6.0)) }
-            { text("label", center.x + radius + 9.0, center.y, layout.fold(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), Label::Controller.of(lang)) }
-            if !layout.is_narrow || layout.draws(Detail::Heartbeats) { { for dots } }
+            { text("label", center.x + radius + 9.0, center.y, layout.pick(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), StoryLabel::Controller.of(lang)) }
+            if !layout.is_narrow || layout.draws(FigureDetail::Heartbeats) { { for dots } }
             { election(layout, picture) }
         </g>
     }
 }
 
 /// An arrow from the old leader to the new one.
-fn election(layout: &Layout, picture: &Picture) -> Html {
+fn election(layout: &FigureLayout, picture: &FigureView) -> Html {
     let Some((partition, from, to)) = picture.election.filter(|(_, from, _)| picture.cluster.broker(*from).is_some()) else {
         return Html::default();
     };
@@ -259,7 +266,7 @@ fn election(layout: &Layout, picture: &Picture) -> Html {
         "election",
         format!(
             "M{}V{}m-5 {}l5 {head} 5 {}",
-            Point::new(old.right() - layout.fold(24.0, 12.0), start),
+            Point::new(old.right() - layout.pick(24.0, 12.0), start),
             n(end),
             n(-6.0 * direction),
             n(-6.0 * direction)

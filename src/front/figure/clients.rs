@@ -1,19 +1,19 @@
 //! Draws the clients of a figure: the producer, the consumers with their groups, and their links to the brokers.
 
 use super::brokers::named;
-use super::layout::{Layout, Rect};
+use super::layout::{FigureLayout, Rect};
 use super::shapes::{circle, cross, path, record, rect, text, tick};
 use kafka_playground::scene::path::Point;
-use kafka_playground::scene::view::{BrokerState, ConsumerView};
-use kafka_playground::story::picture::{Key, Picture, Status};
-use kafka_playground::text::story::{self, Label};
+use kafka_playground::scene::view::{BrokerStatus, ConsumerView};
+use kafka_playground::story::picture::{FigureView, LastRecordStatus, RecordKey};
+use kafka_playground::text::story::{self, StoryLabel};
 use kafka_playground::text::{Lang, list};
 use yew::prelude::*;
 
-pub(super) fn links(layout: &Layout, picture: &Picture) -> Html {
+pub(super) fn links(layout: &FigureLayout, picture: &FigureView) -> Html {
     let cluster = &picture.cluster;
     let lines = cluster.brokers.iter().map(|broker| {
-        let class = if broker.state == BrokerState::Down { "link is-off" } else { "link" };
+        let class = if broker.state == BrokerStatus::Down { "link is-off" } else { "link" };
         // A group member is only linked to the leaders that it reads from, which shows how the group divides the partitions.
         let reads_here = |consumer: &ConsumerView| consumer.positions.iter().any(|position| broker.leads.contains(&position.partition));
         let consumers =
@@ -24,7 +24,7 @@ pub(super) fn links(layout: &Layout, picture: &Picture) -> Html {
     html! { <g aria-hidden="true">{ for lines }</g> }
 }
 
-pub(super) fn producer(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+pub(super) fn producer(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     let card = layout.producer;
     let has_keys = layout.key_choices > 0;
     let (name, note) = match (layout.is_narrow, has_keys) {
@@ -32,47 +32,49 @@ pub(super) fn producer(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
         (true, true) => (Point::new(22.0, 15.0), Point::new(100.0, 15.0)),
         (true, false) => (Point::new(22.0, 17.0), Point::new(22.0, 41.0)),
     };
-    let size = layout.fold(14.0, 12.5);
+    let size = layout.pick(14.0, 12.5);
     let status = picture.last_record.as_ref().map(|(key, status)| {
         let label = match status {
-            Status::Waiting => Label::Waiting,
-            Status::Stored => Label::Stored,
-            Status::Failed => Label::Failed,
+            LastRecordStatus::Waiting => StoryLabel::Waiting,
+            LastRecordStatus::Stored => StoryLabel::Stored,
+            LastRecordStatus::Failed => StoryLabel::Failed,
         };
         let words = key.as_deref().into_iter().chain([label.of(lang)]).collect::<Vec<_>>().join(" ");
         let (chip, mark) = (
-            Rect::new(note.x, note.y - layout.fold(12.0, 10.0), layout.fold(54.0, 44.0), layout.fold(24.0, 20.0)),
+            Rect::new(note.x, note.y - layout.pick(12.0, 10.0), layout.pick(54.0, 44.0), layout.pick(24.0, 20.0)),
             Point::new(note.x + 8.0, note.y),
         );
         let drawn = match status {
-            Status::Waiting => {
+            LastRecordStatus::Waiting => {
                 html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.of(lang)) }</> }
             }
-            Status::Stored => html! { <>{ tick(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
-            Status::Failed => html! { <>{ cross(mark, 4.5) }{ text("state is-off", note.x + 22.0, note.y, size, &words) }</> },
+            LastRecordStatus::Stored => html! { <>{ tick(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
+            LastRecordStatus::Failed => html! { <>{ cross(mark, 4.5) }{ text("state is-off", note.x + 22.0, note.y, size, &words) }</> },
         };
         (words, drawn)
     });
     let topic = picture.cluster.topics.first().filter(|_| layout.is_narrow && has_keys && status.is_none());
-    let description =
-        std::iter::once(Label::Producer.of(lang)).chain(status.as_ref().map(|(words, _)| words.as_str())).collect::<Vec<_>>().join(": ");
+    let description = std::iter::once(StoryLabel::Producer.of(lang))
+        .chain(status.as_ref().map(|(words, _)| words.as_str()))
+        .collect::<Vec<_>>()
+        .join(": ");
     html! {
         <g class="producer" role="img" aria-label={description}>
-            { rect("card", card, layout.fold(12.0, 10.0)) }
-            { text("label", name.x, name.y, layout.fold(18.0, 13.5), Label::Producer.of(lang)) }
-            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, named(Label::Topic.of(lang), &topic.name)) }</g> }
+            { rect("card", card, layout.pick(12.0, 10.0)) }
+            { text("label", name.x, name.y, layout.pick(18.0, 13.5), StoryLabel::Producer.of(lang)) }
+            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, named(StoryLabel::Topic.of(lang), &topic.name)) }</g> }
             { for status.map(|(_, drawn)| drawn) }
             if !layout.is_narrow { { circle("port", Point::new(card.right(), card.center().y), 3.3) } }
         </g>
     }
 }
 
-pub(super) fn consumers(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+pub(super) fn consumers(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     let groups = picture.cluster.groups.iter().zip(&layout.groups).map(|(group, area)| {
         html! {
             <g class="group">
                 { rect("frame", *area, 14.0) }
-                { text("label", area.x + layout.fold(12.0, 8.0), area.y + layout.fold(22.0, 15.0), layout.fold(16.0, 12.5), named(Label::Group.of(lang), &group.name)) }
+                { text("label", area.x + layout.pick(12.0, 8.0), area.y + layout.pick(22.0, 15.0), layout.pick(16.0, 12.5), named(StoryLabel::Group.of(lang), &group.name)) }
             </g>
         }
     });
@@ -84,16 +86,16 @@ pub(super) fn consumers(layout: &Layout, picture: &Picture, lang: Lang) -> Html 
     html! { <>{ for groups }{ for cards }</> }
 }
 
-fn consumer(layout: &Layout, card: Rect, consumer: &ConsumerView, group: Option<&str>, reads: &[Key], lang: Lang) -> Html {
+fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: Option<&str>, reads: &[RecordKey], lang: Lang) -> Html {
     let numbers: Vec<i32> = consumer.positions.iter().map(|position| position.partition.partition).collect();
     let partitions = group.map(|_| story::partitions(lang, &numbers));
     let is_flat = layout.is_narrow && group.is_none();
-    let (inset, gap, height) = layout.fold((12.0, 4.0, 27.0), (6.0, 3.0, 22.0));
+    let (inset, gap, height) = layout.pick((12.0, 4.0, 27.0), (6.0, 3.0, 22.0));
     // Records are drawn beside the name on a flat card, and below the name otherwise.
     let shelf = match (is_flat, group.is_some()) {
         (true, _) => Rect::new(card.x + 86.0, card.y + 6.0, card.width - 92.0, height),
         (false, has_group) => {
-            let top = card.y + layout.fold(if has_group { 57.0 } else { 52.0 }, 45.0);
+            let top = card.y + layout.pick(if has_group { 57.0 } else { 52.0 }, 45.0);
             Rect::new(card.x + inset, top, card.width - 2.0 * inset, card.bottom() - top)
         }
     };
@@ -105,17 +107,18 @@ fn consumer(layout: &Layout, card: Rect, consumer: &ConsumerView, group: Option<
         let (column, row) = (index as f64 % columns, (index as f64 / columns).floor());
         Rect::new(shelf.x + column * (width + gap), shelf.y + row * (height + gap), width, height)
     };
-    let keys = list(shown.iter().map(|key| key.as_deref().unwrap_or(Label::NoKey.of(lang))));
-    let name = Label::Consumer.of(lang);
-    let parts = [Some(name.to_owned()), group.map(|group| format!("{} {group}", Label::Group.of(lang))), partitions.clone()];
-    let description = list(parts.into_iter().flatten().chain((!shown.is_empty()).then(|| format!("{}: {keys}", Label::HasRead.of(lang)))));
-    let name_y = if is_flat { card.center().y } else { card.y + layout.fold(if group.is_some() { 20.0 } else { 28.0 }, 15.0) };
+    let keys = list(shown.iter().map(|key| key.as_deref().unwrap_or(StoryLabel::NoKey.of(lang))));
+    let name = StoryLabel::Consumer.of(lang);
+    let parts = [Some(name.to_owned()), group.map(|group| format!("{} {group}", StoryLabel::Group.of(lang))), partitions.clone()];
+    let description =
+        list(parts.into_iter().flatten().chain((!shown.is_empty()).then(|| format!("{}: {keys}", StoryLabel::HasRead.of(lang)))));
+    let name_y = if is_flat { card.center().y } else { card.y + layout.pick(if group.is_some() { 20.0 } else { 28.0 }, 15.0) };
     html! {
         <g class="consumer" role="img" aria-label={description}>
-            { rect("card", card, layout.fold(12.0, 9.0)) }
-            { text("label", card.x + layout.fold(12.0, 9.0), name_y, layout.fold(if group.is_some() { 16.0 } else { 18.0 }, 13.0), name) }
+            { rect("card", card, layout.pick(12.0, 9.0)) }
+            { text("label", card.x + layout.pick(12.0, 9.0), name_y, layout.pick(if group.is_some() { 16.0 } else { 18.0 }, 13.0), name) }
             if let Some(partitions) = partitions {
-                { text("plain", card.x + layout.fold(12.0, 9.0), name_y + layout.fold(21.0, 17.0), layout.fold(14.0, 12.0), partitions) }
+                { text("plain", card.x + layout.pick(12.0, 9.0), name_y + layout.pick(21.0, 17.0), layout.pick(14.0, 12.0), partitions) }
             }
             if shown.is_empty() { { rect("vacant", place(0), 3.0) } }
             { for shown.iter().enumerate().map(|(index, key)| record("record is-read", place(index), 3.0, key)) }

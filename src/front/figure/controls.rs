@@ -3,21 +3,21 @@
 //! `data-press` identifies a control, so that `front_start.js` can replay a press made before the wasm loaded.
 
 use super::brokers::broker_name;
-use super::layout::{Layout, Rect};
+use super::layout::{FigureLayout, Rect};
 use super::shapes::{embed, path, text};
-use super::{Input, icon, rich};
+use super::{FigureInput, icon, rich};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::view::BrokerState;
-use kafka_playground::story::picture::Picture;
-use kafka_playground::story::{Control, Detail, Playback, Press};
-use kafka_playground::text::story::{self, Label};
+use kafka_playground::scene::view::BrokerStatus;
+use kafka_playground::story::picture::FigureView;
+use kafka_playground::story::{FigureDetail, Playback, PlaybackControl, Press};
+use kafka_playground::text::story::{self, StoryLabel};
 use yew::prelude::*;
 
 /// The progress dots are hidden if there are more captions than this.
-const MAX_PIPS: usize = 8;
+const MAX_PROGRESS_DOTS: usize = 8;
 
-fn pressing<E: 'static>(on_input: &Callback<Input>, press: Press) -> Callback<E> {
-    on_input.reform(move |_| Input::Press(press))
+fn on_press<E: 'static>(on_input: &Callback<FigureInput>, press: Press) -> Callback<E> {
+    on_input.reform(move |_| FigureInput::Press(press))
 }
 
 /// The story's text for a key.
@@ -26,7 +26,7 @@ fn label(playback: &Playback, key: &str) -> Html {
 }
 
 /// A radio group for the figure's choices. `group` distinguishes it from its copy in the other layout.
-fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, on_input: &Callback<Input>) -> Html {
+fn choices(playback: &Playback, class: &'static str, name: StoryLabel, group: &str, on_input: &Callback<FigureInput>) -> Html {
     let figure = playback.figure();
     let options = figure.choices.iter().enumerate().map(|(index, choice)| {
         html! {
@@ -36,7 +36,7 @@ fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, o
                     name={format!("{}-{group}", figure.name)}
                     checked={index == playback.choice()}
                     data-press={format!("choose-{index}")}
-                    onchange={pressing(on_input, Press::Choose(index))}
+                    onchange={on_press(on_input, Press::Choose(index))}
                 />
                 <span>{ if figure.choice_restarts { label(playback, choice) } else { choice.into() } }</span>
             </label>
@@ -46,7 +46,12 @@ fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, o
 }
 
 /// The controls on the producer's card: the key choices, the Send button, and the calculation that maps the chosen key to a partition.
-pub(super) fn on_producer(playback: &Playback, layout: &Layout, picture: &Picture, on_input: &Callback<Input>) -> Html {
+pub(super) fn producer_controls(
+    playback: &Playback,
+    layout: &FigureLayout,
+    picture: &FigureView,
+    on_input: &Callback<FigureInput>,
+) -> Html {
     let (card, figure) = (layout.producer, playback.figure());
     let keys_height = layout.key_choices.div_ceil(2) as f64 * 44.0;
     // Each area has a margin for the focus rings of its controls.
@@ -59,34 +64,34 @@ pub(super) fn on_producer(playback: &Playback, layout: &Layout, picture: &Pictur
         true => (Rect::default(), Rect::new(card.right() - 132.0, 4.0, 128.0, 52.0)),
     };
     let send_button = figure.send_button().map(|index| {
-        let onclick = pressing(on_input, Press::Action(index));
+        let onclick = on_press(on_input, Press::Action(index));
         embed(send, html! { <button type="button" class="send" data-press="send" {onclick}>{ label(playback, &figure.actions()[index].key) }</button> })
     });
     html! {
         <>
-            if layout.key_choices > 0 { { embed(keys, choices(playback, "keys", Label::Key, layout.fold("broad", "narrow"), on_input)) } }
+            if layout.key_choices > 0 { { embed(keys, choices(playback, "keys", StoryLabel::Key, layout.pick("broad", "narrow"), on_input)) } }
             { for send_button }
-            if layout.draws(Detail::Hash) { { for hash(playback, layout, picture, send.bottom()) } }
+            if layout.draws(FigureDetail::Hash) { { for hash(playback, layout, picture, send.bottom()) } }
         </>
     }
 }
 
-fn hash(playback: &Playback, layout: &Layout, picture: &Picture, top: f64) -> Option<Html> {
+fn hash(playback: &Playback, layout: &FigureLayout, picture: &FigureView, top: f64) -> Option<Html> {
     let (lang, count) = (playback.lang(), layout.partitions as u32);
     let key = playback.figure().choices.get(playback.choice())?;
     let hash = picture.cluster.producers.first()?.key_hash;
-    let digits = hash.positive(key.as_bytes()).to_string();
+    let digits = hash.positive_hash(key.as_bytes()).to_string();
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
     let (number, remainder) = (groups.join(","), hash.partition(key.as_bytes(), count));
     if layout.is_narrow {
-        let result = html! { <tspan class="name">{ format!("{} {remainder}", Label::Remainder.of(lang)) }</tspan> };
+        let result = html! { <tspan class="name">{ format!("{} {remainder}", StoryLabel::Remainder.of(lang)) }</tspan> };
         return Some(text("plain", 22.0, top + 12.0, 13.0, html! { <>{ format!("{key} → {number} ÷ {count} → ") }{ result }</> }));
     }
     let right = layout.producer.width - 16.0;
     let lines = [
         ("pale", format!("{key} →"), number),
-        ("pale", Label::DividedBy.of(lang).into(), count.to_string()),
-        ("name", Label::Remainder.of(lang).into(), remainder.to_string()),
+        ("pale", StoryLabel::DividedBy.of(lang).into(), count.to_string()),
+        ("name", StoryLabel::Remainder.of(lang).into(), remainder.to_string()),
     ];
     let lines = (0..).zip(lines).map(|(index, (class, name, value))| {
         let y = top + 22.0 + 23.0 * f64::from(index);
@@ -95,20 +100,20 @@ fn hash(playback: &Playback, layout: &Layout, picture: &Picture, top: f64) -> Op
     Some(html! { <>{ path("wire", format!("M16 {}H{}M16 {}H{}", n(top + 6.0), n(right), n(top + 84.0), n(right))) }{ for lines }</> })
 }
 
-pub(super) fn switches(playback: &Playback, layout: &Layout, picture: &Picture, on_input: &Callback<Input>) -> Html {
+pub(super) fn switches(playback: &Playback, layout: &FigureLayout, picture: &FigureView, on_input: &Callback<FigureInput>) -> Html {
     let switched = picture.cluster.brokers.iter().filter(|broker| playback.figure().switches.contains(&broker.id));
     let switches = switched.map(|broker| {
         let row = layout.row(broker.id);
-        let area = layout.fold(Rect::new(row.x + 20.0, row.y + 51.0, 66.0, 52.0), Rect::new(row.right() - 58.0, row.y - 11.0, 60.0, 54.0));
+        let area = layout.pick(Rect::new(row.x + 20.0, row.y + 51.0, 66.0, 52.0), Rect::new(row.right() - 58.0, row.y - 11.0, 60.0, 54.0));
         let button = html! {
             <button
                 type="button"
                 class="switch"
                 role="switch"
-                aria-checked={(broker.state != BrokerState::Down).to_string()}
+                aria-checked={(broker.state != BrokerStatus::Down).to_string()}
                 aria-label={broker_name(picture, broker.id, playback.lang())}
                 data-press={format!("switch-{}", broker.id)}
-                onclick={pressing(on_input, Press::Switch(broker.id))}
+                onclick={on_press(on_input, Press::Switch(broker.id))}
             >
                 <span><span>{ icon::POWER.html() }</span></span>
             </button>
@@ -119,30 +124,36 @@ pub(super) fn switches(playback: &Playback, layout: &Layout, picture: &Picture, 
 }
 
 /// The controls beside the caption: progress dots, settings, and buttons that are not on the picture. `None` if there are no such controls.
-pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) -> Option<Html> {
+pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<FigureInput>) -> Option<Html> {
     let (figure, lang) = (playback.figure(), playback.lang());
     let others = figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button());
     let others: Vec<Html> = others
         .map(|(index, action)| {
-            let onclick = pressing(on_input, Press::Action(index));
+            let onclick = on_press(on_input, Press::Action(index));
             html! { <button type="button" class="control" data-press={action.key.clone()} {onclick}>{ label(playback, &action.key) }</button> }
         })
         .collect();
     let (step, steps) = playback.progress();
-    let has_pips = (2..=MAX_PIPS).contains(&steps) && playback.quiz().is_none() && (!playback.is_finished() || playback.figure().holds);
-    let has_pips = has_pips && playback.control() != Some(Control::Skip);
+    let has_pips = (2..=MAX_PROGRESS_DOTS).contains(&steps)
+        && playback.quiz().is_none()
+        && (!playback.is_finished() || playback.figure().waits_for_next);
+    let has_pips = has_pips && playback.control() != Some(PlaybackControl::Skip);
     // All these controls share one element, so that focus is kept when one replaces another.
     let leads_on = playback.control().map(|control| {
         let (class, press, content) = match control {
-            Control::Pause => ("control is-quiet", Press::Pause, html! { <>{ icon::PAUSE.html() }{ Label::Pause.of(lang) }</> }),
-            Control::Resume => ("control", Press::Pause, html! { <>{ icon::PLAY.html() }{ Label::Resume.of(lang) }</> }),
-            Control::Skip => ("control", Press::Skip, html! { <>{ icon::SKIP.html() }{ Label::Skip.of(lang) }</> }),
-            Control::Next => ("control is-main", Press::Next, html! { <>{ Label::Next.of(lang) }{ icon::ONWARD.html() }</> }),
-            Control::Step(index) => ("control is-main", Press::Action(index), label(playback, &figure.actions()[index].key)),
+            PlaybackControl::Pause => {
+                ("control is-quiet", Press::Pause, html! { <>{ icon::PAUSE.html() }{ StoryLabel::Pause.of(lang) }</> })
+            }
+            PlaybackControl::Resume => ("control", Press::Pause, html! { <>{ icon::PLAY.html() }{ StoryLabel::Resume.of(lang) }</> }),
+            PlaybackControl::Skip => ("control", Press::Skip, html! { <>{ icon::SKIP.html() }{ StoryLabel::Skip.of(lang) }</> }),
+            PlaybackControl::Next => {
+                ("control is-main", Press::Next, html! { <>{ StoryLabel::Next.of(lang) }{ icon::ARROW_RIGHT.html() }</> })
+            }
+            PlaybackControl::Step(index) => ("control is-main", Press::Action(index), label(playback, &figure.actions()[index].key)),
         };
-        html! { <button type="button" {class} data-press="step" data-leads-on="" onclick={pressing(on_input, press)}>{ content }</button> }
+        html! { <button type="button" {class} data-press="step" data-leads-on="" onclick={on_press(on_input, press)}>{ content }</button> }
     });
-    let has_back = playback.can_go_back() && (!playback.is_finished() || figure.holds);
+    let has_back = playback.can_go_back() && (!playback.is_finished() || figure.waits_for_next);
     let is_empty = others.is_empty() && leads_on.is_none() && !has_back && !figure.choice_restarts;
     (!is_empty).then(|| html! {
         <div class="controls">
@@ -151,36 +162,36 @@ pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) ->
                     { for (1..=steps).map(|pip| html! { <i class={classes!((pip <= step).then_some("is-done"))} /> }) }
                 </span>
             }
-            if figure.choice_restarts { { choices(playback, "settings", Label::Setting, "setting", on_input) } }
+            if figure.choice_restarts { { choices(playback, "settings", StoryLabel::Setting, "setting", on_input) } }
             <>{ for others }</>
-            if has_back { <button type="button" class="control" onclick={pressing(on_input, Press::Back)}>{ Label::Back.of(lang) }</button> }
+            if has_back { <button type="button" class="control" onclick={on_press(on_input, Press::Back)}>{ StoryLabel::Back.of(lang) }</button> }
             <>{ for leads_on }</>
         </div>
     })
 }
 
 /// The answer buttons of the figure's quiz. They stay visible after the guess, and the right one is marked once the run has shown it.
-pub(super) fn quiz(playback: &Playback, on_input: &Callback<Input>) -> Html {
+pub(super) fn quiz(playback: &Playback, on_input: &Callback<FigureInput>) -> Html {
     let Some(quiz) = playback.quiz() else { return Html::default() };
     let lang = playback.lang();
     let answers = quiz.options.iter().enumerate().map(|(index, option)| {
-        let (is_guess, is_right) = (quiz.guess == Some(index), quiz.right == Some(index));
+        let (is_guess, is_right) = (quiz.guess == Some(index), quiz.correct_option == Some(index));
         html! {
             <button
                 type="button"
                 class={classes!("answer", is_guess.then_some("is-guess"), is_right.then_some("is-right"))}
                 aria-disabled={quiz.guess.map(|_| "true")}
                 data-answer={quiz.guess.is_none().then_some("")}
-                onclick={pressing(on_input, Press::Answer(index))}
+                onclick={on_press(on_input, Press::Answer(index))}
             >
-                if is_right { { icon::RIGHT.html() } }
+                if is_right { { icon::CHECK_MARK.html() } }
                 { label(playback, option) }
-                if is_guess { <small>{ Label::YourGuess.of(lang) }</small> }
-                if is_right { <span class="unseen">{ Label::RightAnswer.of(lang) }</span> }
+                if is_guess { <small>{ StoryLabel::YourGuess.of(lang) }</small> }
+                if is_right { <span class="unseen">{ StoryLabel::RightAnswer.of(lang) }</span> }
             </button>
         }
     });
-    let wrong = quiz.guess.filter(|guess| quiz.right.is_some_and(|right| right != *guess));
+    let wrong = quiz.guess.filter(|guess| quiz.correct_option.is_some_and(|right| right != *guess));
     let reply = wrong.and_then(|guess| playback.words().get(&format!("wrong.{}", quiz.options[guess])));
     html! {
         <div class="quiz">

@@ -5,11 +5,11 @@
 use kafka_playground::scene::path::{Path, Point};
 use kafka_playground::scene::view::{PartitionView, ReplicaView};
 use kafka_playground::sim::NodeId;
-use kafka_playground::story::picture::Picture;
-use kafka_playground::story::{Detail, Figure};
+use kafka_playground::story::picture::FigureView;
+use kafka_playground::story::{Figure, FigureDetail};
 
 /// How many slots of a log a record occupies when it shows its key, in figures with several partitions.
-const KEY_PLACES: usize = 3;
+const SLOTS_PER_KEYED_RECORD: usize = 3;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Rect {
@@ -43,7 +43,7 @@ impl Rect {
 
 /// The geometry of a figure, in the units of the drawing's `viewBox`, which are CSS pixels at full size.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Layout {
+pub(super) struct FigureLayout {
     pub(super) is_narrow: bool,
     pub(super) width: f64,
     pub(super) height: f64,
@@ -62,25 +62,25 @@ pub(super) struct Layout {
     pub(super) key_choices: usize,
     pub(super) has_send_button: bool,
     pub(super) has_switches: bool,
-    pub(super) details: Vec<Detail>,
+    pub(super) details: Vec<FigureDetail>,
     /// The width reserved for a broker's name, to the left of its replicas.
-    face: f64,
-    column: f64,
+    name_width: f64,
+    column_width: f64,
 }
 
 /// The range of a replica's records that fits in the drawing.
-pub(super) struct Window {
+pub(super) struct VisibleRecords {
     /// The offset shown in the first slot.
     pub(super) first: i64,
     /// From this offset on, records show their keys.
     first_keyed: i64,
 }
 
-impl Layout {
+impl FigureLayout {
     /// `is_roomy` gives the rows more room, for a figure that fills the window.
-    pub(super) fn new(figure: &Figure, picture: &Picture, is_roomy: bool, is_narrow: bool) -> Layout {
+    pub(super) fn new(figure: &Figure, picture: &FigureView, is_roomy: bool, is_narrow: bool) -> FigureLayout {
         let cluster = &picture.cluster;
-        let mut layout = Layout {
+        let mut layout = FigureLayout {
             is_narrow,
             partitions: cluster.partitions().count(),
             has_roles: cluster.partitions().any(|partition| partition.replicas.len() > 1),
@@ -88,7 +88,7 @@ impl Layout {
             has_send_button: figure.send_button().is_some(),
             has_switches: !figure.switches.is_empty(),
             details: figure.details.clone(),
-            ..Layout::default()
+            ..FigureLayout::default()
         };
         if is_narrow {
             layout.arrange_narrow(picture);
@@ -98,12 +98,12 @@ impl Layout {
         layout
     }
 
-    pub(super) fn draws(&self, detail: Detail) -> bool {
+    pub(super) fn draws(&self, detail: FigureDetail) -> bool {
         self.details.contains(&detail)
     }
 
     /// Returns `narrow` in the narrow layout, and `broad` otherwise.
-    pub(super) fn fold<T>(&self, broad: T, narrow: T) -> T {
+    pub(super) fn pick<T>(&self, broad: T, narrow: T) -> T {
         if self.is_narrow { narrow } else { broad }
     }
 
@@ -112,38 +112,38 @@ impl Layout {
     }
 
     fn has_controller(&self) -> bool {
-        self.draws(Detail::Controller) || self.draws(Detail::Heartbeats)
+        self.draws(FigureDetail::Controller) || self.draws(FigureDetail::Heartbeats)
     }
 
     /// The room below a replica, for offsets and the bookmark.
     fn room_below(&self) -> f64 {
-        let offsets = if self.draws(Detail::Offsets) { self.fold(22.0, 16.0) } else { 0.0 };
-        offsets + if self.draws(Detail::Bookmark) { self.fold(26.0, 26.0) } else { 0.0 }
+        let offsets = if self.draws(FigureDetail::Offsets) { self.pick(22.0, 16.0) } else { 0.0 };
+        offsets + if self.draws(FigureDetail::Bookmark) { self.pick(26.0, 26.0) } else { 0.0 }
     }
 
-    fn stack_rows(&mut self, picture: &Picture, first: Rect, gap: f64) -> f64 {
+    fn stack_rows(&mut self, picture: &FigureView, first: Rect, gap: f64) -> f64 {
         let rows = picture.cluster.brokers.iter().enumerate();
         self.rows = rows.map(|(index, broker)| (broker.id, Rect { y: first.y + index as f64 * (first.height + gap), ..first })).collect();
         self.rows.last().map_or(first.y, |(_, row)| row.bottom())
     }
 
-    fn arrange_broad(&mut self, picture: &Picture, is_roomy: bool) {
+    fn arrange_broad(&mut self, picture: &FigureView, is_roomy: bool) {
         let cluster = &picture.cluster;
         let has_consumers = cluster.consumers().next().is_some();
         let is_large = self.has_lanes() || self.key_choices > 0;
         let (producer_width, left) = if is_large { (184.0, 244.0) } else { (160.0, 220.0) };
-        (self.face, self.column) = match (self.has_lanes(), has_consumers) {
+        (self.name_width, self.column_width) = match (self.has_lanes(), has_consumers) {
             (true, _) => (140.0, 164.0),
             (false, true) => (140.0, 410.0),
             (false, false) => (140.0, 590.0),
         };
         let top = if self.has_lanes() { 62.0 } else { 0.0 } + if self.has_controller() && !self.has_lanes() { 52.0 } else { 0.0 };
-        let row = Rect::new(left, top, self.face + self.partitions as f64 * self.column + 10.0, 110.0 + self.room_below());
+        let row = Rect::new(left, top, self.name_width + self.partitions as f64 * self.column_width + 10.0, 110.0 + self.room_below());
         let bottom = self.stack_rows(picture, row, if is_roomy || !self.has_lanes() { 44.0 } else { 34.0 });
         let middle = (top + bottom) / 2.0;
 
         let keys = self.key_choices.div_ceil(2) as f64 * 44.0;
-        let hash = if self.draws(Detail::Hash) { 84.0 } else { 0.0 };
+        let hash = if self.draws(FigureDetail::Hash) { 84.0 } else { 0.0 };
         let height = 52.0 + keys + if self.has_send_button { 56.0 } else { 0.0 } + hash + 40.0;
         let below_controller = if self.has_controller() { 84.0 } else { 0.0 };
         self.producer = Rect::new(0.0, (middle - height / 2.0).max(below_controller), producer_width, height);
@@ -172,12 +172,12 @@ impl Layout {
         self.height = cards().map(Rect::bottom).fold(bottom + 10.0, f64::max);
     }
 
-    fn arrange_narrow(&mut self, picture: &Picture) {
+    fn arrange_narrow(&mut self, picture: &FigureView) {
         let cluster = &picture.cluster;
         let (left, full) = (10.0, 354.0);
-        (self.width, self.face, self.column) = (374.0, 3.0, 348.0 / self.partitions.max(1) as f64);
+        (self.width, self.name_width, self.column_width) = (374.0, 3.0, 348.0 / self.partitions.max(1) as f64);
         self.controller = (self.has_controller() && !self.has_send_button).then(|| Rect::new(214.0, 0.0, 150.0, 60.0));
-        let height = if self.key_choices > 0 { 78.0 } else { 60.0 } + if self.draws(Detail::Hash) { 26.0 } else { 0.0 };
+        let height = if self.key_choices > 0 { 78.0 } else { 60.0 } + if self.draws(FigureDetail::Hash) { 26.0 } else { 0.0 };
         self.producer = Rect::new(left, 0.0, if self.controller.is_some() { 196.0 } else { full }, height);
         let row = Rect::new(left, height + if self.has_lanes() { 32.0 } else { 16.0 }, full, 88.0 + self.room_below());
         let bottom = self.stack_rows(picture, row, if self.has_lanes() { 14.0 } else { 26.0 });
@@ -211,90 +211,90 @@ impl Layout {
     }
 
     /// The y coordinate at which messages travel along a broker's row.
-    pub(super) fn wire(&self, broker: i32) -> f64 {
-        self.row(broker).y + self.fold(15.0, 31.0)
+    pub(super) fn wire_y(&self, broker: i32) -> f64 {
+        self.row(broker).y + self.pick(15.0, 31.0)
     }
 
     /// A partition's column, from its heading to below the last broker.
     pub(super) fn lane(&self, partition: i32) -> Rect {
         let (Some((_, first)), Some((_, last))) = (self.rows.first(), self.rows.last()) else { return Rect::default() };
-        let (margin, top) = (self.fold(3.0, 1.5), first.y - self.fold(40.0, 24.0));
-        let x = first.x + self.face + f64::from(partition) * self.column;
-        Rect::new(x + margin, top, self.column - 2.0 * margin, last.bottom() + self.fold(10.0, 4.0) - top)
+        let (margin, top) = (self.pick(3.0, 1.5), first.y - self.pick(40.0, 24.0));
+        let x = first.x + self.name_width + f64::from(partition) * self.column_width;
+        Rect::new(x + margin, top, self.column_width - 2.0 * margin, last.bottom() + self.pick(10.0, 4.0) - top)
     }
 
     pub(super) fn replica(&self, broker: i32, partition: i32) -> Rect {
-        let (row, margin) = (self.row(broker), self.fold(8.0, if self.has_lanes() { 3.0 } else { 6.0 }));
-        let x = row.x + self.face + f64::from(partition) * self.column;
-        Rect::new(x + margin, row.y + self.fold(28.0, 36.0), self.column - 2.0 * margin, self.fold(69.0, 46.0))
+        let (row, margin) = (self.row(broker), self.pick(8.0, if self.has_lanes() { 3.0 } else { 6.0 }));
+        let x = row.x + self.name_width + f64::from(partition) * self.column_width;
+        Rect::new(x + margin, row.y + self.pick(28.0, 36.0), self.column_width - 2.0 * margin, self.pick(69.0, 46.0))
     }
 
     /// The height of the band that names a replica's role.
-    pub(super) fn band(&self) -> f64 {
-        if self.has_roles { self.fold(24.0, 18.0) } else { 0.0 }
+    pub(super) fn band_height(&self) -> f64 {
+        if self.has_roles { self.pick(24.0, 18.0) } else { 0.0 }
     }
 
-    pub(super) fn places(&self) -> usize {
-        match (self.has_lanes(), self.column > 500.0) {
-            (true, _) => self.fold(6, 5),
+    pub(super) fn slot_count(&self) -> usize {
+        match (self.has_lanes(), self.column_width > 500.0) {
+            (true, _) => self.pick(6, 5),
             (false, true) => 7,
             (false, false) => 5,
         }
     }
 
-    fn key_places(&self) -> i64 {
-        if self.has_lanes() { KEY_PLACES as i64 } else { 1 }
+    fn slots_per_key(&self) -> i64 {
+        if self.has_lanes() { SLOTS_PER_KEYED_RECORD as i64 } else { 1 }
     }
 
     /// The rectangle that covers `count` adjacent slots of a log, starting at slot `first`.
-    pub(super) fn place(&self, broker: i32, partition: i32, first: i64, count: i64) -> Rect {
-        let (replica, inset, gap) = (self.replica(broker, partition), self.fold(8.0, 4.0), if self.has_lanes() { 2.5 } else { 5.0 });
-        let pitch = (replica.width - 2.0 * inset + gap) / self.places() as f64;
-        let height = if self.has_roles { self.fold(30.0, 19.0) } else { self.fold(44.0, 32.0) };
-        let y = replica.y + self.band() + (replica.height - self.band() - height) / 2.0;
+    pub(super) fn slot_rect(&self, broker: i32, partition: i32, first: i64, count: i64) -> Rect {
+        let (replica, inset, gap) = (self.replica(broker, partition), self.pick(8.0, 4.0), if self.has_lanes() { 2.5 } else { 5.0 });
+        let pitch = (replica.width - 2.0 * inset + gap) / self.slot_count() as f64;
+        let height = if self.has_roles { self.pick(30.0, 19.0) } else { self.pick(44.0, 32.0) };
+        let y = replica.y + self.band_height() + (replica.height - self.band_height() - height) / 2.0;
         Rect::new(replica.x + inset + first as f64 * pitch, y, count as f64 * pitch - gap, height)
     }
 
     /// The visible records of a replica. Replicas of a partition show the same offsets in the same slots, unless one is far behind.
-    pub(super) fn window(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> Window {
+    pub(super) fn window(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> VisibleRecords {
         let end_of = |log: &ReplicaView| log.cells.last().map_or(log.end_offset, |cell| cell.offset + 1);
         let common_end = partition.logs.iter().map(|log| end_of(log)).fold(at_least, i64::max);
         let has_keys = partition.logs.iter().flat_map(|log| &log.cells).all(|cell| cell.key.is_some());
         let window = |end: i64| {
             // The bookmark needs a free slot after the last record.
-            let places = self.places() as i64 - i64::from(self.draws(Detail::Bookmark));
-            let extra = if has_keys { self.key_places() - 1 } else { 0 };
+            let places = self.slot_count() as i64 - i64::from(self.draws(FigureDetail::Bookmark));
+            let extra = if has_keys { self.slots_per_key() - 1 } else { 0 };
             let count = end.min(places - extra);
             let keyed = match extra {
                 _ if !has_keys => 0,
                 0 => count,
-                _ if self.draws(Detail::Keys) => ((places - count) / extra).min(count),
+                _ if self.draws(FigureDetail::Keys) => ((places - count) / extra).min(count),
                 _ => count.min(1),
             };
-            Window { first: end - count, first_keyed: end - keyed }
+            VisibleRecords { first: end - count, first_keyed: end - keyed }
         };
         let common = window(common_end);
         if common.first > 0 && end_of(log) <= common.first { window(end_of(log)) } else { common }
     }
 
     /// The rectangle of the record at `offset`, and whether the record shows its key.
-    pub(super) fn cell(&self, log: &ReplicaView, window: &Window, offset: i64) -> (Rect, bool) {
+    pub(super) fn cell(&self, log: &ReplicaView, window: &VisibleRecords, offset: i64) -> (Rect, bool) {
         let is_keyed = offset >= window.first_keyed;
-        let first = self.places_before(window, offset).min(self.places() as i64 - if is_keyed { self.key_places() } else { 1 });
-        (self.place(log.broker, log.partition.partition, first, if is_keyed { self.key_places() } else { 1 }), is_keyed)
+        let first = self.slots_before(window, offset).min(self.slot_count() as i64 - if is_keyed { self.slots_per_key() } else { 1 });
+        (self.slot_rect(log.broker, log.partition.partition, first, if is_keyed { self.slots_per_key() } else { 1 }), is_keyed)
     }
 
     /// How many slots the visible records before `offset` occupy.
-    pub(super) fn places_before(&self, window: &Window, offset: i64) -> i64 {
-        (offset - window.first).max(0) + (offset - window.first_keyed).max(0) * (self.key_places() - 1)
+    pub(super) fn slots_before(&self, window: &VisibleRecords, offset: i64) -> i64 {
+        (offset - window.first).max(0) + (offset - window.first_keyed).max(0) * (self.slots_per_key() - 1)
     }
 
     // ---- lines
 
     /// From the producer to the left end of a broker's wire.
     pub(super) fn producer_link(&self, broker: i32) -> Path {
-        let (card, x, y) = (self.producer, self.row(broker).x, self.wire(broker));
-        let from = Point::new(self.fold(card.right(), card.x), card.center().y);
+        let (card, x, y) = (self.producer, self.row(broker).x, self.wire_y(broker));
+        let from = Point::new(self.pick(card.right(), card.x), card.center().y);
         let start = Path::from(from.x, from.y);
         match self.is_narrow {
             true => start.corner(2.0, from.y, 2.0, y, 8.0).corner(2.0, y, x, y, 8.0),
@@ -304,7 +304,7 @@ impl Layout {
 
     /// From the right end of a broker's wire to a consumer.
     pub(super) fn consumer_link(&self, broker: i32, card: Rect) -> Path {
-        let (x, y) = (self.row(broker).right(), self.wire(broker));
+        let (x, y) = (self.row(broker).right(), self.wire_y(broker));
         let start = Path::from(x, y);
         if self.is_narrow {
             let (side, bus) = (x + 8.0, self.rows.last().map_or(y, |(_, row)| row.bottom()) + 10.0);

@@ -9,11 +9,11 @@ mod layout;
 mod shapes;
 mod tokens;
 
-use kafka_playground::story::picture::{Picture, Token};
+use kafka_playground::story::picture::{FigureView, Token};
 use kafka_playground::story::{Playback, Press, Sentences};
-use kafka_playground::text::story::Label;
-use kafka_playground::text::{Kind, Lang, Rich};
-use layout::Layout;
+use kafka_playground::text::story::StoryLabel;
+use kafka_playground::text::{Lang, PieceStyle, Rich};
+use layout::FigureLayout;
 use std::rc::Rc;
 use strum::{EnumString, IntoStaticStr};
 use yew::prelude::*;
@@ -21,7 +21,7 @@ use yew::prelude::*;
 /// Where a figure is placed on the site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
-pub(crate) enum Place {
+pub(crate) enum FigurePlacement {
     /// At the top of a story.
     Opening,
     Chapter,
@@ -30,8 +30,8 @@ pub(crate) enum Place {
 }
 
 /// The information that a figure needs about the page that contains it.
-pub(crate) struct Surroundings {
-    pub(crate) place: Place,
+pub(crate) struct PageContext {
+    pub(crate) place: FigurePlacement,
     /// The heading of the figure's chapter.
     pub(crate) title: String,
     /// The relative path from the page to the site's root.
@@ -43,47 +43,50 @@ pub(crate) struct Surroundings {
 }
 
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))] // a static page takes no input
-pub(crate) enum Input {
+pub(crate) enum FigureInput {
     Press(Press),
     /// The user is about to follow or copy the link to the lab, so the link must be brought up to date.
     NeedLink,
 }
 
 /// Renders a figure. `run_link` is the URL fragment that opens the run in the lab.
-pub(crate) fn figure(playback: &Playback, surroundings: &Surroundings, run_link: &str, on_input: &Callback<Input>) -> Html {
-    let Surroundings { place, title, site, link_text, link } = surroundings;
+pub(crate) fn figure(playback: &Playback, surroundings: &PageContext, run_link: &str, on_input: &Callback<FigureInput>) -> Html {
+    let PageContext { place, title, site, link_text, link } = surroundings;
     let lang = playback.lang();
     let picture = Rc::new(playback.picture());
     let tokens = playback.tokens(&picture);
     // The window width is unknown at build time, so both layouts are rendered and the style sheet shows one.
-    let folds = [false, true].map(|is_narrow| Rc::new(Layout::new(playback.figure(), &picture, *place != Place::Chapter, is_narrow)));
+    let folds = [false, true]
+        .map(|is_narrow| Rc::new(FigureLayout::new(playback.figure(), &picture, *place != FigurePlacement::Chapter, is_narrow)));
     let is_wide = folds[0].width > 1000.0;
     let drawings = folds.into_iter().map(|layout| drawing(playback, layout, &picture, &tokens, on_input));
 
-    let target = (*place == Place::Frame).then_some("_blank");
+    let target = (*place == FigurePlacement::Frame).then_some("_blank");
     let to_lab = html! {
         <a
             class="to-lab"
             href={format!("{site}lab.html?lang={}#{run_link}", lang.tag())}
             {target}
-            onpointerdown={on_input.reform(|_| Input::NeedLink)}
-            onfocus={on_input.reform(|_| Input::NeedLink)}
-            onclick={on_input.reform(|_| Input::NeedLink)}
+            onpointerdown={on_input.reform(|_| FigureInput::NeedLink)}
+            onfocus={on_input.reform(|_| FigureInput::NeedLink)}
+            onclick={on_input.reform(|_| FigureInput::NeedLink)}
         >
-            { Label::OpenInLab.of(lang) }{ icon::ONWARD.html() }
+            { StoryLabel::OpenInLab.of(lang) }{ icon::ARROW_RIGHT.html() }
         </a>
     };
     let restart = html! {
         if playback.is_touched() {
-            <button type="button" class="restart" onclick={on_input.reform(|_| Input::Press(Press::Restart))}>
-                { icon::RESTART.html() }<span>{ Label::StartOver.of(lang) }</span>
+            <button type="button" class="restart" onclick={on_input.reform(|_| FigureInput::Press(Press::Restart))}>
+                { icon::RESTART.html() }<span>{ StoryLabel::StartOver.of(lang) }</span>
             </button>
         }
     };
     let controls = controls::beside_caption(playback, on_input);
     let (beside, below) = match (place, controls) {
-        (Place::Opening, Some(controls)) => (Html::default(), controls),
-        (Place::Opening, None) => (Html::default(), html! { <a class="onward" href={link.clone()}>{ link_text }{ icon::DOWN.html() }</a> }),
+        (FigurePlacement::Opening, Some(controls)) => (Html::default(), controls),
+        (FigurePlacement::Opening, None) => {
+            (Html::default(), html! { <a class="onward" href={link.clone()}>{ link_text }{ icon::ARROW_DOWN.html() }</a> })
+        }
         (_, controls) => {
             let link = html! { <a class="related" href={link.clone()} {target}>{ link_text }</a> };
             (controls.unwrap_or_else(|| html! { <div class="controls" /> }), link)
@@ -104,12 +107,18 @@ pub(crate) fn figure(playback: &Playback, surroundings: &Surroundings, run_link:
     }
 }
 
-fn drawing(playback: &Playback, layout: Rc<Layout>, picture: &Rc<Picture>, tokens: &[Token], on_input: &Callback<Input>) -> Html {
+fn drawing(
+    playback: &Playback,
+    layout: Rc<FigureLayout>,
+    picture: &Rc<FigureView>,
+    tokens: &[Token],
+    on_input: &Callback<FigureInput>,
+) -> Html {
     let lang = playback.lang();
     html! {
         <svg class={classes!("drawing", if layout.is_narrow { "is-narrow" } else { "is-broad" })} viewBox={format!("0 0 {} {}", layout.width, layout.height)}>
-            <Standing layout={layout.clone()} picture={picture.clone()} {lang} />
-            { controls::on_producer(playback, &layout, picture, on_input) }
+            <StaticLayer layout={layout.clone()} picture={picture.clone()} {lang} />
+            { controls::producer_controls(playback, &layout, picture, on_input) }
             { controls::switches(playback, &layout, picture, on_input) }
             <g class="tokens" aria-hidden="true">{ for tokens.iter().map(|token| tokens::token(token, &layout, picture, lang)) }</g>
         </svg>
@@ -117,15 +126,15 @@ fn drawing(playback: &Playback, layout: Rc<Layout>, picture: &Rc<Picture>, token
 }
 
 #[derive(Properties, PartialEq)]
-struct StandingProps {
-    layout: Rc<Layout>,
-    picture: Rc<Picture>,
+struct StaticLayerProps {
+    layout: Rc<FigureLayout>,
+    picture: Rc<FigureView>,
     lang: Lang,
 }
 
 /// Everything except the messages in flight. It is re-rendered only when it changes, not on every frame.
 #[component]
-fn Standing(StandingProps { layout, picture, lang }: &StandingProps) -> Html {
+fn StaticLayer(StaticLayerProps { layout, picture, lang }: &StaticLayerProps) -> Html {
     html! {
         <>
             { brokers::lanes(layout, picture, *lang) }
@@ -156,9 +165,9 @@ pub(crate) fn sentences(Sentences(first, rest): &Sentences) -> Html {
 
 fn rich(text: &Rich) -> Html {
     let pieces = text.0.iter().map(|piece| match piece.kind {
-        Kind::Plain => html! { <>{ &piece.text }{ &piece.tail }</> },
-        Kind::Name | Kind::Strong => html! { <><b>{ &piece.text }</b>{ &piece.tail }</> },
-        Kind::Code => html! { <><code>{ &piece.text }</code>{ &piece.tail }</> },
+        PieceStyle::Plain => html! { <>{ &piece.text }{ &piece.tail }</> },
+        PieceStyle::Name | PieceStyle::Strong => html! { <><b>{ &piece.text }</b>{ &piece.tail }</> },
+        PieceStyle::Code => html! { <><code>{ &piece.text }</code>{ &piece.tail }</> },
     });
     pieces.collect()
 }

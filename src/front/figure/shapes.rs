@@ -2,7 +2,7 @@
 
 use super::layout::Rect;
 use kafka_playground::scene::path::{Point, n};
-use kafka_playground::story::picture::Key;
+use kafka_playground::story::picture::RecordKey;
 use yew::prelude::*;
 
 pub(super) fn rect(class: &'static str, area: Rect, radius: f64) -> Html {
@@ -28,7 +28,7 @@ pub(super) fn cross(center: Point, radius: f64) -> Html {
 }
 
 /// A record, styled by `class` and labelled with its key if it has one. The font shrinks to fit a long key.
-pub(super) fn record(class: &'static str, area: Rect, radius: f64, key: &Key) -> Html {
+pub(super) fn record(class: &'static str, area: Rect, radius: f64, key: &RecordKey) -> Html {
     let label = key.as_deref().map(|key| {
         let size = (area.height * 0.62).min(15.0).min(area.width * 1.5 / key.chars().count().max(1) as f64);
         text("key", area.center().x, area.center().y - 0.5, size, key)

@@ -1,19 +1,19 @@
 //! Draws the messages in flight, each at its current position between two nodes.
 
-use super::layout::{Layout, Rect};
+use super::layout::{FigureLayout, Rect};
 use super::shapes::{circle, cross, path, record, rect, text, tick};
 use kafka_playground::scene::path::{Path, Point, n};
-use kafka_playground::story::picture::{Key, Load, Picture, Token};
+use kafka_playground::story::picture::{FigureView, RecordKey, Token, TokenPayload};
 use kafka_playground::text::Lang;
-use kafka_playground::text::story::Label;
+use kafka_playground::text::story::StoryLabel;
 use yew::prelude::*;
 
-pub(super) fn token(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+pub(super) fn token(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     draw(token, layout, picture, lang).unwrap_or_default()
 }
 
 /// Returns `None` if the sender or the receiver is not in the picture.
-fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option<Html> {
+fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Option<Html> {
     let (from, to, share) = (token.from.0, token.to.0, token.progress as f64 / 1e6);
     // The centre of a record's cell in a broker's log. Without an offset, the cell of the next record to be appended.
     let cell = |broker: i32, partition: i32, offset: Option<i64>| {
@@ -23,15 +23,15 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
         Some(layout.cell(log, &layout.window(partition, log, offset + 1), offset).0.center())
     };
     Some(match &token.load {
-        Load::Ack | Load::Refusal => {
+        TokenPayload::Ack | TokenPayload::Refusal => {
             let at = layout.producer_link(from).reversed().at(share);
-            if token.load == Load::Ack {
+            if token.load == TokenPayload::Ack {
                 tick(at)
             } else {
                 html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> }
             }
         }
-        Load::Fetch { partition } => {
+        TokenPayload::Fetch { partition } => {
             let (follower, leader) = (layout.replica(from, *partition), layout.replica(to, *partition));
             let x = cell(to, *partition, None)?.x.min(leader.right() - 26.0);
             let (start, end) = if follower.y < leader.y { (follower.bottom(), leader.y) } else { (follower.y, leader.bottom()) };
@@ -40,18 +40,18 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
             (share > 0.2).then(|| {
                 html! {
                     <g class="fetch">
-                        { rect("body", Rect::around(at, layout.fold(58.0, 50.0), layout.fold(22.0, 18.0)), 11.0) }
-                        { text("centered", at.x, at.y - 0.5, layout.fold(13.0, 11.0), Label::NextFetch.of(lang)) }
+                        { rect("body", Rect::around(at, layout.pick(58.0, 50.0), layout.pick(22.0, 18.0)), 11.0) }
+                        { text("centered", at.x, at.y - 0.5, layout.pick(13.0, 11.0), StoryLabel::NextFetch.of(lang)) }
                     </g>
                 }
             })?
         }
-        Load::Records { partition, offset: None, keys, .. } => {
-            let (end, wire) = (cell(to, *partition, None)?, layout.wire(to));
+        TokenPayload::Records { partition, offset: None, keys, .. } => {
+            let (end, wire) = (cell(to, *partition, None)?, layout.wire_y(to));
             let way = layout.producer_link(to).corner(end.x, wire, end.x, end.y, 12.0).line(end.x, end.y);
-            train("record is-new", layout, &way, share, keys)
+            records_on_path("record is-new", layout, &way, share, keys)
         }
-        Load::Records { partition, offset, keys, is_committed } if picture.cluster.broker(to).is_some() => {
+        TokenPayload::Records { partition, offset, keys, is_committed } if picture.cluster.broker(to).is_some() => {
             let (start, end) = (cell(from, *partition, *offset)?, cell(to, *partition, *offset)?);
             let way = Path::from(start.x, start.y).line(end.x, end.y);
             let (at, is_down) = (way.at(share), end.y > start.y);
@@ -61,26 +61,26 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
                 <>
                     { path("trail", format!("M{}V{}", Point::new(at.x, edge), n(at.y))) }
                     { rect("envelope", Rect::around(at, size(layout, keys).0 + 12.0, size(layout, keys).1 + 9.0), 11.0) }
-                    { train(if *is_committed { "record is-committed" } else { "record is-new" }, layout, &way, share, keys) }
+                    { records_on_path(if *is_committed { "record is-committed" } else { "record is-new" }, layout, &way, share, keys) }
                 </>
             }
         }
-        Load::Records { partition, offset, keys, .. } => {
-            let (start, wire) = (cell(from, *partition, *offset)?, layout.wire(from));
+        TokenPayload::Records { partition, offset, keys, .. } => {
+            let (start, wire) = (cell(from, *partition, *offset)?, layout.wire_y(from));
             let card = layout.consumers.iter().find(|(node, _)| *node == token.to)?.1;
             let way = Path::from(start.x, start.y).corner(start.x, wire, layout.row(from).right(), wire, 12.0);
-            train("record is-committed", layout, &way.then(&layout.consumer_link(from, card)), share, keys)
+            records_on_path("record is-committed", layout, &way.then(&layout.consumer_link(from, card)), share, keys)
         }
     })
 }
 
-fn size(layout: &Layout, keys: &[Key]) -> (f64, f64) {
+fn size(layout: &FigureLayout, keys: &[RecordKey]) -> (f64, f64) {
     let has_key = keys.iter().any(Option::is_some);
-    (if has_key { layout.fold(60.0, 42.0) } else { layout.fold(20.0, 13.0) }, layout.fold(26.0, 19.0))
+    (if has_key { layout.pick(60.0, 42.0) } else { layout.pick(20.0, 13.0) }, layout.pick(26.0, 19.0))
 }
 
 /// Draws the records of one message in a line along the path.
-fn train(class: &'static str, layout: &Layout, way: &Path, share: f64, keys: &[Key]) -> Html {
+fn records_on_path(class: &'static str, layout: &FigureLayout, way: &Path, share: f64, keys: &[RecordKey]) -> Html {
     let (width, height) = size(layout, keys);
     let records = keys.iter().enumerate().rev().map(|(index, key)| {
         // The records spread out in the middle of the path and close up again at its end.

@@ -1,17 +1,17 @@
 //! Computes the route of a message across the stage.
 
-use crate::scene::layout::{End, Layout};
+use crate::scene::layout::{Endpoint, Layout};
 use crate::scene::path::{Path, Point};
 
 /// Which lines a route is made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Way {
+pub(super) enum RouteKind {
     /// Between a client and a port, or between two nodes.
     Line,
     /// From a client to a broker's port, then down into the log.
-    Drop,
+    IntoLog,
     /// Out of the log to a broker's port, then to a consumer.
-    Rise,
+    OutOfLog,
     /// Along the partition's lane.
     Lane,
 }
@@ -24,48 +24,48 @@ pub(super) struct Route {
 }
 
 /// A held message stops this far before the middle of the line, where a cut shows as a gap.
-const BEFORE_GAP: f64 = 16.0;
+const HOLD_DISTANCE: f64 = 16.0;
 
 impl Route {
     /// A route along one line.
     fn along(path: Path) -> Route {
-        let cut_at = (path.length() / 2.0 - BEFORE_GAP).max(0.0);
+        let cut_at = (path.length() / 2.0 - HOLD_DISTANCE).max(0.0);
         Route { path, cut_at }
     }
 
     /// The route between two nodes. `x` is the record's position in the log, and is ignored for `RouteKind::Line`.
-    pub(super) fn new(layout: &Layout, from: End, to: End, way: Way, x: f64) -> Route {
+    pub(super) fn new(layout: &Layout, from: Endpoint, to: Endpoint, way: RouteKind, x: f64) -> Route {
         match (from, to) {
             (one, other) if one == other => {
                 let stop = match one {
-                    End::Broker(row) => Point::new(layout.rack.x, layout.wire_y(row)),
+                    Endpoint::Broker(row) => Point::new(layout.rack.x, layout.wire_y(row)),
                     _ => start(layout, one),
                 };
                 Route::along(Path::from(stop.x, stop.y))
             }
-            (End::Broker(a), End::Broker(b)) if way == Way::Lane => Route::along(layout.lane_line(x, a, b)),
-            (End::Broker(a), End::Broker(b)) => {
-                let line = layout.mesh_line(a, b);
+            (Endpoint::Broker(a), Endpoint::Broker(b)) if way == RouteKind::Lane => Route::along(layout.lane_line(x, a, b)),
+            (Endpoint::Broker(a), Endpoint::Broker(b)) => {
+                let line = layout.broker_line(a, b);
                 Route::along(if a < b { line } else { line.reversed() })
             }
-            (End::Controller(controller), End::Broker(row)) => Route::along(layout.control_line(controller, row)),
-            (End::Broker(row), End::Controller(controller)) => Route::along(layout.control_line(controller, row).reversed()),
-            (End::Controller(a), End::Controller(b)) => Route::along(layout.voter_line(a, b)),
-            (client @ End::Consumer(_), End::Broker(row)) => Route::along(layout.client_line(client, row).reversed()),
-            (End::Broker(row), client @ End::Consumer(_)) => {
+            (Endpoint::Controller(controller), Endpoint::Broker(row)) => Route::along(layout.control_line(controller, row)),
+            (Endpoint::Broker(row), Endpoint::Controller(controller)) => Route::along(layout.control_line(controller, row).reversed()),
+            (Endpoint::Controller(a), Endpoint::Controller(b)) => Route::along(layout.voter_line(a, b)),
+            (client @ Endpoint::Consumer(_), Endpoint::Broker(row)) => Route::along(layout.client_line(client, row).reversed()),
+            (Endpoint::Broker(row), client @ Endpoint::Consumer(_)) => {
                 let line = layout.client_line(client, row);
-                if way != Way::Rise {
+                if way != RouteKind::OutOfLog {
                     return Route::along(line);
                 }
-                let rise = layout.rise_line(row, x);
-                let cut_at = (rise.length() + line.length() / 2.0 - BEFORE_GAP).max(0.0);
+                let rise = layout.out_of_log_line(row, x);
+                let cut_at = (rise.length() + line.length() / 2.0 - HOLD_DISTANCE).max(0.0);
                 Route { path: rise.then(&line), cut_at }
             }
-            (client, End::Broker(row)) => {
+            (client, Endpoint::Broker(row)) => {
                 let Route { path, cut_at } = Route::along(layout.client_line(client, row));
-                Route { path: if way == Way::Drop { path.then(&layout.drop_line(row, x)) } else { path }, cut_at }
+                Route { path: if way == RouteKind::IntoLog { path.then(&layout.into_log_line(row, x)) } else { path }, cut_at }
             }
-            (End::Broker(row), client) => Route::along(layout.client_line(client, row).reversed()),
+            (Endpoint::Broker(row), client) => Route::along(layout.client_line(client, row).reversed()),
             (one, other) => {
                 let (from, to) = (start(layout, one), start(layout, other));
                 Route::along(Path::from(from.x, from.y).line(to.x, to.y))
@@ -75,9 +75,9 @@ impl Route {
 }
 
 /// Where the lines of a controller or client begin.
-fn start(layout: &Layout, end: End) -> Point {
+fn start(layout: &Layout, end: Endpoint) -> Point {
     match end {
-        End::Controller(controller) => layout.control_line(controller, 0).at(0.0),
+        Endpoint::Controller(controller) => layout.control_line(controller, 0).at(0.0),
         client => layout.client_line(client, 0).at(0.0),
     }
 }

@@ -1,99 +1,99 @@
 //! Compares a group in this run with the same group in twin runs that use other rebalance protocols.
 
-use super::ownership::{GroupFacts, Ownership, SETTLES};
+use super::ownership::{GROUP_SETTLE_DURATION, GroupFacts, Ownership};
 use crate::lab::Lab;
 use crate::lab::change::Change;
 use crate::lab::group_protocol::{GroupProtocol, first_member};
 use crate::lab::twin::Twin;
-use crate::scene::summary::Summary;
+use crate::scene::summary::ImpactTracker;
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{Client, Tally};
+use crate::world::account::{ClientStats, ReportedClient};
 use std::rc::Rc;
 
 /// The history of a group in one run.
 #[derive(Clone, Debug, Default)]
-pub struct Course {
-    pub run: GroupFacts,
-    pub owned: Ownership,
+pub struct GroupHistory {
+    pub group_facts: GroupFacts,
+    pub ownership: Ownership,
     /// The impact on clients since the group's first member was created.
-    summary: Summary,
+    summary: ImpactTracker,
     /// Whether a client has been waiting for more than a second, for an ack or to read available records.
     is_behind: bool,
 }
 
-impl Course {
+impl GroupHistory {
     /// Reads the facts up to the playhead.
     fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
-        self.run.follow(lab, group);
-        self.owned.follow(&self.run.facts, lab.now(), &|node| lab.world().name(node));
+        self.group_facts.follow(lab, group);
+        self.ownership.follow(&self.group_facts.facts, lab.now(), &|node| lab.world().name(node));
         let account = first_member(lab, group).and_then(|first| self.summary.account(lab, first));
         self.is_behind = account.is_some_and(|account| account.has_waited_since(lab.now() - SECOND));
     }
 
-    fn tally(&mut self, lab: &Lab, group: &Rc<str>) -> Option<Tally> {
+    fn tally(&mut self, lab: &Lab, group: &Rc<str>) -> Option<ClientStats> {
         let report = self.summary.follow(lab, first_member(lab, group)?)?;
-        report.client(&Client::Group(group.clone())).cloned()
+        report.client(&ReportedClient::Group(group.clone())).cloned()
     }
 }
 
 /// A group's history in this run and in its twins, all following the playhead.
 #[derive(Clone, Debug, Default)]
-pub struct Compared {
-    pub this: Course,
-    pub twins: Vec<(GroupProtocol, Twin, Course)>,
+pub struct ProtocolComparison {
+    pub this_run: GroupHistory,
+    pub twins: Vec<(GroupProtocol, Twin, GroupHistory)>,
 }
 
-impl Compared {
+impl ProtocolComparison {
     /// Advances one twin per protocol, by at most `steps` steps in total. Returns false if there is nothing left to do.
     pub fn advance(&mut self, lab: &Lab, group: &Rc<str>, protocols: &[GroupProtocol], steps: usize) -> bool {
         let change = |protocol: &GroupProtocol| Change::Protocol { group: group.clone(), protocol: *protocol };
         if !self.twins.iter().map(|(_, twin, _)| &twin.change).eq(&protocols.iter().map(change).collect::<Vec<_>>()) {
-            let begin = |protocol: &GroupProtocol| Some((*protocol, Twin::new(lab, change(protocol))?, Course::default()));
+            let begin = |protocol: &GroupProtocol| Some((*protocol, Twin::new(lab, change(protocol))?, GroupHistory::default()));
             self.twins = protocols.iter().filter_map(begin).collect();
         }
-        let last = self.last(lab);
+        let last = self.last_change_at(lab);
         let each = steps / self.twins.len().max(1);
         let mut is_busy = false;
         for (_, twin, course) in &mut self.twins {
             // A settled group doesn't change any more, so don't spend time simulating its twin.
-            is_busy |= !rests(twin, course, lab, last) && twin.follow(lab, each);
+            is_busy |= !is_twin_settled(twin, course, lab, last) && twin.follow(lab, each);
         }
         is_busy
     }
 
     /// Reads the facts up to the playhead.
     pub fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
-        self.this.follow(lab, group);
+        self.this_run.follow(lab, group);
         self.twins.retain(|(_, twin, _)| matches!(&twin.change, Change::Protocol { group: of, .. } if of == group));
         self.twins.iter_mut().for_each(|(_, twin, course)| course.follow(&twin.lab, group));
     }
 
     /// The group's statistics in this run, and in the twin of each other protocol.
-    pub fn tallies(&mut self, lab: &Lab, group: &Rc<str>) -> (Tally, Vec<(GroupProtocol, Tally)>) {
+    pub fn tallies(&mut self, lab: &Lab, group: &Rc<str>) -> (ClientStats, Vec<(GroupProtocol, ClientStats)>) {
         let twins = self.twins.iter_mut().map(|(protocol, twin, course)| (*protocol, course.tally(&twin.lab, group).unwrap_or_default()));
-        (self.this.tally(lab, group).unwrap_or_default(), twins.collect())
+        (self.this_run.tally(lab, group).unwrap_or_default(), twins.collect())
     }
 
     /// The time of the last command or group fact in this run; `None` while the group rebalances.
-    fn last(&self, lab: &Lab) -> Option<Micros> {
+    fn last_change_at(&self, lab: &Lab) -> Option<Micros> {
         let command = lab.applied().checked_sub(1).and_then(|last| lab.commands().get(last)).map(|recorded| recorded.when.at);
-        let fact = self.this.run.facts.last().map(|entry| entry.at);
-        self.this.owned.is_settled(lab.now()).then(|| command.max(fact).unwrap_or(0))
+        let fact = self.this_run.group_facts.facts.last().map(|entry| entry.at);
+        self.this_run.ownership.is_settled(lab.now()).then(|| command.max(fact).unwrap_or(0))
     }
 
     /// The twin for a protocol, with its partition ownership and its progress in percent.
     pub fn twin(&self, lab: &Lab, protocol: GroupProtocol) -> Option<(&Twin, &Ownership, u8)> {
         let (_, twin, course) = self.twins.iter().find(|(other, ..)| *other == protocol)?;
-        let is_there = twin.is_at(lab.now()) || rests(twin, course, lab, self.last(lab));
+        let is_there = twin.has_reached(lab.now()) || is_twin_settled(twin, course, lab, self.last_change_at(lab));
         let began = lab.commands().first().map_or(0, |first| first.when.at);
         let passed = (twin.lab.now() - began) * 100 / (lab.now() - began).max(1);
-        Some((twin, &course.owned, if is_there { 100 } else { passed.clamp(0, 99) as u8 }))
+        Some((twin, &course.ownership, if is_there { 100 } else { passed.clamp(0, 99) as u8 }))
     }
 }
 
 /// Whether a twin has applied all of the run's commands and its group has settled since.
-fn rests(twin: &Twin, course: &Course, lab: &Lab, last: Option<Micros>) -> bool {
+fn is_twin_settled(twin: &Twin, course: &GroupHistory, lab: &Lab, last: Option<Micros>) -> bool {
     let now = twin.lab.now();
-    let has_answered = || course.owned.is_settled(now) && last.is_some_and(|last| now > last + SETTLES);
-    twin.has_all(lab) && has_answered() && !course.is_behind
+    let has_answered = || course.ownership.is_settled(now) && last.is_some_and(|last| now > last + GROUP_SETTLE_DURATION);
+    twin.has_all_commands(lab) && has_answered() && !course.is_behind
 }

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The maximum number of keys read from a list or generated from a pattern.
-pub const MOST_KEYS: usize = 100_000;
+pub const MAX_KEYS: usize = 100_000;
 /// Larger partition counts are clamped to this.
-pub const MOST_PARTITIONS: u32 = 1_000;
+pub const MAX_PARTITIONS: u32 = 1_000;
 
 /// A popular client library with its default or a commonly used partitioner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ pub struct KeyRow {
 
 /// The distinct keys of a list of records, with their frequencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Keys {
+pub struct KeyCounts {
     /// Ordered by descending frequency, then by first appearance.
     pub rows: Vec<KeyRow>,
     pub records: u32,
@@ -61,13 +61,13 @@ pub struct Keys {
     pub left_out: usize,
 }
 
-impl Keys {
+impl KeyCounts {
     /// Parses a text with one record's key per line. Empty lines are skipped.
-    pub fn read(text: &str) -> Keys {
+    pub fn read(text: &str) -> KeyCounts {
         let mut lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
         let mut at: BTreeMap<&str, usize> = BTreeMap::new();
-        let mut keys = Keys::default();
-        for line in lines.by_ref().take(MOST_KEYS) {
+        let mut keys = KeyCounts::default();
+        for line in lines.by_ref().take(MAX_KEYS) {
             let index = *at.entry(line).or_insert_with(|| {
                 keys.rows.push(KeyRow { key: line.into(), records: 0 });
                 keys.rows.len() - 1
@@ -89,13 +89,13 @@ impl Keys {
             Some((before, first, last, after))
         });
         let Some((before, first, last, after)) = range else { return pattern.to_owned() };
-        (first..=last).take(MOST_KEYS).map(|number| format!("{before}{number}{after}\n")).collect()
+        (first..=last).take(MAX_KEYS).map(|number| format!("{before}{number}{after}\n")).collect()
     }
 }
 
 /// The partitions that two clients choose for the same keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Placed {
+pub struct KeyPlacement {
     pub partitions: u32,
     /// For each key, its partition by the first client and by the second.
     pub places: Vec<[u32; 2]>,
@@ -105,10 +105,10 @@ pub struct Placed {
     pub differ: usize,
 }
 
-impl Placed {
-    pub fn new(keys: &Keys, clients: [KeyHash; 2], partitions: u32) -> Placed {
-        let partitions = partitions.clamp(1, MOST_PARTITIONS);
-        let mut placed = Placed { partitions, records: vec![[0; 2]; partitions as usize], ..Placed::default() };
+impl KeyPlacement {
+    pub fn new(keys: &KeyCounts, clients: [KeyHash; 2], partitions: u32) -> KeyPlacement {
+        let partitions = partitions.clamp(1, MAX_PARTITIONS);
+        let mut placed = KeyPlacement { partitions, records: vec![[0; 2]; partitions as usize], ..KeyPlacement::default() };
         for row in &keys.rows {
             let places = clients.map(|client| client.partition(row.key.as_bytes(), partitions));
             for (which, place) in places.iter().enumerate() {
@@ -122,18 +122,18 @@ impl Placed {
 }
 
 /// Counts the keys that both clients send to the same partition.
-pub fn agreement(keys: &Keys, one: KeyHash, other: KeyHash, partitions: u32) -> usize {
+pub fn count_agreeing_keys(keys: &KeyCounts, one: KeyHash, other: KeyHash, partitions: u32) -> usize {
     if one == other {
         return keys.rows.len();
     }
-    let partitions = partitions.clamp(1, MOST_PARTITIONS);
+    let partitions = partitions.clamp(1, MAX_PARTITIONS);
     let agree = |key: &str| one.partition(key.as_bytes(), partitions) == other.partition(key.as_bytes(), partitions);
     keys.rows.iter().filter(|row| agree(&row.key)).count()
 }
 
 /// How keys move when a topic gets more partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Moved {
+pub struct KeyMovement {
     pub from: u32,
     pub to: u32,
     /// `(old partition, new partition, number of keys)`, sorted by partition.
@@ -141,16 +141,16 @@ pub struct Moved {
     pub moved: usize,
 }
 
-impl Moved {
-    pub fn new(keys: &Keys, client: KeyHash, from: u32, to: u32) -> Moved {
-        let (from, to) = (from.clamp(1, MOST_PARTITIONS), to.clamp(1, MOST_PARTITIONS));
+impl KeyMovement {
+    pub fn new(keys: &KeyCounts, client: KeyHash, from: u32, to: u32) -> KeyMovement {
+        let (from, to) = (from.clamp(1, MAX_PARTITIONS), to.clamp(1, MAX_PARTITIONS));
         let mut flows: BTreeMap<(u32, u32), usize> = BTreeMap::new();
         for row in &keys.rows {
             let key = row.key.as_bytes();
             *flows.entry((client.partition(key, from), client.partition(key, to))).or_default() += 1;
         }
         let moved = flows.iter().filter(|((before, after), _)| before != after).map(|(_, count)| count).sum();
-        Moved { from, to, flows: flows.into_iter().map(|((before, after), count)| (before, after, count)).collect(), moved }
+        KeyMovement { from, to, flows: flows.into_iter().map(|((before, after), count)| (before, after, count)).collect(), moved }
     }
 }
 

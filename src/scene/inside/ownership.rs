@@ -3,10 +3,10 @@
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
-use crate::lab::group_protocol::{is_about, is_client};
-use crate::scene::cursor::Cursor;
+use crate::lab::group_protocol::{concerns_assignment, is_member_of_client};
+use crate::scene::cursor::FactCursor;
 use crate::sim::{Micros, NodeId, SECOND};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -14,8 +14,8 @@ use std::rc::Rc;
 #[derive(Clone, Debug, Default)]
 pub struct GroupFacts {
     group: Option<Rc<str>>,
-    cursor: Cursor,
-    pub facts: Vec<Rc<Entry>>,
+    cursor: FactCursor,
+    pub facts: Vec<Rc<TraceEntry>>,
     /// The number that each of `facts` has in the run.
     pub numbers: Vec<u64>,
 }
@@ -24,10 +24,10 @@ impl GroupFacts {
     /// Follows the playhead, in both directions.
     pub fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
         let facts = lab.facts();
-        if self.group.as_ref() != Some(group) || self.cursor.is_lost(facts) {
+        if self.group.as_ref() != Some(group) || self.cursor.is_stale(facts) {
             *self = GroupFacts { group: Some(group.clone()), ..GroupFacts::default() };
         }
-        for (number, entry) in self.cursor.read(facts).filter(|(_, entry)| is_about(lab.world(), group, entry)) {
+        for (number, entry) in self.cursor.read(facts).filter(|(_, entry)| concerns_assignment(lab.world(), group, entry)) {
             self.facts.push(entry.clone());
             self.numbers.push(number);
         }
@@ -36,7 +36,7 @@ impl GroupFacts {
 
 /// A period in which a member owned a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holding {
+pub struct OwnershipPeriod {
     pub member: NodeId,
     pub partition: TopicPartition,
     pub from: Micros,
@@ -48,23 +48,23 @@ pub struct Holding {
 
 /// A period in which a member does not call `poll()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Busy {
+pub struct BusyPeriod {
     pub member: NodeId,
     pub from: Micros,
     pub to: Option<Micros>,
 }
 
 /// A stable group assigns its partitions within two heartbeats.
-pub(super) const SETTLES: Micros = 10 * SECOND;
+pub(super) const GROUP_SETTLE_DURATION: Micros = 10 * SECOND;
 
 /// The history of a group's membership and partition ownership.
 #[derive(Clone, Debug, Default)]
 pub struct Ownership {
     /// In the order in which they began.
-    pub holdings: Vec<Holding>,
-    pub busy: Vec<Busy>,
+    pub holdings: Vec<OwnershipPeriod>,
+    pub busy: Vec<BusyPeriod>,
     /// When each member received an assignment, even an empty one.
-    pub told: Vec<(NodeId, Micros)>,
+    pub assigned_at: Vec<(NodeId, Micros)>,
     /// When each process ended.
     pub ended: Vec<(NodeId, Micros)>,
     /// The members that joined, by their member ids.
@@ -82,16 +82,16 @@ pub struct Ownership {
     /// Since when the coordinator has considered the group stable; `None` while it rebalances.
     stable_since: Option<Micros>,
     /// Whether a consumer has died and the coordinator has not noticed yet.
-    is_missed: bool,
+    has_undetected_death: bool,
     /// The number of facts read so far; `last` is the last of them.
     read: usize,
-    last: Option<Rc<Entry>>,
+    last: Option<Rc<TraceEntry>>,
 }
 
 impl Ownership {
     /// Reads the facts up to `until`, starting over after a rewind. `name` returns the name of a client.
-    pub fn follow(&mut self, facts: &[Rc<Entry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
-        let is_known = |last: &Rc<Entry>| last.at <= until && facts.get(self.read - 1).is_some_and(|entry| Rc::ptr_eq(entry, last));
+    pub fn follow(&mut self, facts: &[Rc<TraceEntry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
+        let is_known = |last: &Rc<TraceEntry>| last.at <= until && facts.get(self.read - 1).is_some_and(|entry| Rc::ptr_eq(entry, last));
         if !self.last.as_ref().is_none_or(is_known) {
             *self = Ownership::default();
         }
@@ -102,7 +102,7 @@ impl Ownership {
         }
     }
 
-    fn add(&mut self, entry: &Entry, name: &dyn Fn(NodeId) -> Rc<str>) {
+    fn add(&mut self, entry: &TraceEntry, name: &dyn Fn(NodeId) -> Rc<str>) {
         let (at, node) = (entry.at, entry.node);
         let is_trouble = match entry.fact {
             Fact::MemberJoined { .. }
@@ -119,7 +119,7 @@ impl Ownership {
         }
         match &entry.fact {
             Fact::PartitionsAssigned { partitions, .. } => {
-                self.told.push((node, at));
+                self.assigned_at.push((node, at));
                 partitions.iter().for_each(|partition| self.hold(node, partition, at));
             }
             Fact::PartitionsRevoked { partitions, .. } => self.release(node, at, |partition| partitions.contains(partition)),
@@ -129,7 +129,7 @@ impl Ownership {
                 self.release(node, at, |_| true);
             }
             Fact::Killed | Fact::Stopped => {
-                self.is_missed |= entry.fact == Fact::Killed;
+                self.has_undetected_death |= entry.fact == Fact::Killed;
                 self.release(node, at, |_| true);
                 self.ended.push((node, at));
                 self.end_busy(node, at);
@@ -139,10 +139,10 @@ impl Ownership {
                 self.joined.push((member.clone(), at));
             }
             Fact::MemberLeft { member, expired, .. } => {
-                (self.stable_since, self.is_missed) = (None, false);
+                (self.stable_since, self.has_undetected_death) = (None, false);
                 if *expired {
                     self.expired.push((member.clone(), at));
-                    let gone = self.held.keys().map(|(holder, _)| *holder).find(|holder| is_client(member, &name(*holder)));
+                    let gone = self.held.keys().map(|(holder, _)| *holder).find(|holder| is_member_of_client(member, &name(*holder)));
                     if let Some(gone) = gone {
                         self.release(gone, at, |_| true);
                     }
@@ -154,7 +154,7 @@ impl Ownership {
                 self.stable_since = Some(at);
                 self.readers.clear();
             }
-            Fact::PollingStopped | Fact::Paused => self.busy.push(Busy { member: node, from: at, to: None }),
+            Fact::PollingStopped | Fact::Paused => self.busy.push(BusyPeriod { member: node, from: at, to: None }),
             Fact::PollingResumed | Fact::Resumed => self.end_busy(node, at),
             _ => {}
         }
@@ -165,7 +165,7 @@ impl Ownership {
         if !self.held.contains_key(&key) {
             self.held.insert(key, self.holdings.len());
             *self.readers.entry(partition.clone()).or_default() += 1;
-            self.holdings.push(Holding { member, partition: partition.clone(), from, to: None, fact: self.read });
+            self.holdings.push(OwnershipPeriod { member, partition: partition.clone(), from, to: None, fact: self.read });
         }
     }
 
@@ -186,14 +186,14 @@ impl Ownership {
     }
 
     /// Whether a member left because it did not poll in time, and has received no assignment since.
-    pub fn is_out(&self, member: NodeId) -> bool {
+    pub fn is_evicted(&self, member: NodeId) -> bool {
         let latest = |list: &[(NodeId, Micros)]| list.iter().rev().find(|(node, _)| *node == member).map(|(_, at)| *at);
-        latest(&self.overdue).is_some_and(|at| latest(&self.told).is_none_or(|told| told < at))
+        latest(&self.overdue).is_some_and(|at| latest(&self.assigned_at).is_none_or(|told| told < at))
     }
 
     /// Whether the group is stable and each partition has a reader, or has had time to get one (a topic may have no subscribers left).
     pub fn is_settled(&self, now: Micros) -> bool {
         let is_read = || self.readers.values().all(|count| *count > 0);
-        self.stable_since.is_some_and(|since| is_read() || (!self.is_missed && now - since > SETTLES))
+        self.stable_since.is_some_and(|since| is_read() || (!self.has_undetected_death && now - since > GROUP_SETTLE_DURATION))
     }
 }

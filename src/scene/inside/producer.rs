@@ -8,7 +8,7 @@ use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// With more partitions than this, those without pending records are only counted.
-const ROWS: usize = 6;
+const MAX_ROWS: usize = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerInside {
@@ -18,23 +18,23 @@ pub struct ProducerInside {
     pub memory: (i64, i64),
     /// Records whose `send()` still waits for metadata or memory.
     pub blocked: usize,
-    pub rows: Vec<Row>,
+    pub rows: Vec<PartitionBatches>,
     /// The number of partitions that are not shown.
     pub others: usize,
     /// `max.in.flight.requests.per.connection`.
-    pub slots: usize,
-    pub connections: Vec<Connection>,
+    pub max_in_flight: usize,
+    pub connections: Vec<ConnectionView>,
     /// The batch that is shown in detail.
-    pub life: Option<Life>,
+    pub selected_batch: Option<BatchLifecycle>,
 }
 
 /// The producer's batches for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct PartitionBatches {
     pub partition: TopicPartition,
     /// The leader according to the producer's metadata.
     pub leader: Option<i32>,
-    pub batches: Vec<Batch>,
+    pub batches: Vec<BatchView>,
     /// Whether there were earlier batches.
     pub older: bool,
     /// The number of later records that don't fit into the row.
@@ -42,7 +42,7 @@ pub struct Row {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Batch {
+pub struct BatchView {
     /// Its records with their sequence numbers.
     pub records: Vec<(RecordId, Option<i32>)>,
     pub state: BatchState,
@@ -55,7 +55,7 @@ pub struct Batch {
 
 /// A connection to a broker, with its in-flight requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Connection {
+pub struct ConnectionView {
     pub broker: i32,
     /// For each Produce request, the number of records per partition.
     pub requests: Vec<Vec<(TopicPartition, usize)>>,
@@ -65,7 +65,7 @@ pub struct Connection {
 
 /// The history of one batch, from `send()` until it is acknowledged or fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Life {
+pub struct BatchLifecycle {
     pub partition: TopicPartition,
     /// The first and last sequence number.
     pub sequences: Option<(i32, i32)>,
@@ -78,12 +78,12 @@ pub struct Life {
     /// When the batch completed, or the current time if it is still pending.
     pub until: Micros,
     /// Past events and scheduled timer events, in time order.
-    pub steps: Vec<(Micros, Step)>,
-    pub timers: Vec<Timer>,
+    pub steps: Vec<(Micros, BatchEvent)>,
+    pub timers: Vec<BatchTimer>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Step {
+pub enum BatchEvent {
     Created,
     Sent,
     /// A request that carried the batch failed.
@@ -101,7 +101,7 @@ pub enum Step {
 
 /// A timer of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Timer {
+pub struct BatchTimer {
     /// The configuration's name.
     pub name: &'static str,
     pub length: Micros,
@@ -123,14 +123,14 @@ pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) 
     }
     let is_open = |batches: &Vec<&BatchReport>| batches.iter().any(|batch| !batch.state.has_ended());
     let all = partitions.len();
-    if all > ROWS {
+    if all > MAX_ROWS {
         partitions.retain(|_, batches| is_open(batches));
     }
     let config = client.config();
     let linger = config.linger;
-    let rows: Vec<Row> = partitions
+    let rows: Vec<PartitionBatches> = partitions
         .into_iter()
-        .take(ROWS)
+        .take(MAX_ROWS)
         .map(|(partition, batches)| {
             let leader = client.metadata().leader(partition).map(|(leader, _)| leader.0);
             row(world.now, linger, partition.clone(), leader, &batches, picked, room)
@@ -143,9 +143,9 @@ pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) 
         blocked: client.pending_records() - open,
         others: all - rows.len(),
         rows,
-        slots: config.max_in_flight,
+        max_in_flight: config.max_in_flight,
         connections: connections(world, node),
-        life: picked.map(|report| life(world, node, report, room)),
+        selected_batch: picked.map(|report| batch_lifecycle(world, node, report, room)),
     })
 }
 
@@ -166,7 +166,7 @@ fn row(
     reports: &[&BatchReport],
     picked: Option<&BatchReport>,
     room: usize,
-) -> Row {
+) -> PartitionBatches {
     let mut total: usize = reports.iter().map(|report| report.records.len()).sum();
     let mut first = 0;
     while let Some(report) = reports.get(first).filter(|report| total > room && report.state.has_ended() && first + 1 < reports.len()) {
@@ -182,10 +182,10 @@ fn row(
         if !records.is_empty() {
             let waits_until = match report.state {
                 BatchState::Filling => Some(report.created_at + linger),
-                BatchState::Retrying => report.tries.last().and_then(|last| last.failed).map(|(_, _, retry_at)| retry_at),
+                BatchState::Retrying => report.attempts.last().and_then(|last| last.failed).map(|(_, _, retry_at)| retry_at),
                 _ => None,
             };
-            batches.push(Batch {
+            batches.push(BatchView {
                 records,
                 state: report.state,
                 tries: tries(report),
@@ -194,14 +194,14 @@ fn row(
             });
         }
     }
-    Row { partition, leader, older: first > 0, more: total - (room - left), batches }
+    PartitionBatches { partition, leader, older: first > 0, more: total - (room - left), batches }
 }
 
 fn tries(report: &BatchReport) -> usize {
-    report.tries.len() + report.forgotten as usize
+    report.attempts.len() + report.omitted_attempts as usize
 }
 
-fn connections(world: &World, node: NodeId) -> Vec<Connection> {
+fn connections(world: &World, node: NodeId) -> Vec<ConnectionView> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
     let requests = producer.client.requests();
     let brokers = world.brokers.keys().copied();
@@ -209,31 +209,31 @@ fn connections(world: &World, node: NodeId) -> Vec<Connection> {
         .map(|broker| {
             let to = NodeId(broker);
             let requests: Vec<_> = requests.iter().filter(|(other, _)| *other == to).map(|(_, carries)| carries.clone()).collect();
-            Connection { broker, others: producer.client.metadata().in_flight(to).saturating_sub(requests.len()), requests }
+            ConnectionView { broker, others: producer.client.metadata().in_flight(to).saturating_sub(requests.len()), requests }
         })
         .collect()
 }
 
-fn life(world: &World, node: NodeId, report: &BatchReport, room: usize) -> Life {
+fn batch_lifecycle(world: &World, node: NodeId, report: &BatchReport, room: usize) -> BatchLifecycle {
     let now = world.now;
     let until = report.ended_at.unwrap_or(now);
     let is_open = report.ended_at.is_none();
     // The latest requests, as many as the axis has room for.
-    let shown = &report.tries[report.tries.len().saturating_sub((room / 6).max(1))..];
-    let mut steps = BTreeSet::from([(report.created_at, Step::Created)]);
+    let shown = &report.attempts[report.attempts.len().saturating_sub((room / 6).max(1))..];
+    let mut steps = BTreeSet::from([(report.created_at, BatchEvent::Created)]);
     for one in shown {
-        steps.insert((one.sent_at, Step::Sent));
-        steps.extend(one.failed.map(|(at, ..)| (at, Step::Refused)));
+        steps.insert((one.sent_at, BatchEvent::Sent));
+        steps.extend(one.failed.map(|(at, ..)| (at, BatchEvent::Refused)));
     }
-    let end = if report.state == BatchState::Acknowledged { Step::Acknowledged } else { Step::Failed };
-    steps.insert((until, if is_open { Step::Now } else { end }));
+    let end = if report.state == BatchState::Acknowledged { BatchEvent::Acknowledged } else { BatchEvent::Failed };
+    steps.insert((until, if is_open { BatchEvent::Now } else { end }));
     let mut timers = Vec::new();
     if let Some(config) = world.producer(node).map(|producer| producer.client.config()) {
         let runs_until = |at: Micros| Some(at).filter(|at| is_open && *at > now);
-        let sent_at = report.tries.first().map(|first| first.sent_at);
+        let sent_at = report.attempts.first().map(|first| first.sent_at);
         let linger_ends = report.created_at + config.linger;
         let is_filling = report.state == BatchState::Filling;
-        timers.push(Timer {
+        timers.push(BatchTimer {
             name: "linger.ms",
             length: config.linger,
             runs: vec![(report.created_at, linger_ends.min(sent_at.unwrap_or(until)))],
@@ -241,8 +241,8 @@ fn life(world: &World, node: NodeId, report: &BatchReport, room: usize) -> Life 
         });
         let in_flight = shown.last().filter(|last| last.failed.is_none() && report.state == BatchState::InFlight);
         let times_out_at = in_flight.and_then(|last| runs_until(last.sent_at + config.client.request_timeout));
-        steps.extend(times_out_at.map(|at| (at, Step::WillTimeOut)));
-        timers.push(Timer {
+        steps.extend(times_out_at.map(|at| (at, BatchEvent::WillTimeOut)));
+        timers.push(BatchTimer {
             name: "request.timeout.ms",
             length: config.client.request_timeout,
             runs: shown.iter().map(|one| (one.sent_at, one.failed.map_or(until, |(at, ..)| at))).collect(),
@@ -251,31 +251,31 @@ fn life(world: &World, node: NodeId, report: &BatchReport, room: usize) -> Life 
         let next_sent = shown.iter().skip(1).map(|one| one.sent_at).chain([until]);
         let pauses = shown.iter().zip(next_sent).filter_map(|(one, next)| one.failed.map(|(at, _, retry_at)| (at, retry_at.min(next))));
         let retry_at = shown.last().and_then(|last| last.failed).map(|(_, _, retry_at)| retry_at);
-        timers.push(Timer {
+        timers.push(BatchTimer {
             name: "retry.backoff.ms",
             length: config.client.retry_backoff,
             runs: pauses.collect(),
             ends_at: retry_at.and_then(runs_until),
         });
         let fails_at = report.created_at + config.delivery_timeout;
-        timers.push(Timer {
+        timers.push(BatchTimer {
             name: "delivery.timeout.ms",
             length: config.delivery_timeout,
             runs: vec![(report.created_at, until)],
             ends_at: runs_until(fails_at),
         });
         let goes_at = retry_at.or(Some(linger_ends).filter(|_| is_filling)).and_then(runs_until);
-        steps.extend(goes_at.map(|at| (at, Step::WillGo)));
-        steps.extend(runs_until(fails_at).map(|at| (at, Step::WillFail)));
+        steps.extend(goes_at.map(|at| (at, BatchEvent::WillGo)));
+        steps.extend(runs_until(fails_at).map(|at| (at, BatchEvent::WillFail)));
     }
     let last = |first: i32| first.wrapping_add(report.records.len() as i32 - 1) & i32::MAX;
-    Life {
+    BatchLifecycle {
         partition: report.partition.clone(),
         sequences: report.first_sequence.map(|first| (first, last(first))),
         records: report.records.len(),
         state: report.state,
         tries: tries(report),
-        error: report.tries.last().and_then(|last| last.failed).map(|(_, error, _)| error),
+        error: report.attempts.last().and_then(|last| last.failed).map(|(_, error, _)| error),
         created_at: report.created_at,
         until,
         steps: steps.into_iter().collect(),

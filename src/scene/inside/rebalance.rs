@@ -1,32 +1,32 @@
 //! The latest rebalance of a group: which members own and revoke which partitions, and how long they stop consuming. Covers this run and
 //! twins with the same commands but other protocols.
 
-use super::compared::Compared;
+use super::compared::ProtocolComparison;
 use super::ownership::Ownership;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::kafka::group::assignor::ServerAssignor;
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
-use crate::lab::group_protocol::{GroupProtocol, is_client, members};
-use crate::lab::twin::Stopped;
-use crate::lab::why::began_at;
+use crate::lab::group_protocol::{GroupProtocol, is_member_of_client, members};
+use crate::lab::twin::TwinStopReason;
+use crate::lab::why::root_cause_time;
 use crate::sim::{Micros, NodeId};
-use crate::world::account::Tally;
+use crate::world::account::ClientStats;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// With more partitions than this, a member's partitions with the same history share a line.
-const SINGLE_LINES: usize = 12;
+const MAX_UNMERGED_PARTITIONS: usize = 12;
 /// With more members than this, only members affected by the rebalance are shown.
-const ALL_MEMBERS: usize = 6;
-const MOST_MEMBERS: usize = 12;
+const MAX_UNFILTERED_MEMBERS: usize = 6;
+const MAX_SHOWN_MEMBERS: usize = 12;
 
 /// A wait of at most the longest wait divided by this number is ignored.
-pub const SHORT: Micros = 20;
+pub const NEGLIGIBLE_WAIT_DIVISOR: Micros = 20;
 
 /// What a partition without a reader is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Waits {
+pub enum UnreadReason {
     /// This member must call `poll()` again.
     Poll(Rc<str>),
     /// The session of this dead member must expire.
@@ -38,29 +38,29 @@ pub enum Waits {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Bar {
+pub enum SegmentKind {
     /// The partition's owner keeps it, or gets it back.
     Stays,
     /// The partition moves to another member.
     Moves,
-    Unread(Waits),
+    Unread(UnreadReason),
 }
 
 /// A period of time on a partition's line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stretch {
+pub struct LineSegment {
     pub from: Micros,
     pub to: Micros,
-    pub bar: Bar,
+    pub bar: SegmentKind,
     /// The number of the fact that assigned the partitions; `None` in a twin.
     pub fact: Option<u64>,
 }
 
 /// The line for partitions that a member owns or is about to receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct PartitionLine {
     pub partitions: Vec<TopicPartition>,
-    pub stretches: Vec<Stretch>,
+    pub stretches: Vec<LineSegment>,
 }
 
 /// A member with its lines.
@@ -72,7 +72,7 @@ pub struct MemberRow {
     pub joined: Option<Micros>,
     /// When its process ended.
     pub ended: Option<Micros>,
-    pub lines: Vec<Line>,
+    pub lines: Vec<PartitionLine>,
     /// When it did not call `poll()`.
     pub busy: Vec<(Micros, Micros)>,
     /// How long it had nothing to read although it had partitions before.
@@ -81,7 +81,7 @@ pub struct MemberRow {
 
 /// A partition moving between members. `from` and `to` are `(member index, line index)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Handover {
+pub struct PartitionHandover {
     pub at: Micros,
     pub from: (usize, usize),
     pub to: (usize, usize),
@@ -98,7 +98,7 @@ pub struct Newcomer {
 /// The statistics of a rebalance. Waits far shorter than the longest ([`NEGLIGIBLE_WAIT_DIVISOR`]) are left out, because they would obscure
 /// the significant ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Figures {
+pub struct RebalanceStats {
     /// Members that had to stop reading, and for how long; the longest first.
     pub stopped: Vec<(Rc<str>, Micros)>,
     /// The number of partitions that were without a reader for a while, out of `partitions`. `longest` is the longest such time.
@@ -107,25 +107,25 @@ pub struct Figures {
     pub longest: Micros,
     pub newcomers: Vec<Newcomer>,
     /// How long it took until every partition had a reader again; `None` while one still has none.
-    pub over: Option<Micros>,
+    pub duration: Option<Micros>,
 }
 
 /// How the rebalance went with one protocol.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Lived {
+pub struct ProtocolRebalance {
     pub protocol: GroupProtocol,
     pub is_this_run: bool,
     /// Why the twin stopped, in which case there are no statistics.
-    pub stopped: Option<Stopped>,
+    pub stopped: Option<TwinStopReason>,
     /// The twin's progress in percent.
     pub progress: u8,
     pub members: Vec<MemberRow>,
     /// The number of members that are not shown.
     pub others: usize,
-    pub handovers: Vec<Handover>,
-    pub figures: Figures,
+    pub handovers: Vec<PartitionHandover>,
+    pub stats: RebalanceStats,
     /// The group's statistics over the whole run.
-    pub tally: Tally,
+    pub tally: ClientStats,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -136,11 +136,11 @@ pub struct RebalanceInside {
     pub from: Micros,
     pub to: Micros,
     /// The results for the eager, cooperative and KIP-848 protocols, in that order.
-    pub lived: Vec<Lived>,
+    pub by_protocol: Vec<ProtocolRebalance>,
 }
 
 /// The eager, cooperative and KIP-848 protocols. The run's `own` protocol keeps its assignor.
-fn ways(own: GroupProtocol) -> [GroupProtocol; 3] {
+fn compared_protocols(own: GroupProtocol) -> [GroupProtocol; 3] {
     let is_eager = !own.keeps_partitions();
     let is_modern = matches!(own, GroupProtocol::Consumer(_));
     [
@@ -151,35 +151,35 @@ fn ways(own: GroupProtocol) -> [GroupProtocol; 3] {
 }
 
 /// The compared protocols other than `own`, each of which needs a twin.
-pub fn others(own: GroupProtocol) -> Vec<GroupProtocol> {
-    ways(own).into_iter().filter(|way| *way != own).collect()
+pub fn other_protocols(own: GroupProtocol) -> Vec<GroupProtocol> {
+    compared_protocols(own).into_iter().filter(|way| *way != own).collect()
 }
 
 /// The latest rebalance before the playhead; `None` if the group never had one.
-pub fn read(compared: &mut Compared, lab: &Lab, group: &Rc<str>) -> Option<RebalanceInside> {
+pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<RebalanceInside> {
     compared.follow(lab, group);
     let (world, now) = (lab.world(), lab.now());
     let own = GroupProtocol::of(world, group)?;
-    let began = began_at(lab, *compared.this.run.numbers.get(compared.this.owned.began?)?)?;
+    let began = root_cause_time(lab, *compared.this_run.group_facts.numbers.get(compared.this_run.ownership.began?)?)?;
     let clients = members(world, group).filter_map(|member| Some((world.client(&member.name)?, member.name.clone())));
     let clients: Vec<(NodeId, Rc<str>)> = clients.collect();
-    let all = compared.twins.iter().map(|(.., course)| &course.owned).chain([&compared.this.owned]);
+    let all = compared.twins.iter().map(|(.., course)| &course.ownership).chain([&compared.this_run.ownership]);
     let ends = all.filter_map(last_change).fold(began, Micros::max);
-    let length = (if compared.this.owned.is_settled(now) { ends } else { now } - began).max(1);
+    let length = (if compared.this_run.ownership.is_settled(now) { ends } else { now } - began).max(1);
     let (from, to) = (began - length / 12, (began + length + length / 6).min(now));
-    let window = Window { from, began, now, to };
+    let window = RebalanceWindow { from, began, now, to };
     let (tally, tallies) = compared.tallies(lab, group);
     let lived = |protocol: GroupProtocol| {
         if protocol == own {
-            let rows = window.rows(&compared.this.owned, protocol, &clients, Some(&compared.this.run.numbers));
-            return Lived { is_this_run: true, tally: tally.clone(), ..rows };
+            let rows = window.rows(&compared.this_run.ownership, protocol, &clients, Some(&compared.this_run.group_facts.numbers));
+            return ProtocolRebalance { is_this_run: true, tally: tally.clone(), ..rows };
         }
-        let Some((twin, owned, progress)) = compared.twin(lab, protocol) else { return Lived::empty(protocol) };
-        let rows = if progress == 100 { window.rows(owned, protocol, &clients, None) } else { Lived::empty(protocol) };
+        let Some((twin, owned, progress)) = compared.twin(lab, protocol) else { return ProtocolRebalance::empty(protocol) };
+        let rows = if progress == 100 { window.rows(owned, protocol, &clients, None) } else { ProtocolRebalance::empty(protocol) };
         let tally = tallies.iter().find(|(of, _)| *of == protocol).map(|(_, tally)| tally.clone()).unwrap_or_default();
-        Lived { stopped: twin.stopped.clone(), progress, tally, ..rows }
+        ProtocolRebalance { stopped: twin.stopped.clone(), progress, tally, ..rows }
     };
-    Some(RebalanceInside { began, from, to, lived: ways(own).into_iter().map(lived).collect() })
+    Some(RebalanceInside { began, from, to, by_protocol: compared_protocols(own).into_iter().map(lived).collect() })
 }
 
 /// When a partition was last assigned or revoked.
@@ -187,9 +187,9 @@ fn last_change(owned: &Ownership) -> Option<Micros> {
     owned.holdings.iter().flat_map(|held| [Some(held.from), held.to]).flatten().max()
 }
 
-impl Lived {
-    fn empty(protocol: GroupProtocol) -> Lived {
-        Lived {
+impl ProtocolRebalance {
+    fn empty(protocol: GroupProtocol) -> ProtocolRebalance {
+        ProtocolRebalance {
             protocol,
             is_this_run: false,
             stopped: None,
@@ -197,8 +197,8 @@ impl Lived {
             members: Vec::new(),
             others: 0,
             handovers: Vec::new(),
-            figures: Figures::default(),
-            tally: Tally::default(),
+            stats: RebalanceStats::default(),
+            tally: ClientStats::default(),
         }
     }
 }
@@ -206,7 +206,7 @@ impl Lived {
 /// The analysed period runs from `began`, the start of the rebalance, to `now`. The drawn period, `from` to `to`, starts a little earlier
 /// and may end earlier.
 #[derive(Clone, Copy, Debug)]
-struct Window {
+struct RebalanceWindow {
     from: Micros,
     began: Micros,
     now: Micros,
@@ -216,7 +216,7 @@ struct Window {
 /// A partition's readers in the window, in order, as `(member, from, to, index of the assigning fact)`.
 type Readers = Vec<(NodeId, Micros, Micros, usize)>;
 
-impl Window {
+impl RebalanceWindow {
     /// The readers of each of the group's partitions in the window.
     fn readers(&self, owned: &Ownership) -> BTreeMap<TopicPartition, Readers> {
         let mut readers: BTreeMap<TopicPartition, Readers> = BTreeMap::new();
@@ -247,21 +247,27 @@ impl Window {
         gaps
     }
 
-    fn rows(&self, owned: &Ownership, protocol: GroupProtocol, clients: &[(NodeId, Rc<str>)], numbers: Option<&Vec<u64>>) -> Lived {
+    fn rows(
+        &self,
+        owned: &Ownership,
+        protocol: GroupProtocol,
+        clients: &[(NodeId, Rc<str>)],
+        numbers: Option<&Vec<u64>>,
+    ) -> ProtocolRebalance {
         let readers = self.readers(owned);
         let name = |node: NodeId| clients.iter().find(|(client, _)| *client == node).map_or_else(|| "?".into(), |(_, name)| name.clone());
         let number = |fact: usize| numbers?.get(fact).copied();
-        let is_single = readers.len() <= SINGLE_LINES;
+        let is_single = readers.len() <= MAX_UNMERGED_PARTITIONS;
         let mut rows: Vec<MemberRow> = clients.iter().map(|(node, name)| self.row(owned, *node, name)).collect();
         let mut handed: Vec<(TopicPartition, Micros, NodeId, NodeId)> = Vec::new();
-        let mut figures = Figures { partitions: readers.len(), over: Some(0), ..Figures::default() };
+        let mut figures = RebalanceStats { partitions: readers.len(), duration: Some(0), ..RebalanceStats::default() };
         let mut unread: Vec<Micros> = Vec::new();
         for (partition, readers) in &readers {
             let moves = readers.iter().any(|(member, ..)| *member != readers[0].0);
-            let mut stretches: Vec<(NodeId, Stretch)> = Vec::new();
+            let mut stretches: Vec<(NodeId, LineSegment)> = Vec::new();
             for (member, from, to, fact) in readers {
-                let bar = if moves { Bar::Moves } else { Bar::Stays };
-                stretches.push((*member, Stretch { from: *from, to: *to, bar, fact: number(*fact) }));
+                let bar = if moves { SegmentKind::Moves } else { SegmentKind::Stays };
+                stretches.push((*member, LineSegment { from: *from, to: *to, bar, fact: number(*fact) }));
             }
             for pair in readers.windows(2).filter(|pair| pair[0].0 != pair[1].0) {
                 handed.push((partition.clone(), pair[0].2, pair[0].0, pair[1].0));
@@ -269,23 +275,24 @@ impl Window {
             let gaps = self.gaps(readers);
             unread.extend(gaps.iter().map(|(from, to, _)| to - self.began.max(*from)).max());
             for (from, to, next) in gaps {
-                figures.over = figures.over.filter(|_| next.is_some()).map(|over| over.max(to - self.began));
+                figures.duration = figures.duration.filter(|_| next.is_some()).map(|over| over.max(to - self.began));
                 let before = readers.iter().rev().find(|(_, _, until, _)| *until <= from);
                 let Some(member) = next.or(before.map(|(member, ..)| *member)) else { continue };
                 let waits = self.waits(owned, protocol, (from, to), before.map(|(member, ..)| *member), next, &name);
                 let fact = readers.iter().find(|(_, since, ..)| *since == to).and_then(|(_, _, _, fact)| number(*fact));
-                stretches.push((member, Stretch { from, to, bar: Bar::Unread(waits), fact }));
+                stretches.push((member, LineSegment { from, to, bar: SegmentKind::Unread(waits), fact }));
             }
             stretches.retain(|(_, stretch)| stretch.to >= self.from);
             stretches.sort_by_cached_key(|(_, stretch)| stretch.from);
             for row in &mut rows {
-                let own: Vec<Stretch> = stretches.iter().filter(|(member, _)| *member == row.node).map(|(_, one)| one.clone()).collect();
+                let own: Vec<LineSegment> =
+                    stretches.iter().filter(|(member, _)| *member == row.node).map(|(_, one)| one.clone()).collect();
                 if own.is_empty() {
                     continue;
                 }
-                match row.lines.iter_mut().find(|line| !is_single && fares_alike(&line.stretches, &own)) {
+                match row.lines.iter_mut().find(|line| !is_single && has_same_history(&line.stretches, &own)) {
                     Some(line) => line.partitions.push(partition.clone()),
-                    None => row.lines.push(Line { partitions: vec![partition.clone()], stretches: own }),
+                    None => row.lines.push(PartitionLine { partitions: vec![partition.clone()], stretches: own }),
                 }
             }
         }
@@ -296,21 +303,23 @@ impl Window {
         figures.stopped = rows.iter().filter(|row| row.stopped > 0).map(|row| (row.name.clone(), row.stopped)).collect();
         figures.stopped.sort_by_cached_key(|(_, stopped)| -stopped);
         figures.longest = unread.iter().copied().max().unwrap_or(0);
-        let least = figures.stopped.first().map_or(0, |(_, stopped)| *stopped).max(figures.longest) / SHORT;
+        let least = figures.stopped.first().map_or(0, |(_, stopped)| *stopped).max(figures.longest) / NEGLIGIBLE_WAIT_DIVISOR;
         figures.unread = unread.iter().filter(|lasts| **lasts > least).count();
         figures.stopped.retain(|(_, stopped)| *stopped > least);
         let newcomers = rows.iter().filter(|row| row.joined.is_some());
         figures.newcomers = newcomers.map(|row| Newcomer { name: row.name.clone(), reads: self.first_read(owned, row.node) }).collect();
         let all = rows.len();
         let changes = |row: &MemberRow| {
-            row.joined.is_some() || row.stopped > 0 || row.lines.iter().flat_map(|line| &line.stretches).any(|one| one.bar != Bar::Stays)
+            row.joined.is_some()
+                || row.stopped > 0
+                || row.lines.iter().flat_map(|line| &line.stretches).any(|one| one.bar != SegmentKind::Stays)
         };
         let is_there = |row: &MemberRow| !row.lines.is_empty() || row.ended.is_none_or(|ended| ended >= self.began);
         rows.retain(|row| is_there(row));
         let gone = all - rows.len();
-        if rows.len() > ALL_MEMBERS {
+        if rows.len() > MAX_UNFILTERED_MEMBERS {
             rows.retain(|row| changes(row));
-            rows.truncate(MOST_MEMBERS);
+            rows.truncate(MAX_SHOWN_MEMBERS);
         }
         let others = all - gone - rows.len();
         let place = |member: NodeId, partition: &TopicPartition| {
@@ -318,12 +327,12 @@ impl Window {
             Some((at, rows[at].lines.iter().position(|line| line.partitions.contains(partition))?))
         };
         let handover = |(partition, at, from, to): &(TopicPartition, Micros, NodeId, NodeId)| {
-            Some(Handover { at: *at, from: place(*from, partition)?, to: place(*to, partition)? })
+            Some(PartitionHandover { at: *at, from: place(*from, partition)?, to: place(*to, partition)? })
         };
-        let mut handovers: Vec<Handover> =
+        let mut handovers: Vec<PartitionHandover> =
             handed.iter().filter(|(_, at, ..)| (self.began..=self.to).contains(at)).filter_map(handover).collect();
         handovers.dedup();
-        Lived { progress: 100, members: rows, others, handovers, figures, ..Lived::empty(protocol) }
+        ProtocolRebalance { progress: 100, members: rows, others, handovers, stats: figures, ..ProtocolRebalance::empty(protocol) }
     }
 
     /// A member without its lines.
@@ -331,7 +340,8 @@ impl Window {
         let busy = owned.busy.iter().filter(|busy| busy.member == node);
         let busy = busy.map(|busy| (busy.from, busy.to.unwrap_or(self.now))).filter(|(_, to)| *to >= self.began);
         let ended = owned.ended.iter().rev().find(|(member, _)| *member == node).map(|(_, at)| *at);
-        let joined = owned.joined.iter().rev().find(|(member, at)| *at >= self.began && is_client(member, name)).map(|(_, at)| *at);
+        let joined =
+            owned.joined.iter().rev().find(|(member, at)| *at >= self.began && is_member_of_client(member, name)).map(|(_, at)| *at);
         let had =
             owned.holdings.iter().any(|held| held.member == node && held.from < self.began && held.to.is_none_or(|to| to >= self.began));
         MemberRow {
@@ -353,12 +363,13 @@ impl Window {
         let reads_at = |at: Micros| held.iter().any(|held| held.from <= at && held.to.is_none_or(|to| to > at));
         let ended = |at: Micros| owned.ended.iter().any(|(member, ended)| *member == node && *ended == at);
         let stops = given_up.into_iter().filter(|at| !reads_at(*at) && !ended(*at));
-        let told = |at: Micros| owned.told.iter().filter(|(member, _)| *member == node).map(|(_, told)| *told).find(|told| *told >= at);
+        let told =
+            |at: Micros| owned.assigned_at.iter().filter(|(member, _)| *member == node).map(|(_, told)| *told).find(|told| *told >= at);
         stops
             .map(|at| match told(at) {
                 Some(told) => told - at,
                 // A member without partitions in a stable group is idle, not stopped.
-                None if owned.is_settled(self.now) && !owned.is_out(node) => 0,
+                None if owned.is_settled(self.now) && !owned.is_evicted(node) => 0,
                 None => self.now - at,
             })
             .sum()
@@ -378,7 +389,7 @@ impl Window {
         before: Option<NodeId>,
         next: Option<NodeId>,
         name: &dyn Fn(NodeId) -> Rc<str>,
-    ) -> Waits {
+    ) -> UnreadReason {
         // The other members waited for the member that resumed polling last.
         let is_modern = matches!(protocol, GroupProtocol::Consumer(_));
         let silent = owned.busy.iter().filter(|busy| busy.from < to && busy.to.is_none_or(|until| until > from));
@@ -387,21 +398,21 @@ impl Window {
         let expired = |node: &NodeId| {
             let name = name(*node);
             let mut expired = owned.expired.iter();
-            expired.any(|(member, at)| (from..=to).contains(at) && is_client(member, &name)) || next.is_none()
+            expired.any(|(member, at)| (from..=to).contains(at) && is_member_of_client(member, &name)) || next.is_none()
         };
         // A member that left after a poll timeout gets the partition back with its next poll, unless another member takes it.
         let out = before.filter(|before| owned.overdue.contains(&(*before, from)) && next.is_none_or(|next| next == *before));
         match (died.filter(expired), silent, next) {
-            (None, None, _) if out.is_some() => Waits::Poll(out.map(name).unwrap_or_default()),
-            (Some(dead), ..) => Waits::Session(name(dead)),
-            (None, Some(silent), _) => Waits::Poll(name(silent.member)),
-            (None, None, next) if is_modern => Waits::Heartbeat(next.map(name)),
-            _ => Waits::Joins,
+            (None, None, _) if out.is_some() => UnreadReason::Poll(out.map(name).unwrap_or_default()),
+            (Some(dead), ..) => UnreadReason::Session(name(dead)),
+            (None, Some(silent), _) => UnreadReason::Poll(name(silent.member)),
+            (None, None, next) if is_modern => UnreadReason::Heartbeat(next.map(name)),
+            _ => UnreadReason::Joins,
         }
     }
 }
 
 /// Whether two partitions of a member have the same ownership history.
-fn fares_alike(one: &[Stretch], other: &[Stretch]) -> bool {
+fn has_same_history(one: &[LineSegment], other: &[LineSegment]) -> bool {
     one.len() == other.len() && one.iter().zip(other).all(|(one, other)| (one.from, one.to, &one.bar) == (other.from, other.to, &other.bar))
 }

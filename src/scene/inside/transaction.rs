@@ -15,38 +15,38 @@ use std::rc::Rc;
 /// The topic in which transaction coordinators store their state.
 const STATE_TOPIC: &str = "__transaction_state";
 /// How many offsets before the visible range are scanned, because a transaction may begin there.
-const BEFORE: i64 = 64;
+const LOOKBACK_OFFSETS: i64 = 64;
 /// The maximum number of transactional ids that get a row.
-const ROWS: usize = 4;
+const MAX_ROWS: usize = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionInside {
     pub partition: TopicPartition,
     pub leader: i32,
     /// The visible records and markers, by ascending offset.
-    pub cells: Vec<Cell>,
+    pub cells: Vec<TransactionCell>,
     /// Whether the log has records before the visible range.
     pub older: bool,
     pub last_stable_offset: i64,
     pub high_watermark: i64,
     pub end_offset: i64,
     /// The visible transactions, grouped by transactional id.
-    pub rows: Vec<Row>,
-    pub readers: Vec<Reader>,
+    pub rows: Vec<TransactionRow>,
+    pub readers: Vec<PartitionReader>,
     /// The transaction that keeps the last stable offset below the high watermark.
-    pub holds: Option<Holds>,
-    pub writers: Option<Writers>,
+    pub blocking: Option<BlockingTransaction>,
+    pub writers: Option<TransactionalIdHistory>,
 }
 
 /// An offset of the leader's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cell {
+pub struct TransactionCell {
     pub at: OffsetAndEpoch,
-    pub what: Content,
+    pub content: CellContent,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Content {
+pub enum CellContent {
     /// A non-transactional record, or a record of a committed transaction.
     Counts,
     Undecided,
@@ -55,31 +55,31 @@ pub enum Content {
     AbortMarker,
 }
 
-impl Content {
+impl CellContent {
     pub fn is_marker(self) -> bool {
-        matches!(self, Content::CommitMarker | Content::AbortMarker)
+        matches!(self, CellContent::CommitMarker | CellContent::AbortMarker)
     }
 }
 
 /// The transactions of one transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct TransactionRow {
     pub id: Rc<str>,
     /// The producers that use this id.
     pub producers: Vec<(NodeId, Rc<str>)>,
-    pub transactions: Vec<Transaction>,
+    pub transactions: Vec<TransactionSpan>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Transaction {
+pub struct TransactionSpan {
     pub first_offset: i64,
     /// The offset of its marker, or else of its last record so far.
     pub last_offset: i64,
-    pub state: State,
+    pub state: TransactionPhase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
+pub enum TransactionPhase {
     Open,
     /// The transaction is decided, but its marker in this partition is not visible to consumers yet.
     Prepared {
@@ -89,19 +89,19 @@ pub enum State {
     Aborted,
 }
 
-impl State {
+impl TransactionPhase {
     pub fn is_stable(self) -> bool {
-        matches!(self, State::Committed | State::Aborted)
+        matches!(self, TransactionPhase::Committed | TransactionPhase::Aborted)
     }
 }
 
 /// A consumer of the partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reader {
+pub struct PartitionReader {
     pub node: NodeId,
     pub name: Rc<str>,
     /// Whether it uses `isolation.level=read_committed`.
-    pub committed: bool,
+    pub reads_committed: bool,
     /// The next offset it reads, once it has a position.
     pub next: Option<i64>,
     /// The number of offsets below the high watermark that it can't read yet.
@@ -110,7 +110,7 @@ pub struct Reader {
 
 /// The transaction that hides offsets from `read_committed`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holds {
+pub struct BlockingTransaction {
     pub id: Rc<str>,
     pub offsets: i64,
     /// The number of hidden records that don't belong to this transaction.
@@ -121,18 +121,18 @@ pub struct Holds {
 
 /// The producers that have used a transactional id. Only the instance with the highest epoch may write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Writers {
+pub struct TransactionalIdHistory {
     pub id: Rc<str>,
     pub coordinator: i32,
     /// The state changes that the coordinator wrote, as `(time, state, producer epoch)`.
     pub changes: Vec<(Micros, TransactionState, i16)>,
-    pub instances: Vec<Instance>,
+    pub instances: Vec<ProducerInstance>,
     pub now: Micros,
 }
 
 /// One of the successive producers that used a transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Instance {
+pub struct ProducerInstance {
     /// `None` if the producer's name now belongs to another instance.
     pub producer: Option<(NodeId, Rc<str>)>,
     /// Its epochs, each with its start.
@@ -154,23 +154,24 @@ pub fn read(world: &World, partition: &TopicPartition, picked: Option<i64>, room
     // Show the newest offsets. The last stable offset is visible as long as it is among them.
     let newest = (end_offset - room as i64 + 1).max(0);
     let first = newest.max(log.start_offset());
-    let all = transactions(world, log, first.min(last_stable_offset).saturating_sub(BEFORE).max(log.start_offset()), high_watermark);
+    let all =
+        transactions(world, log, first.min(last_stable_offset).saturating_sub(LOOKBACK_OFFSETS).max(log.start_offset()), high_watermark);
     let cells = cells(log, first, &all);
     let ids = ids(world);
-    let mut rows: Vec<Row> = Vec::new();
+    let mut rows: Vec<TransactionRow> = Vec::new();
     for (producer_id, transaction) in all.iter().filter(|(_, transaction)| transaction.last_offset >= first) {
         let id = ids.iter().find(|(_, metadata)| metadata.producer.id == *producer_id || metadata.previous_id == *producer_id);
         let id: Rc<str> = id.map_or_else(|| format!("producer {producer_id}").into(), |(id, _)| id.clone());
         match rows.iter_mut().find(|row| row.id == id) {
             Some(row) => row.transactions.push(*transaction),
-            None => rows.push(Row { producers: users(world, &id), id, transactions: vec![*transaction] }),
+            None => rows.push(TransactionRow { producers: producers_using(world, &id), id, transactions: vec![*transaction] }),
         }
     }
     rows.sort_by_cached_key(|row| row.transactions.last().map(|last| last.first_offset));
-    rows.drain(..rows.len().saturating_sub(ROWS));
-    let holds = holds(&rows, &ids, last_stable_offset, high_watermark, log);
-    let is_in = |row: &&Row| {
-        let covers = |one: &Transaction| picked.is_some_and(|offset| (one.first_offset..=one.last_offset).contains(&offset));
+    rows.drain(..rows.len().saturating_sub(MAX_ROWS));
+    let holds = blocking_transaction(&rows, &ids, last_stable_offset, high_watermark, log);
+    let is_in = |row: &&TransactionRow| {
+        let covers = |one: &TransactionSpan| picked.is_some_and(|offset| (one.first_offset..=one.last_offset).contains(&offset));
         row.transactions.iter().any(covers)
     };
     let id = rows.iter().find(is_in).map(|row| &row.id).or(holds.as_ref().map(|holds| &holds.id)).or(rows.last().map(|row| &row.id));
@@ -185,7 +186,7 @@ pub fn read(world: &World, partition: &TopicPartition, picked: Option<i64>, room
         end_offset,
         rows,
         readers: readers(world, partition, last_stable_offset, high_watermark),
-        holds,
+        blocking: holds,
         writers,
     })
 }
@@ -198,30 +199,31 @@ fn ids(world: &World) -> Vec<(Rc<str>, TransactionMetadata)> {
 }
 
 /// The producers that use a transactional id.
-fn users(world: &World, id: &str) -> Vec<(NodeId, Rc<str>)> {
+fn producers_using(world: &World, id: &str) -> Vec<(NodeId, Rc<str>)> {
     let uses = world.producers().filter(|(_, producer)| producer.client.config().transactional_id.as_deref() == Some(id));
     uses.map(|(node, producer)| (*node, producer.name.clone())).collect()
 }
 
 /// The transactions of a log that have records from an offset on, with their producer ids.
-fn transactions(world: &World, log: &Log, from: i64, high_watermark: i64) -> Vec<(i64, Transaction)> {
-    let mut all: Vec<(i64, Transaction)> = Vec::new();
+fn transactions(world: &World, log: &Log, from: i64, high_watermark: i64) -> Vec<(i64, TransactionSpan)> {
+    let mut all: Vec<(i64, TransactionSpan)> = Vec::new();
     for batch in log.batches(from, log.end_offset()) {
-        let open = all.iter_mut().rfind(|(producer, one)| *producer == batch.producer_id && one.state == State::Open);
+        let open = all.iter_mut().rfind(|(producer, one)| *producer == batch.producer_id && one.state == TransactionPhase::Open);
         let is_seen = batch.last_offset < high_watermark;
         match (batch.kind, open) {
             (BatchKind::Transactional, Some((_, open))) => open.last_offset = batch.last_offset,
             (BatchKind::Transactional, None) => {
-                let one = Transaction { first_offset: batch.base_offset, last_offset: batch.last_offset, state: State::Open };
+                let one =
+                    TransactionSpan { first_offset: batch.base_offset, last_offset: batch.last_offset, state: TransactionPhase::Open };
                 all.push((batch.producer_id, one));
             }
             (BatchKind::Commit | BatchKind::Abort, Some((_, open))) => {
                 let commit = batch.kind == BatchKind::Commit;
                 open.last_offset = batch.last_offset;
                 open.state = match (is_seen, commit) {
-                    (false, commit) => State::Prepared { commit },
-                    (true, true) => State::Committed,
-                    (true, false) => State::Aborted,
+                    (false, commit) => TransactionPhase::Prepared { commit },
+                    (true, true) => TransactionPhase::Committed,
+                    (true, false) => TransactionPhase::Aborted,
                 };
             }
             _ => {}
@@ -230,52 +232,58 @@ fn transactions(world: &World, log: &Log, from: i64, high_watermark: i64) -> Vec
     // Some transactions are decided, but their markers are still in flight.
     for (_, metadata) in ids(world).iter().filter(|(_, metadata)| metadata.state.is_prepared()) {
         let commit = metadata.state == TransactionState::PrepareCommit;
-        for (_, one) in all.iter_mut().filter(|(producer, one)| *producer == metadata.producer.id && one.state == State::Open) {
-            one.state = State::Prepared { commit };
+        for (_, one) in all.iter_mut().filter(|(producer, one)| *producer == metadata.producer.id && one.state == TransactionPhase::Open) {
+            one.state = TransactionPhase::Prepared { commit };
         }
     }
     all
 }
 
-fn cells(log: &Log, first: i64, transactions: &[(i64, Transaction)]) -> Vec<Cell> {
+fn cells(log: &Log, first: i64, transactions: &[(i64, TransactionSpan)]) -> Vec<TransactionCell> {
     let what = |batch: &RecordBatch| match batch.kind {
-        BatchKind::Data => Content::Counts,
-        BatchKind::Commit => Content::CommitMarker,
-        BatchKind::Abort => Content::AbortMarker,
+        BatchKind::Data => CellContent::Counts,
+        BatchKind::Commit => CellContent::CommitMarker,
+        BatchKind::Abort => CellContent::AbortMarker,
         BatchKind::Transactional => {
-            let contains = |one: &Transaction| (one.first_offset..=one.last_offset).contains(&batch.base_offset);
+            let contains = |one: &TransactionSpan| (one.first_offset..=one.last_offset).contains(&batch.base_offset);
             let own = transactions.iter().find(|(producer, one)| *producer == batch.producer_id && contains(one));
             match own.map(|(_, one)| one.state) {
-                Some(State::Committed) => Content::Counts,
-                Some(State::Aborted) => Content::Aborted,
-                _ => Content::Undecided,
+                Some(TransactionPhase::Committed) => CellContent::Counts,
+                Some(TransactionPhase::Aborted) => CellContent::Aborted,
+                _ => CellContent::Undecided,
             }
         }
     };
     let batches = log.batches(first, log.end_offset());
     let all = batches.flat_map(|batch| {
         let (what, epoch) = (what(batch), batch.leader_epoch);
-        batch.iter().map(move |(offset, _)| Cell { at: OffsetAndEpoch { epoch, offset }, what })
+        batch.iter().map(move |(offset, _)| TransactionCell { at: OffsetAndEpoch { epoch, offset }, content: what })
     });
     all.filter(|cell| cell.at.offset >= first).collect()
 }
 
-fn readers(world: &World, partition: &TopicPartition, last_stable_offset: i64, high_watermark: i64) -> Vec<Reader> {
+fn readers(world: &World, partition: &TopicPartition, last_stable_offset: i64, high_watermark: i64) -> Vec<PartitionReader> {
     let reads = |(node, consumer): (&NodeId, &crate::world::ConsumerNode)| {
         let (_, position) = consumer.client.positions().find(|(of, _)| *of == partition)?;
-        let (committed, next) = (consumer.client.reads_committed(), position.known());
+        let (committed, next) = (consumer.client.reads_committed(), position.valid_offset());
         let from = next.unwrap_or(0).max(last_stable_offset);
         let hidden = if committed { (high_watermark - from).max(0) } else { 0 };
-        Some(Reader { node: *node, name: consumer.name.clone(), committed, next, hidden })
+        Some(PartitionReader { node: *node, name: consumer.name.clone(), reads_committed: committed, next, hidden })
     };
     world.consumers().filter(|(node, _)| world.is_up(**node)).filter_map(reads).collect()
 }
 
-fn holds(rows: &[Row], ids: &[(Rc<str>, TransactionMetadata)], last_stable_offset: i64, high_watermark: i64, log: &Log) -> Option<Holds> {
+fn blocking_transaction(
+    rows: &[TransactionRow],
+    ids: &[(Rc<str>, TransactionMetadata)],
+    last_stable_offset: i64,
+    high_watermark: i64,
+    log: &Log,
+) -> Option<BlockingTransaction> {
     if last_stable_offset >= high_watermark {
         return None;
     }
-    let begins = |one: &Transaction| one.first_offset == last_stable_offset && !one.state.is_stable();
+    let begins = |one: &TransactionSpan| one.first_offset == last_stable_offset && !one.state.is_stable();
     let (row, first) = rows.iter().find_map(|row| Some((row, row.transactions.iter().find(|one| begins(one))?)))?;
     let metadata = ids.iter().find(|(id, _)| *id == row.id).map(|(_, metadata)| metadata);
     let producer_id = log.batches(last_stable_offset, last_stable_offset + 1).next().map(|batch| batch.producer_id);
@@ -284,16 +292,16 @@ fn holds(rows: &[Row], ids: &[(Rc<str>, TransactionMetadata)], last_stable_offse
         is_data && (Some(batch.producer_id) != producer_id || batch.base_offset > first.last_offset)
     };
     let hidden = log.batches(last_stable_offset, high_watermark).filter(is_other).flat_map(|batch| batch.iter());
-    Some(Holds {
+    Some(BlockingTransaction {
         id: row.id.clone(),
         offsets: high_watermark - last_stable_offset,
         others: hidden.filter(|(offset, _)| (last_stable_offset..high_watermark).contains(offset)).count() as i64,
-        aborted_from: metadata.and_then(TransactionMetadata::aborted_from),
+        aborted_from: metadata.and_then(TransactionMetadata::timeout_deadline),
     })
 }
 
 /// The history of a transactional id, from the log of its coordinator.
-fn writers(world: &World, id: &Rc<str>, most: usize) -> Option<Writers> {
+fn writers(world: &World, id: &Rc<str>, most: usize) -> Option<TransactionalIdHistory> {
     let image = world.metadata()?;
     let count = image.topics.get(STATE_TOPIC)?.partitions.len();
     let partition = TopicPartition::new(&STATE_TOPIC.into(), group::partition_for(id, count as u32) as i32);
@@ -317,15 +325,15 @@ fn writers(world: &World, id: &Rc<str>, most: usize) -> Option<Writers> {
         changes.iter().skip(changes.len().saturating_sub(most)).map(|(at, state, epoch, _)| (*at, *state, *epoch)).collect();
     let from = changes.first()?.0;
     let instances = instances.into_iter().filter(|one| one.until > from || one.fenced_at.is_some_and(|at| at >= from)).collect();
-    Some(Writers { id: id.clone(), coordinator, changes, instances, now: world.now })
+    Some(TransactionalIdHistory { id: id.clone(), coordinator, changes, instances, now: world.now })
 }
 
 /// Each `initTransactions` begins an instance.
-fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, i16, i64)]) -> Vec<Instance> {
-    let mut instances: Vec<(i64, Instance)> = Vec::new();
+fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, i16, i64)]) -> Vec<ProducerInstance> {
+    let mut instances: Vec<(i64, ProducerInstance)> = Vec::new();
     for (at, state, epoch, producer_id) in changes {
         if *state == TransactionState::Empty || instances.is_empty() {
-            let one = Instance { producer: None, epochs: Vec::new(), until: world.now, fenced_at: None, error: None };
+            let one = ProducerInstance { producer: None, epochs: Vec::new(), until: world.now, fenced_at: None, error: None };
             instances.push((*producer_id, one));
         }
         if let Some((_, last)) = instances.last_mut().filter(|(_, last)| last.epochs.last().is_none_or(|(_, before)| before != epoch)) {
@@ -334,10 +342,10 @@ fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, 
     }
     let starts: Vec<Option<Micros>> =
         instances.iter().skip(1).map(|(_, one)| one.epochs.first().map(|(at, _)| *at)).chain([None]).collect();
-    for (node, name) in users(world, id) {
+    for (node, name) in producers_using(world, id) {
         let Some(client) = world.producer(node).map(|producer| &producer.client) else { continue };
         let Some((producer_id, known)) = client.identity() else { continue };
-        let begins = |one: &Instance| one.epochs.first().is_some_and(|(_, first)| *first <= known);
+        let begins = |one: &ProducerInstance| one.epochs.first().is_some_and(|(_, first)| *first <= known);
         let Some(at) = instances.iter().rposition(|(of, one)| *of == producer_id && begins(one)) else { continue };
         let Some((_, one)) = instances.get_mut(at) else { continue };
         one.producer = Some((node, name));

@@ -1,10 +1,10 @@
 //! The positions of the parts of a broker row, for each zoom level and layout mode.
 
-use super::{Fold, Rect, Zoom};
+use super::{LayoutMode, Rect, Zoom};
 
 /// Offsets from a row's upper left corner; text is placed by its baseline.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Anatomy {
+pub struct RowGeometry {
     pub height: f64,
     /// The y offset at which network lines attach.
     pub wire: f64,
@@ -36,9 +36,9 @@ pub struct Anatomy {
     pub marks: f64,
 }
 
-impl Anatomy {
+impl RowGeometry {
     /// Sets the height of rows at the `Pixels` level.
-    pub(super) fn flatten(&mut self, height: f64) {
+    pub(super) fn set_pixel_height(&mut self, height: f64) {
         self.height = height;
         self.strip = (0.0, height);
         self.leader = (0.0, height);
@@ -50,7 +50,7 @@ impl Anatomy {
     }
 }
 
-const WIDE: Anatomy = Anatomy {
+const WIDE: RowGeometry = RowGeometry {
     height: 102.0,
     wire: 16.0,
     text_x: 26.0,
@@ -67,7 +67,7 @@ const WIDE: Anatomy = Anatomy {
     digits: 66.85,
     marks: 94.0,
 };
-const MIDDLE: Anatomy = Anatomy {
+const MIDDLE: RowGeometry = RowGeometry {
     height: 94.0,
     wire: 15.0,
     text_x: 26.0,
@@ -84,7 +84,7 @@ const MIDDLE: Anatomy = Anatomy {
     digits: 61.85,
     marks: 87.0,
 };
-const NARROW: Anatomy = Anatomy {
+const NARROW: RowGeometry = RowGeometry {
     height: 74.0,
     wire: 24.0,
     text_x: 25.0,
@@ -101,10 +101,10 @@ const NARROW: Anatomy = Anatomy {
     digits: 47.3,
     marks: 0.0,
 };
-const NOTHING: Rect = Rect { x: 0.0, y: 0.0, w: 0.0, h: 0.0 };
-const HALF: Anatomy = Anatomy { text_x: 12.0, face: Rect { x: 5.0, y: 19.0, w: 80.0, h: 71.0 }, power: NOTHING, ..MIDDLE };
+const EMPTY_RECT: Rect = Rect { x: 0.0, y: 0.0, w: 0.0, h: 0.0 };
+const HALF: RowGeometry = RowGeometry { text_x: 12.0, face: Rect { x: 5.0, y: 19.0, w: 80.0, h: 71.0 }, power: EMPTY_RECT, ..MIDDLE };
 /// In this mode the role is drawn beside the broker's name.
-const STRIP: Anatomy = Anatomy {
+const STRIP: RowGeometry = RowGeometry {
     height: 34.0,
     wire: 0.0,
     text_x: 10.0,
@@ -113,7 +113,7 @@ const STRIP: Anatomy = Anatomy {
     state: 0.0,
     leads: 0.0,
     face: Rect { x: 3.0, y: 3.0, w: 126.0, h: 28.0 },
-    power: NOTHING,
+    power: EMPTY_RECT,
     strip: (2.0, 30.0),
     role: 0.0,
     leader: (5.0, 24.0),
@@ -121,7 +121,7 @@ const STRIP: Anatomy = Anatomy {
     digits: 21.0,
     marks: 0.0,
 };
-const BARS: Anatomy = Anatomy {
+const BARS: RowGeometry = RowGeometry {
     height: 40.0,
     wire: 5.0,
     text_x: 26.0,
@@ -138,7 +138,7 @@ const BARS: Anatomy = Anatomy {
     digits: 0.0,
     marks: 0.0,
 };
-const GLYPHS: Anatomy = Anatomy {
+const GLYPHS: RowGeometry = RowGeometry {
     height: 16.0,
     wire: 0.0,
     text_x: 18.0,
@@ -156,7 +156,7 @@ const GLYPHS: Anatomy = Anatomy {
     marks: 0.0,
 };
 /// Rows that are tall enough to be touch targets.
-const PORTRAIT_GLYPHS: Anatomy = Anatomy {
+const PORTRAIT_GLYPHS: RowGeometry = RowGeometry {
     height: 24.0,
     name: 16.0,
     lamp: 12.0,
@@ -168,22 +168,22 @@ const PORTRAIT_GLYPHS: Anatomy = Anatomy {
 };
 
 /// The geometry of a row of `rack`.
-pub(super) fn anatomy(fold: Fold, zoom: Zoom, rack: Rect) -> Anatomy {
+pub(super) fn anatomy(fold: LayoutMode, zoom: Zoom, rack: Rect) -> RowGeometry {
     let mut anatomy = match (zoom, fold) {
-        (Zoom::Cells, Fold::Wide) => WIDE,
-        (Zoom::Cells, Fold::Middle) => MIDDLE,
-        (Zoom::Cells, Fold::Narrow) => NARROW,
-        (Zoom::Cells, Fold::Half) => HALF,
-        (Zoom::Cells, Fold::Strip) => STRIP,
-        (Zoom::Bars, Fold::Half) => Anatomy { text_x: 12.0, power: NOTHING, ..BARS },
+        (Zoom::Cells, LayoutMode::Wide) => WIDE,
+        (Zoom::Cells, LayoutMode::Middle) => MIDDLE,
+        (Zoom::Cells, LayoutMode::Narrow) => NARROW,
+        (Zoom::Cells, LayoutMode::Half) => HALF,
+        (Zoom::Cells, LayoutMode::Strip) => STRIP,
+        (Zoom::Bars, LayoutMode::Half) => RowGeometry { text_x: 12.0, power: EMPTY_RECT, ..BARS },
         (Zoom::Bars, _) => BARS,
-        (Zoom::Glyphs, Fold::Wide | Fold::Half) => GLYPHS,
+        (Zoom::Glyphs, LayoutMode::Wide | LayoutMode::Half) => GLYPHS,
         (Zoom::Glyphs, _) => PORTRAIT_GLYPHS,
         (Zoom::Pixels, _) => {
-            return Anatomy { height: 2.0, strip: (0.0, 2.0), leader: (0.0, 2.0), follower: (0.0, 2.0), ..Anatomy::default() };
+            return RowGeometry { height: 2.0, strip: (0.0, 2.0), leader: (0.0, 2.0), follower: (0.0, 2.0), ..RowGeometry::default() };
         }
     };
-    if (zoom, fold) == (Zoom::Cells, Fold::Narrow) {
+    if (zoom, fold) == (Zoom::Cells, LayoutMode::Narrow) {
         anatomy.face.w = rack.w - 4.0;
         anatomy.power.x = rack.w - 30.0;
     }

@@ -1,10 +1,10 @@
 //! Arranges the columns, the quorum's card, the producers and the consumers.
 
-use super::{Card, Column, Counts, Fold, GroupBox, Layout, Rect, TOPIC_GAP, TopicHead, Zoom, column_width};
+use super::{CardSize, Column, GroupBox, Layout, LayoutMode, Rect, SceneCounts, TOPIC_GAP, TopicHead, Zoom, column_width};
 use crate::scene::path::{Point, rounded};
 
 /// The height of an external client's card: its header, its library, its last ack, and four lines about its writes.
-const OUTSIDE: f64 = 142.0;
+const OUTSIDE_CARD_HEIGHT: f64 = 142.0;
 
 /// The geometry of the partition lanes within their columns.
 pub(super) struct LaneShape {
@@ -14,7 +14,7 @@ pub(super) struct LaneShape {
     pub(super) pad: f64,
     /// From the last slot to the column's right edge.
     pub(super) tail: f64,
-    pub(super) least_slot: f64,
+    pub(super) min_slot_width: f64,
     pub(super) top: f64,
     pub(super) bottom: f64,
     /// The y coordinate of the bracket over a topic's columns, if there is one.
@@ -24,13 +24,13 @@ pub(super) struct LaneShape {
 }
 
 impl Layout {
-    pub(super) fn place_columns(&mut self, left: f64, room: f64, most: f64, counts: &Counts, shape: &LaneShape) {
+    pub(super) fn place_columns(&mut self, left: f64, room: f64, most: f64, counts: &SceneCounts, shape: &LaneShape) {
         let width = column_width(room, counts, most);
         let coarse = self.zoom > Zoom::Bars;
         let (inset, pad, tail) = if coarse { (0.0, 0.0, 0.0) } else { (shape.inset, shape.pad, shape.tail) };
         let inner = (width - pad - tail).max(0.1);
-        self.slots = if self.zoom == Zoom::Cells { ((inner + 0.2) / shape.least_slot).floor().clamp(2.0, 14.0) as usize } else { 7 };
-        self.slot = inner / self.slots as f64;
+        self.slots = if self.zoom == Zoom::Cells { ((inner + 0.2) / shape.min_slot_width).floor().clamp(2.0, 14.0) as usize } else { 7 };
+        self.slot_width = inner / self.slots as f64;
         let mut x = left;
         for (topic, partitions) in counts.partitions.iter().enumerate() {
             let begin = x;
@@ -62,21 +62,21 @@ impl Layout {
     }
 
     /// Stacks the producer cards to the left of the rack, external clients first.
-    pub(super) fn place_producers_beside(&mut self, space: Rect, rack_bottom: f64, limit: f64, counts: &Counts) {
+    pub(super) fn place_producers_beside(&mut self, space: Rect, rack_bottom: f64, limit: f64, counts: &SceneCounts) {
         let (outside, producers) = (counts.outside as f64, counts.producers as f64);
         let n = outside + producers;
         let room = limit - space.y;
         let gaps = |gap: f64| (n - 1.0) * gap;
         let sizes = [
-            (Card::Full, OUTSIDE, Card::Full, 228.0, 14.0),
-            (Card::Full, OUTSIDE, Card::Short, 96.0, 10.0),
-            (Card::Short, 50.0, Card::Short, 96.0, 10.0),
+            (CardSize::Full, OUTSIDE_CARD_HEIGHT, CardSize::Full, 228.0, 14.0),
+            (CardSize::Full, OUTSIDE_CARD_HEIGHT, CardSize::Short, 96.0, 10.0),
+            (CardSize::Short, 50.0, CardSize::Short, 96.0, 10.0),
         ];
-        let fits = |(_, of_outside, _, of_producer, gap): &(Card, f64, Card, f64, f64)| {
+        let fits = |(_, of_outside, _, of_producer, gap): &(CardSize, f64, CardSize, f64, f64)| {
             outside * of_outside + producers * of_producer + gaps(*gap) <= room
         };
         let line = ((room - gaps(4.0)) / n.max(1.0)).clamp(10.0, 36.0);
-        let size = sizes.into_iter().find(fits).unwrap_or((Card::Line, line, Card::Line, line, 4.0));
+        let size = sizes.into_iter().find(fits).unwrap_or((CardSize::Line, line, CardSize::Line, line, 4.0));
         let (of_outside, of_producer, gap);
         (self.outside_card, of_outside, self.producer_card, of_producer, gap) = size;
         let stack = outside * of_outside + producers * of_producer + gaps(gap);
@@ -91,9 +91,9 @@ impl Layout {
         self.producers = (0..counts.producers).map(|_| place(of_producer)).collect();
     }
 
-    pub(super) fn place_producers_above(&mut self, first: Rect, pitch: f64, counts: &Counts) {
-        self.producer_card = Card::Short;
-        self.outside_card = if self.fold == Fold::Narrow { Card::Line } else { Card::Short };
+    pub(super) fn place_producers_above(&mut self, first: Rect, pitch: f64, counts: &SceneCounts) {
+        self.producer_card = CardSize::Short;
+        self.outside_card = if self.mode == LayoutMode::Narrow { CardSize::Line } else { CardSize::Short };
         let count = counts.outside + counts.producers;
         // With more than three cards, several share a line.
         let lines = count.clamp(1, 3);
@@ -105,37 +105,37 @@ impl Layout {
         self.producers = (counts.outside..count).map(place).collect();
     }
 
-    pub(super) fn place_consumers_beside(&mut self, x: f64, top: f64, bottom: f64, counts: &Counts) {
+    pub(super) fn place_consumers_beside(&mut self, x: f64, top: f64, bottom: f64, counts: &SceneCounts) {
         const W: f64 = 156.0;
         let boxes: Vec<&Vec<usize>> = counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)).collect();
-        let member = |card: Card, partitions: usize| match card {
-            Card::Full => 53.0 + 19.0 * partitions.max(1) as f64,
-            Card::Short => 26.0,
-            Card::Line => 0.0,
+        let member = |card: CardSize, partitions: usize| match card {
+            CardSize::Full => 53.0 + 19.0 * partitions.max(1) as f64,
+            CardSize::Short => 26.0,
+            CardSize::Line => 0.0,
         };
-        let between = |card: Card| if card == Card::Full { 8.0 } else { 4.0 };
-        let height = |card: Card, members: &[usize]| match card {
-            Card::Line => 40.0,
+        let between = |card: CardSize| if card == CardSize::Full { 8.0 } else { 4.0 };
+        let height = |card: CardSize, members: &[usize]| match card {
+            CardSize::Line => 40.0,
             _ if members.is_empty() => 60.0,
             _ => 30.0 + members.iter().map(|p| member(card, *p) + between(card)).sum::<f64>(),
         };
         let n = boxes.len();
         let room = bottom - top;
-        let least = |card: Card| boxes.iter().map(|b| height(card, b)).sum::<f64>() + 12.0 * n.saturating_sub(1) as f64;
-        let card = [Card::Full, Card::Short, Card::Line].into_iter().find(|c| least(*c) <= room).unwrap_or(Card::Line);
+        let least = |card: CardSize| boxes.iter().map(|b| height(card, b)).sum::<f64>() + 12.0 * n.saturating_sub(1) as f64;
+        let card = [CardSize::Full, CardSize::Short, CardSize::Line].into_iter().find(|c| least(*c) <= room).unwrap_or(CardSize::Line);
         let total: f64 = boxes.iter().map(|b| height(card, b)).sum();
         let gap = if n > 1 { ((room - total) / (n as f64 - 1.0)).clamp(4.0, 66.0) } else { 0.0 };
         self.consumer_card = card;
         let mut y = top;
         for members in boxes {
             let rect = Rect::new(x, y, W, height(card, members));
-            let mut at = y + if card == Card::Line { 11.0 } else { 28.0 };
+            let mut at = y + if card == CardSize::Line { 11.0 } else { 28.0 };
             let cards = members
                 .iter()
                 .map(|partitions| {
-                    let h = if card == Card::Line { 18.0 } else { member(card, *partitions) };
+                    let h = if card == CardSize::Line { 18.0 } else { member(card, *partitions) };
                     let member = Rect::new(x + 8.0, at, W - 16.0, h);
-                    at += if card == Card::Line { 0.0 } else { h + between(card) };
+                    at += if card == CardSize::Line { 0.0 } else { h + between(card) };
                     member
                 })
                 .collect();
@@ -145,11 +145,11 @@ impl Layout {
     }
 
     /// Arranges consumers under the rack, groups side by side in as many lines as they need. Returns the lower edge of the last line.
-    pub(super) fn place_consumers_below(&mut self, top: f64, counts: &Counts) -> f64 {
-        let narrow = self.fold == Fold::Narrow;
+    pub(super) fn place_consumers_below(&mut self, top: f64, counts: &SceneCounts) -> f64 {
+        let narrow = self.mode == LayoutMode::Narrow;
         let (left, room, h, gap) = if narrow { (16.0, 328.0, 52.0, 8.0) } else { (30.0, 708.0, 58.0, 20.0) };
         let (each, own, most) = if narrow { (94.0, 8.0, 3) } else { (160.0, 104.0, 4) };
-        self.consumer_card = Card::Short;
+        self.consumer_card = CardSize::Short;
         let boxes: Vec<&Vec<usize>> = counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)).collect();
         let wants = |members: &Vec<usize>| members.len().clamp(1, most);
         let mut rest = &boxes[..];

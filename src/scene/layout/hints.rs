@@ -1,11 +1,11 @@
 //! Places the hints for new users: beside their target, without covering anything readable or clickable.
 
-use super::{Fold, Layout, Rect, Zoom};
+use super::{Layout, LayoutMode, Rect, Zoom};
 use crate::scene::path::Point;
 
 const HEIGHT: f64 = 28.0;
 /// The minimum height at which a hint is legible.
-const LEAST: f64 = 20.0;
+const MIN_HEIGHT: f64 = 20.0;
 
 /// A hint's box, and the point that its tip points at.
 pub type Bubble = (Rect, Point);
@@ -13,16 +13,16 @@ pub type Bubble = (Rect, Point);
 impl Layout {
     /// Places a hint of the given width at a producer's Send button.
     pub fn send_hint(&self, width: f64) -> Option<Bubble> {
-        if self.fold == Fold::Wide {
+        if self.mode == LayoutMode::Wide {
             let card = self.producers.first()?;
             let at = Rect::new(card.x, card.y - 44.0, width.max(card.w), HEIGHT);
             return (at.y >= self.quorum.bottom() + 4.0).then(|| (at, Point::new(card.middle_x(), card.y - 2.0)));
         }
         // On a tablet Send is at the card's right end, and the topics' names are short. A phone has no room.
-        let (card, head) = (self.producers.last().filter(|_| self.fold == Fold::Middle)?, self.columns.first()?.head);
+        let (card, head) = (self.producers.last().filter(|_| self.mode == LayoutMode::Middle)?, self.columns.first()?.head);
         let (tip, top) = (Point::new(card.right() - 64.0, card.bottom() - 2.0), card.bottom() + 6.0);
         let height = (head.y - top - 2.0).min(HEIGHT);
-        (height >= LEAST).then(|| (Rect::new(tip.x - width / 2.0, top, width, height), tip))
+        (height >= MIN_HEIGHT).then(|| (Rect::new(tip.x - width / 2.0, top, width, height), tip))
     }
 
     /// Places a hint of the given width at the power button of a row's broker.
@@ -30,21 +30,21 @@ impl Layout {
         let at = *self.rows.get(row).filter(|_| self.zoom == Zoom::Cells)?;
         let button = self.anatomy.power;
         let x = at.x + button.middle_x();
-        if self.fold == Fold::Narrow {
+        if self.mode == LayoutMode::Narrow {
             // The button is at the row's upper edge.
             let tip = Point::new(x, at.y + button.y);
             let (top, bottom) = (self.rows.get(row.checked_sub(1)?)?.bottom(), at.y);
             return Some((Rect::new(self.rack.right() - width, top + 2.0, width, bottom - top - 4.0), tip));
         }
         let tip = Point::new(x, at.y + button.bottom() + 1.0);
-        let below = match (self.rows.get(row + 1), self.fold) {
+        let below = match (self.rows.get(row + 1), self.mode) {
             (Some(next), _) => next.y,
-            (None, Fold::Wide) => self.size.1 - self.origin.y,
+            (None, LayoutMode::Wide) => self.size.1 - self.origin.y,
             _ => self.groups.first().map_or(self.size.1, |group| group.rect.y),
         };
         let room = below - at.bottom();
         let height = (room - 2.0).min(HEIGHT);
         let left = (x - 95.0).clamp(at.x, (at.right() - width).max(at.x));
-        (height >= LEAST).then(|| (Rect::new(left, at.bottom() + (room - height) / 2.0, width, height), tip))
+        (height >= MIN_HEIGHT).then(|| (Rect::new(left, at.bottom() + (room - height) / 2.0, width, height), tip))
     }
 }

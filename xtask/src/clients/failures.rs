@@ -1,8 +1,8 @@
 //! `cargo xtask clients --failures`: tests real clients while brokers are killed, and while a leader is cut off.
 
 use super::languages::{folder, go};
-use super::lines;
-use super::server::Server;
+use super::server::ClusterProcess;
+use super::stdout_lines;
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::{Command, Stdio};
@@ -18,10 +18,10 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
     println!("\nten consumers join and leave along a chain of topics, and a broker is killed every ten seconds");
     let scenario = folder().join("failures.txt");
     fs::write(&scenario, CLUSTER).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let mut server = Server::playground("dev", &[&scenario.display().to_string()])?;
+    let mut server = ClusterProcess::playground("dev", &[&scenario.display().to_string()])?;
     let mut program = go("chain")?;
     let mut program = program.args([&server.bootstrap, &records.to_string()]).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
-    let said = lines(&mut program);
+    let said = stdout_lines(&mut program);
     let start = Instant::now();
     // Kill each broker in turn, and restart it four seconds later.
     for turn in 0.. {
@@ -39,39 +39,39 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
             }
         }
         println!("  {at:>3} s: {command} {broker}");
-        server.tell(&format!("{command} {broker}"))?;
+        server.send_command(&format!("{command} {broker}"))?;
     }
     Ok(())
 }
 
 /// With acks=1, a leader that is cut off acknowledges records that are then lost. Checks that the simulation reports exactly the records
 /// that the client lost.
-pub(super) fn lost() -> Result<(), String> {
+pub(super) fn acks_one_data_loss() -> Result<(), String> {
     println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
     let recording = folder().join("cut-off.txt").display().to_string();
-    let mut server = Server::playground("dev", &["--save", &recording])?;
+    let mut server = ClusterProcess::playground("dev", &["--save", &recording])?;
     let mut program = go("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
-    let (said, mut healing, mut lost) = (lines(&mut program), None, BTreeSet::new());
+    let (said, mut healing, mut lost) = (stdout_lines(&mut program), None, BTreeSet::new());
     loop {
         let wait = healing.map_or(Duration::from_secs(120), |at: Instant| at.saturating_duration_since(Instant::now()));
         match said.recv_timeout(wait) {
             Ok(line) => match line.split_once(' ') {
                 Some(("leader", leader)) => {
                     for other in ["1", "2", "3", "3001"].iter().filter(|other| **other != leader) {
-                        server.tell(&format!("cut {leader} {other}"))?;
+                        server.send_command(&format!("cut {leader} {other}"))?;
                     }
                     healing = Some(Instant::now() + Duration::from_secs(15));
                 }
                 Some(("lost", record)) => _ = lost.insert(record.to_string()),
                 _ => println!("  {line}"),
             },
-            Err(RecvTimeoutError::Timeout) if healing.take().is_some() => server.tell("heal")?,
+            Err(RecvTimeoutError::Timeout) if healing.take().is_some() => server.send_command("heal")?,
             Err(RecvTimeoutError::Timeout) => return Err("the program that writes with acks=1 hangs".to_string()),
             Err(RecvTimeoutError::Disconnected) => break,
         }
     }
     let said: BTreeSet<String> = server
-        .ask("describe records all")?
+        .query("describe records all")?
         .iter()
         .filter_map(|line| line.split_once(" lost after ack"))
         .map(|(record, _)| record.to_string())
@@ -80,7 +80,7 @@ pub(super) fn lost() -> Result<(), String> {
         return Err(format!("clients lost {} records, and the simulation reports {}", lost.len(), said.len()));
     }
     println!("  the simulation reports the same records, with this cause:");
-    let playground = server.end()?;
+    let playground = server.stop()?;
     let why = Command::new(playground).args(["lost", &recording]).output().map_err(|e| format!("kafka-playground lost: {e}"))?;
     let why = String::from_utf8_lossy(&why.stdout);
     why.lines().for_each(|line| println!("  {line}"));

@@ -2,20 +2,20 @@
 
 use super::languages::Language::{self, Go};
 use super::languages::folder;
-use super::lines;
-use super::server::{Cluster, Server};
+use super::server::{ClusterKind, ClusterProcess};
+use super::stdout_lines;
 use std::fs::{self, File};
 use std::io::Write;
 use std::process::{Command, Stdio};
 
 /// A flaky test: it waits for a number of topics, and `__consumer_offsets` counts as one. It fails one run in four even with three real
 /// brokers.
-const UNSURE: &str = "Test848RegexBrokerResolves";
+const FLAKY_TEST: &str = "Test848RegexBrokerResolves";
 
 /// Runs the tests and prints those that did not pass. The full output goes to a log file.
-pub(super) fn run(cluster: Cluster) -> Result<(), String> {
-    Language::check_needs(&[Go])?;
-    let server = Server::start(cluster)?;
+pub(super) fn run(cluster: ClusterKind) -> Result<(), String> {
+    Language::check_prerequisites(&[Go])?;
+    let server = ClusterProcess::start(cluster)?;
     println!("· running franz-go's own tests (they take two minutes)");
     let mut go = Command::new("go");
     go.arg("test").arg("-C").arg(Go.sources()).args(["-count=1", "-v", "-timeout=30m", "github.com/twmb/franz-go/pkg/kgo"]);
@@ -26,13 +26,13 @@ pub(super) fn run(cluster: Cluster) -> Result<(), String> {
     let mut all = fs::create_dir_all(folder()).and_then(|()| File::create(&log)).map_err(in_log)?;
     let (mut passed, mut others, mut failed) = (0, 0, Vec::new());
     // Only top-level results start at the beginning of a line; the results of subtests are indented.
-    for line in lines(&mut tests) {
+    for line in stdout_lines(&mut tests) {
         writeln!(all, "{line}").map_err(in_log)?;
         match line.strip_prefix("--- ") {
             Some(result) if result.starts_with("PASS") => passed += 1,
             Some(result) => {
                 others += 1;
-                failed.extend(result.strip_prefix("FAIL: ").map(|test| test.starts_with(UNSURE)));
+                failed.extend(result.strip_prefix("FAIL: ").map(|test| test.starts_with(FLAKY_TEST)));
                 println!("  {result}");
             }
             None => {}
@@ -42,7 +42,7 @@ pub(super) fn run(cluster: Cluster) -> Result<(), String> {
     println!("{passed} of {} tests pass", passed + others);
     let is_excused = failed == [true];
     if is_excused {
-        println!("{UNSURE} is flaky with real brokers too");
+        println!("{FLAKY_TEST} is flaky with real brokers too");
     }
     if status.success() || is_excused { Ok(()) } else { Err(format!("franz-go's tests failed with {status}; see {}", log.display())) }
 }

@@ -41,14 +41,14 @@ impl Language {
     }
 
     /// Fails with a list of all prerequisites that are missing on this machine.
-    pub(super) fn check_needs(languages: &[Language]) -> Result<(), String> {
+    pub(super) fn check_prerequisites(languages: &[Language]) -> Result<(), String> {
         let programs = |language: &Language| match language {
             Java => [("javac", "a JDK of 17 or later"), ("mvn", "maven")].as_slice(),
             Python => &[("python3", "Python 3.11 or later, with venv")],
             Node => &[("npm", "Node.js 20.19 or later")],
             Go => &[("go", "Go 1.26 or later")],
         };
-        let missing: Vec<String> = languages.iter().flat_map(|language| needs::missing(programs(language))).collect();
+        let missing: Vec<String> = languages.iter().flat_map(|language| needs::missing_programs(programs(language))).collect();
         if missing.is_empty() { Ok(()) } else { Err(format!("missing prerequisites for the clients: {}", missing.join(", "))) }
     }
 
@@ -64,14 +64,14 @@ impl Language {
         fs::create_dir_all(&to).map_err(|e| format!("{}: {e}", to.display()))?;
         match self {
             Java => {
-                let jars = needs::kafka(needs::VERSION)?;
+                let jars = needs::ensure_kafka(needs::KAFKA_VERSION)?;
                 let mut javac = Command::new("javac");
                 javac.args(["-nowarn", "-cp", &format!("{}/*", jars.display()), "-d"]).arg(&to).arg(from.join("KafkaTools.java"));
-                unless_same(&from.join("KafkaTools.java"), &to.join("KafkaTools.java"), || {
+                install_if_changed(&from.join("KafkaTools.java"), &to.join("KafkaTools.java"), || {
                     build::run("compiling the program for Kafka's tools", &mut javac)
                 })
             }
-            Python => unless_same(&from.join("requirements.txt"), &to.join("requirements.txt"), || {
+            Python => install_if_changed(&from.join("requirements.txt"), &to.join("requirements.txt"), || {
                 build::run("creating a Python virtual environment", Command::new("python3").args(["-m", "venv"]).arg(&to))?;
                 let mut pip = Command::new(to.join("bin/pip"));
                 build::run("installing the Python clients", pip.args(["install", "--quiet", "-r"]).arg(from.join("requirements.txt")))
@@ -81,7 +81,7 @@ impl Language {
                 for file in fs::read_dir(&from).map_err(|e| format!("{}: {e}", from.display()))?.flatten() {
                     fs::copy(file.path(), to.join(file.file_name())).map_err(|e| format!("{}: {e}", file.path().display()))?;
                 }
-                unless_same(&from.join("package-lock.json"), &to.join("installed.json"), || {
+                install_if_changed(&from.join("package-lock.json"), &to.join("installed.json"), || {
                     let mut npm = Command::new("npm");
                     build::run(
                         "installing the Node.js clients",
@@ -101,7 +101,7 @@ impl Language {
             Java => {
                 command = Command::new("java");
                 command.args(["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp"]);
-                command.arg(format!("{}:{}/*", installed.display(), needs::kafka_folder(needs::VERSION).display())).arg(program);
+                command.arg(format!("{}:{}/*", installed.display(), needs::kafka_folder(needs::KAFKA_VERSION).display())).arg(program);
             }
             Python => {
                 command = Command::new(installed.join("bin/python"));
@@ -125,14 +125,14 @@ fn build_go(programs: &[&str]) -> Result<(), String> {
 
 /// Compiles a Go helper program that is not listed in `CLIENTS`, and returns the command that runs it.
 pub(super) fn go(program: &str) -> Result<Command, String> {
-    Language::check_needs(&[Go])?;
+    Language::check_prerequisites(&[Go])?;
     fs::create_dir_all(Go.installed()).map_err(|e| e.to_string())?;
     build_go(&[&format!("./{program}")])?;
     Ok(Go.command(program))
 }
 
 /// Runs `install` if `file` differs from `copy`, which is saved after each successful installation.
-fn unless_same(file: &Path, copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
+fn install_if_changed(file: &Path, copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
     let text = fs::read(file).map_err(|e| format!("{}: {e}", file.display()))?;
     if fs::read(copy).is_ok_and(|installed| installed == text) {
         return Ok(());

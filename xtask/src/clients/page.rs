@@ -3,7 +3,7 @@
 
 use super::languages::Language::{self, Java, Python};
 use super::languages::folder;
-use super::server::{Server, lines};
+use super::server::{ClusterProcess, stdout_lines};
 use crate::driver::{Browser, Options};
 use crate::test;
 use serde_json::json;
@@ -13,20 +13,20 @@ use std::thread::sleep;
 use std::time::Duration;
 
 /// A script that returns true once the page has rendered the cluster.
-const STANDS: &str = "return !!window.playground && hits('b').length === 3";
+const IS_RENDERED_SCRIPT: &str = "return !!window.playground && hits('b').length === 3";
 /// A script that defines `cards(name)`, which returns the text on a client application's cards.
 const CARDS: &str =
     "const cards = (name) => hits('outside').map((card) => card.textContent).filter((text) => text.includes(name)).join(' ');";
 /// A JavaScript expression for the text of the banner above the scene, or an empty string if there is none.
 const BAR: &str = "((one('note') ?? one('alert'))?.textContent ?? '')";
 /// Orders per second, for the failover test and for the benchmark. Each order also produces a payment record.
-const FEW: u32 = 30;
-const MANY: u32 = 500;
+const LOW_ORDER_RATE: u32 = 30;
+const HIGH_ORDER_RATE: u32 = 500;
 const CLUSTER: &str = "cluster brokers=3\ntopic orders partitions=3\ntopic payments partitions=3\n";
 /// Slows down replication, so that both applications have unacknowledged records whenever a broker is killed.
-const SLOW: &str = "slow 1 2 latency=100ms\nslow 1 3 latency=100ms\nslow 2 3 latency=100ms\n";
+const SLOW_LINKS: &str = "slow 1 2 latency=100ms\nslow 1 3 latency=100ms\nslow 2 3 latency=100ms\n";
 /// How long the page is measured.
-const MEASURED: Duration = Duration::from_secs(10);
+const MEASUREMENT_DURATION: Duration = Duration::from_secs(10);
 
 /// The shop's two processes. They are killed on drop.
 struct Shop {
@@ -35,7 +35,7 @@ struct Shop {
 }
 
 impl Shop {
-    fn open(server: &Server, orders: u32) -> Result<Shop, String> {
+    fn open(server: &ClusterProcess, orders: u32) -> Result<Shop, String> {
         let mut checkout = Java.command(&Java.sources().join("Checkout.java").display().to_string());
         let checkout = checkout.args([&server.bootstrap, &orders.to_string()]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let checkout = checkout.map_err(|e| format!("Checkout.java: {e}"))?;
@@ -45,9 +45,9 @@ impl Shop {
 
     /// Stops new orders and waits until all orders are paid. Returns the checkout's summary line.
     fn close(mut self) -> Result<String, String> {
-        let said = lines(&mut self.checkout);
+        let said = stdout_lines(&mut self.checkout);
         drop(self.checkout.stdin.take());
-        said.recv_timeout(super::SILENCE).map_err(|_| "some orders were never paid".into())
+        said.recv_timeout(super::OUTPUT_TIMEOUT).map_err(|_| "some orders were never paid".into())
     }
 }
 
@@ -61,29 +61,29 @@ impl Drop for Shop {
 }
 
 pub(super) fn run() -> Result<(), String> {
-    Language::check_needs(&[Java, Python])?;
+    Language::check_prerequisites(&[Java, Python])?;
     test::provide_browser()?;
     Java.install()?;
     Python.install()?;
-    a_broker_dies()?;
+    test_broker_failure()?;
     measure()
 }
 
 /// Starts a cluster, and opens its page.
-fn open(cluster: &str) -> Result<(Server, String, Browser), String> {
+fn open(cluster: &str) -> Result<(ClusterProcess, String, Browser), String> {
     let scenario = folder().join("page.txt");
     fs::write(&scenario, cluster).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let (server, page) = Server::with_page(&scenario)?;
+    let (server, page) = ClusterProcess::with_page(&scenario)?;
     let browser = Browser::start(&Options::default())?;
     browser.go(&page)?;
-    browser.wait_for(STANDS)?;
+    browser.wait_for(IS_RENDERED_SCRIPT)?;
     Ok((server, page, browser))
 }
 
 /// Kills a broker with a click, and checks that the page shows the effect on the shop.
-fn a_broker_dies() -> Result<(), String> {
-    let (server, page, browser) = open(&format!("{CLUSTER}{SLOW}"))?;
-    let shop = Shop::open(&server, FEW)?;
+fn test_broker_failure() -> Result<(), String> {
+    let (server, page, browser) = open(&format!("{CLUSTER}{SLOW_LINKS}"))?;
+    let shop = Shop::open(&server, LOW_ORDER_RATE)?;
     let wait_for = |what: &str, is_so: &str| {
         println!("  {what}");
         browser.wait_for(&format!("{CARDS} return {is_so}")).map_err(|e| format!("{what}: {e}"))
@@ -141,22 +141,22 @@ fn a_broker_dies() -> Result<(), String> {
 fn measure() -> Result<(), String> {
     let (server, _, browser) = open(CLUSTER)?;
     let watch = |time: Duration| -> Result<[f64; 3], String> {
-        let seen = browser.js_with(WATCH, &[json!(time.as_millis() as u64)])?;
+        let seen = browser.js_with(COUNT_FRAMES_SCRIPT, &[json!(time.as_millis() as u64)])?;
         Ok([0, 1, 2].map(|i| seen[i].as_f64().unwrap_or(f64::NAN)))
     };
     let [_, idle, _] = watch(Duration::from_secs(1))?;
-    let shop = Shop::open(&server, MANY)?;
+    let shop = Shop::open(&server, HIGH_ORDER_RATE)?;
     browser.wait_for(&format!("{CARDS} return /last ack/.test(cards('checkout')) && /last ack/.test(cards('billing'))"))?;
-    sleep(MEASURED);
+    sleep(MEASUREMENT_DURATION);
     browser.cdp("Performance.enable", &json!({"timeDomain": "threadTicks"}))?;
-    let before = Counted::read(&browser)?;
-    let [frames, _, latest] = watch(MEASURED)?;
-    let after = Counted::read(&browser)?;
+    let before = PageCounters::read(&browser)?;
+    let [frames, _, latest] = watch(MEASUREMENT_DURATION)?;
+    let after = PageCounters::read(&browser)?;
     let (busy, records) = (after.busy - before.busy, after.records - before.records);
     println!(
         "  {:.0} records/s: {:.0} frames/s, at most {:.0} ms behind",
-        records / MEASURED.as_secs_f64(),
-        frames / MEASURED.as_secs_f64(),
+        records / MEASUREMENT_DURATION.as_secs_f64(),
+        frames / MEASUREMENT_DURATION.as_secs_f64(),
         latest - idle
     );
     println!("  {:.1} ms of CPU time per frame, {:.2} ms per record", busy * 1_000.0 / frames, busy * 1_000.0 / records);
@@ -166,7 +166,7 @@ fn measure() -> Result<(), String> {
 
 /// A script that counts frames for `arguments[0]` milliseconds. It also returns the minimum and maximum lag of the page's clock behind real
 /// time.
-const WATCH: &str = "return new Promise((done) => {
+const COUNT_FRAMES_SCRIPT: &str = "return new Promise((done) => {
     const clock = one('timer');
     const shown = () => clock.textContent.split(':').reduce((sum, part) => sum * 60 + Number(part), 0) * 1000;
     const began = performance.now();
@@ -182,20 +182,20 @@ const WATCH: &str = "return new Promise((done) => {
 })";
 
 /// The page's cumulative CPU time and record count.
-struct Counted {
+struct PageCounters {
     /// CPU time in seconds.
     busy: f64,
     records: f64,
 }
 
-impl Counted {
-    fn read(browser: &Browser) -> Result<Counted, String> {
+impl PageCounters {
+    fn read(browser: &Browser) -> Result<PageCounters, String> {
         let metrics = browser.cdp("Performance.getMetrics", &json!({}))?;
         let task = metrics["metrics"].as_array().into_iter().flatten().find(|metric| metric["name"] == "TaskDuration");
         let busy = task.and_then(|metric| metric["value"].as_f64()).ok_or("the browser reports no TaskDuration metric")?;
         let ends = "return Object.values(playground.state().topics).flat().length && ['orders', 'payments'].flatMap((topic) =>
             playground.state().topics[topic].map(({ leader }, index) => playground.state().brokers[leader].logs[`${topic}-${index}`].endOffset))
             .reduce((sum, end) => sum + end, 0)";
-        Ok(Counted { busy, records: browser.js(ends)?.as_f64().unwrap_or(0.0) })
+        Ok(PageCounters { busy, records: browser.js(ends)?.as_f64().unwrap_or(0.0) })
     }
 }

@@ -1,7 +1,7 @@
 //! `cargo xtask clients --speed`: measures librdkafka's throughput against the simulated cluster, kfake and a real broker.
 
 use super::languages::Language::{Java, Python};
-use super::server::{Cluster, Server};
+use super::server::{ClusterKind, ClusterProcess};
 use std::collections::BTreeMap;
 
 /// Measures one cluster after the other, and prints a table.
@@ -9,14 +9,15 @@ pub(super) fn run() -> Result<(), String> {
     Java.install()?;
     Python.install()?;
     let mut rows: BTreeMap<usize, (String, Vec<String>)> = BTreeMap::new();
-    for cluster in [Cluster::Playground, Cluster::Kfake, Cluster::Kafka] {
-        let server = if cluster == Cluster::Playground { Server::playground("release", &[])? } else { Server::start(cluster)? };
+    for cluster in [ClusterKind::Playground, ClusterKind::Kfake, ClusterKind::Kafka] {
+        let server =
+            if cluster == ClusterKind::Playground { ClusterProcess::playground("release", &[])? } else { ClusterProcess::start(cluster)? };
         let measured = Python.command("speed.py").arg(&server.bootstrap).output().map_err(|e| format!("speed.py: {e}"))?;
         if !measured.status.success() {
             return Err(format!("speed.py failed with {}: {}", measured.status, String::from_utf8_lossy(&measured.stderr)));
         }
-        let memory = format!("memory after these runs: {} MB", server.memory()?);
-        let ready = format!("startup time: {} ms", server.ready.as_millis());
+        let memory = format!("memory after these runs: {} MB", server.memory_mb()?);
+        let ready = format!("startup time: {} ms", server.startup_time.as_millis());
         let said = String::from_utf8_lossy(&measured.stdout);
         for (i, line) in said.lines().chain([memory.as_str(), &ready]).enumerate() {
             let (what, figure) = line.split_once(": ").ok_or_else(|| format!("speed.py printed {line:?}, expected a name and a number"))?;

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
-pub(crate) struct Client {
+pub(crate) struct JavaClient {
     pub(crate) process: Child,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
@@ -12,15 +12,15 @@ pub(crate) struct Client {
     pub(crate) first: Value,
 }
 
-impl Client {
+impl JavaClient {
     /// Starts `java` and sends it `first`, its role and configuration.
-    pub(crate) fn start(mut java: Command, first: &Value) -> Result<Client, String> {
+    pub(crate) fn start(mut java: Command, first: &Value) -> Result<JavaClient, String> {
         let mut process =
             java.arg("Client").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(|e| format!("starting a client: {e}"))?;
         let (Some(stdin), Some(stdout)) = (process.stdin.take(), process.stdout.take()) else {
             return Err("the client's stdin or stdout is not piped".to_string());
         };
-        let mut client = Client { process, stdin, stdout: BufReader::new(stdout), first: Value::Null };
+        let mut client = JavaClient { process, stdin, stdout: BufReader::new(stdout), first: Value::Null };
         client.first = client.ask(first);
         Ok(client)
     }

@@ -1,9 +1,9 @@
 //! A real Kafka cluster of local processes: brokers with a KRaft quorum or with ZooKeeper, and their clients.
 
-use super::client::Client;
-use super::network::Network;
+use super::client::JavaClient;
+use super::network::NamespaceNetwork;
 use super::{Paths, VERSION_ZK};
-use crate::needs::{self, VERSION};
+use crate::needs::{self, KAFKA_VERSION};
 use kafka_lab::world::command::{self, Configs, Profile, Truncation};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const CLUSTER_ID: &str = "cGxheWdyb3VuZC1rYWZrYQ";
 
 /// Settings that reduce resource use on a small machine and don't affect the recorded answers.
-const SMALL: &[(&str, &str)] = &[
+const SMALL_MACHINE_SETTINGS: &[(&str, &str)] = &[
     ("num.network.threads", "2"),
     ("num.io.threads", "2"),
     ("log.cleaner.dedupe.buffer.size", "10485760"),
@@ -27,29 +27,29 @@ const SMALL: &[(&str, &str)] = &[
 ];
 
 /// Converts configurations to a JSON object. Later values override earlier ones.
-pub(crate) fn object(configs: &Configs) -> Value {
+pub(crate) fn configs_to_json(configs: &Configs) -> Value {
     configs.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect()
 }
 
-pub(crate) struct Cluster<'a> {
+pub(crate) struct RealCluster<'a> {
     paths: &'a Paths,
     /// The data, logs and configurations of this run's nodes.
     folder: PathBuf,
-    pub(crate) network: Network,
+    pub(crate) network: NamespaceNetwork,
     pub(crate) zk: bool,
     pub(crate) controllers: Vec<String>,
     configs: Configs,
     replication: usize,
     voters: String,
     pub(crate) nodes: BTreeMap<String, Child>,
-    pub(crate) clients: BTreeMap<String, Client>,
-    admin: Option<Client>,
+    pub(crate) clients: BTreeMap<String, JavaClient>,
+    admin: Option<JavaClient>,
     bootstrap: String,
 }
 
-impl<'a> Cluster<'a> {
+impl<'a> RealCluster<'a> {
     /// Starts the nodes of a `cluster` command and waits until every broker is active.
-    pub(crate) fn start(paths: &'a Paths, folder: &Path, asked: &command::NewCluster) -> Result<Cluster<'a>, String> {
+    pub(crate) fn start(paths: &'a Paths, folder: &Path, asked: &command::NewCluster) -> Result<RealCluster<'a>, String> {
         if folder.exists() {
             fs::remove_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
         }
@@ -62,9 +62,9 @@ impl<'a> Cluster<'a> {
         let zk = asked.profile.is_zookeeper();
         let controllers = if zk { 0 } else { asked.controllers };
         let names: Vec<String> = asked.broker_ids().iter().map(i32::to_string).collect();
-        let mut cluster = Cluster {
+        let mut cluster = RealCluster {
             folder: folder.to_path_buf(),
-            network: Network::new()?,
+            network: NamespaceNetwork::new()?,
             zk,
             controllers: (1..=controllers).map(|i| (3000 + i).to_string()).collect(),
             configs: asked.configs.clone(),
@@ -102,12 +102,12 @@ impl<'a> Cluster<'a> {
             cluster.launch(broker)?;
             if zk && names.last() == Some(broker) {
                 let asked = ["get /controller".to_string()];
-                cluster.until(60, |c| Ok(c.zookeeper(&asked)?.contains(&format!("\"brokerid\":{broker}"))))?;
+                cluster.wait_until(60, |c| Ok(c.zookeeper(&asked)?.contains(&format!("\"brokerid\":{broker}"))))?;
             }
         }
-        cluster.until(180, |c| Ok(c.broker_states()?.values().filter(|state| **state == "active").count() == names.len()))?;
+        cluster.wait_until(180, |c| Ok(c.broker_states()?.values().filter(|state| **state == "active").count() == names.len()))?;
         let config = json!({"bootstrap.servers": cluster.bootstrap, "request.timeout.ms": "15000", "default.api.timeout.ms": "30000"});
-        cluster.admin = Some(Client::start(cluster.client_process("admin")?, &json!({"role": "admin", "config": config}))?);
+        cluster.admin = Some(JavaClient::start(cluster.client_process("admin")?, &json!({"role": "admin", "config": config}))?);
         Ok(cluster)
     }
 
@@ -141,7 +141,8 @@ impl<'a> Cluster<'a> {
     pub(crate) fn prepare(&mut self, node: &str, rack: Option<&str>) -> Result<(), String> {
         let address = self.network.host(node)?;
         let controller = self.controllers.iter().any(|c| c == node);
-        let mut properties: Vec<(String, String)> = SMALL.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect();
+        let mut properties: Vec<(String, String)> =
+            SMALL_MACHINE_SETTINGS.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect();
         let mut set = |key: &str, value: String| properties.push((key.to_string(), value));
         let copies = |most: usize| self.replication.min(most).to_string();
         set("log.dirs", self.data(node).display().to_string());
@@ -176,7 +177,7 @@ impl<'a> Cluster<'a> {
     }
 
     fn format(&self, node: &str) -> Result<(), String> {
-        let mut tool = self.java(None, "format", VERSION, "-Xmx128m");
+        let mut tool = self.java(None, "format", KAFKA_VERSION, "-Xmx128m");
         tool.args(["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c"]).arg(self.folder.join(node).join("server.properties"));
         let found = tool.output().map_err(|e| format!("java: {e}"))?;
         if found.status.success() {
@@ -220,16 +221,16 @@ impl<'a> Cluster<'a> {
         self.network.host(name)?;
         let said = self.folder.join(format!("client-{name}.log"));
         let said = File::create(&said).map_err(|e| format!("{}: {e}", said.display()))?;
-        let mut java = self.java(Some(name), "client", VERSION, "-Xmx96m");
+        let mut java = self.java(Some(name), "client", KAFKA_VERSION, "-Xmx96m");
         java.stderr(said);
         Ok(java)
     }
 
     /// Starts a client and sends it `first`, its role and configuration.
-    pub(crate) fn client(&mut self, name: &str, mut first: Value) -> Result<&mut Client, String> {
+    pub(crate) fn client(&mut self, name: &str, mut first: Value) -> Result<&mut JavaClient, String> {
         first["config"]["bootstrap.servers"] = json!(self.bootstrap);
         first["config"]["client.id"] = json!(name);
-        let client = Client::start(self.client_process(name)?, &first)?;
+        let client = JavaClient::start(self.client_process(name)?, &first)?;
         self.clients.insert(name.to_string(), client);
         self.clients.get_mut(name).ok_or_else(|| format!("no client {name}"))
     }
@@ -251,7 +252,7 @@ impl<'a> Cluster<'a> {
         let log = File::options().create(true).append(true).open(folder.join("out.log"));
         let log = log.map_err(|e| format!("{}: {e}", folder.display()))?;
         let errors = log.try_clone().map_err(|e| format!("{}: {e}", folder.display()))?;
-        let mut java = self.java(Some(node), kind, if self.zk { VERSION_ZK } else { VERSION }, "-Xmx320m");
+        let mut java = self.java(Some(node), kind, if self.zk { VERSION_ZK } else { KAFKA_VERSION }, "-Xmx320m");
         java.arg(main).arg(folder.join("server.properties")).stdout(log).stderr(errors);
         self.nodes.insert(node.to_string(), java.spawn().map_err(|e| format!("starting {node}: {e}"))?);
         Ok(())
@@ -283,7 +284,7 @@ impl<'a> Cluster<'a> {
         })
     }
 
-    fn until(&self, seconds: u64, condition: impl Fn(&Self) -> Result<bool, String>) -> Result<(), String> {
+    fn wait_until(&self, seconds: u64, condition: impl Fn(&Self) -> Result<bool, String>) -> Result<(), String> {
         let start = Instant::now();
         while !condition(self)? {
             if start.elapsed() > Duration::from_secs(seconds) {

@@ -1,6 +1,6 @@
 //! Reads the cluster's state from disk and from ZooKeeper, rather than from a broker's possibly stale view.
 
-use super::cluster::Cluster;
+use super::cluster::RealCluster;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,7 +23,7 @@ pub(crate) struct Registration {
 pub(crate) type Registrations = BTreeMap<(String, i64), Registration>;
 
 /// A replica's log. Each record is its offset, its leader epoch and `key=value`.
-pub(crate) struct Replica {
+pub(crate) struct ReplicaLogDump {
     pub(crate) start: i64,
     pub(crate) end: i64,
     pub(crate) epochs: Vec<String>,
@@ -135,14 +135,14 @@ fn broker_states(records: &[Value]) -> BTreeMap<i64, &'static str> {
     states
 }
 
-impl Cluster<'_> {
+impl RealCluster<'_> {
     /// Runs Kafka's `DumpLogSegments` on the segments and returns its output.
     fn dump(&self, options: &[&str], segments: &[PathBuf]) -> Result<String, String> {
         if segments.is_empty() {
             return Ok(String::new());
         }
         let files: Vec<String> = segments.iter().map(|s| s.display().to_string()).collect();
-        let mut tool = self.java(None, "tool", super::VERSION, "-Xmx128m");
+        let mut tool = self.java(None, "tool", super::KAFKA_VERSION, "-Xmx128m");
         tool.arg("org.apache.kafka.tools.DumpLogSegments").args(options).args(["--files", &files.join(",")]);
         let found = tool.output().map_err(|e| format!("java: {e}"))?;
         Ok(String::from_utf8_lossy(&found.stdout).into_owned())
@@ -210,7 +210,7 @@ impl Cluster<'_> {
     }
 
     /// Reads a broker's log of a partition. Returns `None` if the broker has no such log.
-    pub(crate) fn replica(&self, broker: i64, topic: &str, number: i64) -> Result<Option<Replica>, String> {
+    pub(crate) fn replica(&self, broker: i64, topic: &str, number: i64) -> Result<Option<ReplicaLogDump>, String> {
         let data = self.data(&broker.to_string());
         let folder = data.join(format!("{topic}-{number}"));
         if !folder.is_dir() {
@@ -238,7 +238,7 @@ impl Cluster<'_> {
         let epochs = epochs.lines().skip(2).filter(|l| !l.trim().is_empty()).map(|l| l.replace(' ', ":")).collect();
         let start = bases.iter().copied().min().unwrap_or(0).max(cut);
         let end = bases.into_iter().max().unwrap_or(0).max(end);
-        Ok(Some(Replica { start, end, epochs, records }))
+        Ok(Some(ReplicaLogDump { start, end, epochs, records }))
     }
 
     /// Truncates a dead broker's newest segment of `partition` to the batches that end before offset `count`, as if the page cache were lost.
@@ -261,7 +261,7 @@ mod tests {
 
     /// Why: the epochs in every recording are computed here; no broker reports them.
     #[test]
-    fn the_metadata_log_folds_to_registrations() {
+    fn replaying_the_metadata_log_gives_the_registrations() {
         let log = [
             json!({"type": "TOPIC_RECORD", "data": {"name": "t", "topicId": "x"}}),
             json!({"type": "PARTITION_RECORD", "data": {"topicId": "x", "partitionId": 0, "leader": 1, "leaderEpoch": 0, "partitionEpoch": 0, "replicas": [1, 2], "isr": [1, 2]}}),

@@ -19,16 +19,16 @@ fn ip(arguments: &str) -> Result<String, String> {
 }
 
 /// The name and IP address of each host. A host's namespace is `kn-NAME`.
-pub(crate) struct Network {
+pub(crate) struct NamespaceNetwork {
     hosts: Vec<(String, String)>,
 }
 
-impl Network {
-    pub(crate) fn new() -> Result<Network, String> {
+impl NamespaceNetwork {
+    pub(crate) fn new() -> Result<NamespaceNetwork, String> {
         ip("link add kbr type bridge")?;
         ip(&format!("addr add {NET}254/24 dev kbr"))?;
         ip("link set kbr up")?;
-        Ok(Network { hosts: Vec::new() })
+        Ok(NamespaceNetwork { hosts: Vec::new() })
     }
 
     /// Returns a host's IP address. Creates the host if it does not exist.

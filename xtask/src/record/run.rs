@@ -1,9 +1,9 @@
 //! Runs a scenario's commands on a real cluster, one after another, and collects the answers.
 
 use super::Paths;
-use super::cluster::{Cluster, object};
+use super::cluster::{RealCluster, configs_to_json};
 use kafka_lab::world::command::{
-    Command, ConfigResource, Configs, Describe, ElectionType, NodeName, Placement, Send, Subscription, TopicPartition,
+    Command, ConfigResource, Configs, Describe, ElectionType, NodeName, Placement, Send, SubscriptionSpec, TopicPartition,
 };
 use kafka_lab::world::script::Script;
 use serde_json::{Value, json};
@@ -13,8 +13,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 /// Runs the scenario and returns its text with the recorded answers. The nodes' data and logs go to `folder`.
-pub(crate) fn answer(script: &Script, paths: &Paths, folder: &Path) -> Result<String, String> {
-    let mut run = Run { paths, folder, cluster: None };
+pub(crate) fn record_answers(script: &Script, paths: &Paths, folder: &Path) -> Result<String, String> {
+    let mut run = RealClusterRunner { paths, folder, cluster: None };
     let mut answers = Vec::new();
     for step in &script.steps {
         if let Some(when) = step.when {
@@ -29,7 +29,7 @@ pub(crate) fn answer(script: &Script, paths: &Paths, folder: &Path) -> Result<St
         eprintln!("[{:6.2} s] {}{lines}", start.elapsed().as_secs_f64(), step.command);
         answers.push(answer);
     }
-    run.cluster.as_mut().map_or(Ok(()), Cluster::end)?;
+    run.cluster.as_mut().map_or(Ok(()), RealCluster::end)?;
     Ok(script.print(&answers))
 }
 
@@ -68,16 +68,16 @@ fn lines(value: &Value) -> Vec<String> {
     value.as_array().map_or_else(|| vec![plain(value)], |list| list.iter().map(plain).collect())
 }
 
-struct Run<'a> {
+struct RealClusterRunner<'a> {
     paths: &'a Paths,
     folder: &'a Path,
-    cluster: Option<Cluster<'a>>,
+    cluster: Option<RealCluster<'a>>,
 }
 
-impl Run<'_> {
+impl RealClusterRunner<'_> {
     fn command(&mut self, command: &Command) -> Result<Vec<String>, String> {
         if let Command::Cluster(cluster) = command {
-            self.cluster = Some(Cluster::start(self.paths, self.folder, cluster)?);
+            self.cluster = Some(RealCluster::start(self.paths, self.folder, cluster)?);
             return Ok(Vec::new());
         }
         let cluster = self.cluster.as_mut().ok_or("expected cluster first")?;
@@ -87,7 +87,7 @@ impl Run<'_> {
             Command::Delete { topic } => return admin(cluster, json!({"do": "delete", "topic": **topic})),
             Command::Config { resource: resource @ (ConfigResource::Topic(_) | ConfigResource::Broker(None)), configs } => {
                 let topic = if let ConfigResource::Topic(topic) = resource { Some(&**topic) } else { None };
-                return admin(cluster, json!({"do": "config", "topic": topic, "configs": object(configs)}));
+                return admin(cluster, json!({"do": "config", "topic": topic, "configs": configs_to_json(configs)}));
             }
             Command::Elect { election, partition } => {
                 let election = if *election == ElectionType::Unclean { "unclean" } else { "preferred" };
@@ -148,16 +148,16 @@ impl Run<'_> {
     }
 }
 
-fn ask(cluster: &mut Cluster<'_>, client: &str, command: &Value) -> Result<Value, String> {
+fn ask(cluster: &mut RealCluster<'_>, client: &str, command: &Value) -> Result<Value, String> {
     cluster.clients.get_mut(client).map(|c| c.ask(command)).ok_or_else(|| format!("found {client:?}, expected a client"))
 }
 
-fn admin(cluster: &mut Cluster<'_>, command: Value) -> Result<Vec<String>, String> {
+fn admin(cluster: &mut RealCluster<'_>, command: Value) -> Result<Vec<String>, String> {
     Ok(unless_ok(&cluster.admin(&command)))
 }
 
-fn create_topic(cluster: &mut Cluster<'_>, topic: &str, placement: &Placement, configs: &Configs) -> Result<Vec<String>, String> {
-    let mut command = json!({"do": "create", "topic": topic, "configs": object(configs)});
+fn create_topic(cluster: &mut RealCluster<'_>, topic: &str, placement: &Placement, configs: &Configs) -> Result<Vec<String>, String> {
+    let mut command = json!({"do": "create", "topic": topic, "configs": configs_to_json(configs)});
     match placement {
         Placement::Automatic { partitions, replication_factor } => {
             (command["partitions"], command["replication"]) = (json!(partitions), json!(replication_factor));
@@ -170,24 +170,24 @@ fn create_topic(cluster: &mut Cluster<'_>, topic: &str, placement: &Placement, c
     answer
 }
 
-fn start_producer(cluster: &mut Cluster<'_>, name: &str, configs: &Configs) -> Result<Vec<String>, String> {
-    let client = cluster.client(name, json!({"role": "producer", "config": object(configs)}))?;
+fn start_producer(cluster: &mut RealCluster<'_>, name: &str, configs: &Configs) -> Result<Vec<String>, String> {
+    let client = cluster.client(name, json!({"role": "producer", "config": configs_to_json(configs)}))?;
     let is_transactional = configs.iter().any(|(key, _)| &**key == "transactional.id");
     let answer = if is_transactional && client.first == "ok" { client.ask(&json!({"do": "init"})) } else { client.first.clone() };
     Ok(unless_ok(&answer))
 }
 
 fn start_consumer(
-    cluster: &mut Cluster<'_>,
+    cluster: &mut RealCluster<'_>,
     name: &str,
-    subscription: &Subscription,
+    subscription: &SubscriptionSpec,
     group: Option<&str>,
     configs: &Configs,
 ) -> Result<Vec<String>, String> {
-    let mut first = json!({"role": "consumer", "config": object(configs)});
+    let mut first = json!({"role": "consumer", "config": configs_to_json(configs)});
     match subscription {
-        Subscription::Topics(topics) => first["topics"] = json!(topics.join(",")),
-        Subscription::Partitions(partitions) => {
+        SubscriptionSpec::Topics(topics) => first["topics"] = json!(topics.join(",")),
+        SubscriptionSpec::Partitions(partitions) => {
             first["assign"] = json!(partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(","));
         }
     }
@@ -199,7 +199,7 @@ fn start_consumer(
 }
 
 /// Sends records. With `wait`, returns each record's offset or error.
-fn send(cluster: &mut Cluster<'_>, producer: &str, send: &Send, wait: bool) -> Result<Vec<String>, String> {
+fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &Send, wait: bool) -> Result<Vec<String>, String> {
     let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1)});
     (command["partition"], command["key"], command["value"]) =
         (json!(send.partition), json!(send.key.as_deref()), json!(send.value.as_deref()));
@@ -207,20 +207,20 @@ fn send(cluster: &mut Cluster<'_>, producer: &str, send: &Send, wait: bool) -> R
 }
 
 /// Cuts or heals a link, in both directions unless `one_way`.
-fn cut(cluster: &mut Cluster<'_>, from: &NodeName, to: &NodeName, one_way: bool, undo: bool) -> Result<(), String> {
+fn cut(cluster: &mut RealCluster<'_>, from: &NodeName, to: &NodeName, one_way: bool, undo: bool) -> Result<(), String> {
     let (from, to) = (from.to_string(), to.to_string());
     cluster.network.cut(&from, &to, undo)?;
     if one_way { Ok(()) } else { cluster.network.cut(&to, &from, undo) }
 }
 
-fn kill(cluster: &mut Cluster<'_>, name: &str) -> Result<(), String> {
+fn kill(cluster: &mut RealCluster<'_>, name: &str) -> Result<(), String> {
     let process = cluster.process(name)?;
     process.kill().and_then(|()| process.wait()).map_err(|e| format!("killing {name}: {e}"))?;
     sleep(Duration::from_millis(200));
     cluster.network.forget_connections(name)
 }
 
-fn stop(cluster: &mut Cluster<'_>, name: &str) -> Result<Vec<String>, String> {
+fn stop(cluster: &mut RealCluster<'_>, name: &str) -> Result<Vec<String>, String> {
     signal(cluster.process(name)?, "TERM")?;
     let start = Instant::now();
     while !cluster.is_down(name) {
@@ -232,7 +232,7 @@ fn stop(cluster: &mut Cluster<'_>, name: &str) -> Result<Vec<String>, String> {
     Ok(Vec::new())
 }
 
-fn start(cluster: &mut Cluster<'_>, node: &NodeName, changes: &Configs) -> Result<(), String> {
+fn start(cluster: &mut RealCluster<'_>, node: &NodeName, changes: &Configs) -> Result<(), String> {
     let name = node.to_string();
     if !changes.is_empty() {
         cluster.reconfigure(&name, changes)?;
@@ -248,7 +248,7 @@ fn start(cluster: &mut Cluster<'_>, node: &NodeName, changes: &Configs) -> Resul
 }
 
 /// Waits up to 20 s until the controller has unfenced the broker, because a start takes longer here than in the simulation.
-fn start_broker(cluster: &mut Cluster<'_>, broker: i32) -> Result<(), String> {
+fn start_broker(cluster: &mut RealCluster<'_>, broker: i32) -> Result<(), String> {
     cluster.launch(&broker.to_string())?;
     let start = Instant::now();
     while start.elapsed() < Duration::from_secs(20) && cluster.broker_states()?.get(&broker.into()) != Some(&"active") {
@@ -258,12 +258,12 @@ fn start_broker(cluster: &mut Cluster<'_>, broker: i32) -> Result<(), String> {
 }
 
 /// Kills a broker and truncates its logs, as if the page cache were lost.
-fn lose_power(cluster: &mut Cluster<'_>, name: &str, keep: &[(TopicPartition, i64)]) -> Result<(), String> {
+fn lose_power(cluster: &mut RealCluster<'_>, name: &str, keep: &[(TopicPartition, i64)]) -> Result<(), String> {
     kill(cluster, name)?;
     keep.iter().try_for_each(|(partition, records)| cluster.lose_tail(name, &partition.to_string(), *records))
 }
 
-fn describe(cluster: &mut Cluster<'_>, what: &Describe) -> Result<Vec<String>, String> {
+fn describe(cluster: &mut RealCluster<'_>, what: &Describe) -> Result<Vec<String>, String> {
     match what {
         Describe::Brokers => Ok(cluster.broker_states()?.iter().map(|(id, state)| format!("{id} {state}")).collect()),
         Describe::Topic(topic) => describe_topic(cluster, topic),
@@ -273,7 +273,7 @@ fn describe(cluster: &mut Cluster<'_>, what: &Describe) -> Result<Vec<String>, S
     }
 }
 
-fn describe_topic(cluster: &Cluster<'_>, name: &str) -> Result<Vec<String>, String> {
+fn describe_topic(cluster: &RealCluster<'_>, name: &str) -> Result<Vec<String>, String> {
     let mut out = Vec::new();
     for ((_, number), p) in cluster.registrations()?.iter().filter(|((topic, _), _)| topic == name) {
         let leader = if p.leader < 0 { "none".to_string() } else { p.leader.to_string() };
@@ -289,7 +289,7 @@ fn describe_topic(cluster: &Cluster<'_>, name: &str) -> Result<Vec<String>, Stri
     Ok(if out.is_empty() { vec!["UNKNOWN_TOPIC_OR_PARTITION".to_string()] } else { out })
 }
 
-fn describe_log(cluster: &mut Cluster<'_>, partition: &TopicPartition) -> Result<Vec<String>, String> {
+fn describe_log(cluster: &mut RealCluster<'_>, partition: &TopicPartition) -> Result<Vec<String>, String> {
     let (topic, number, name) = (partition.topic.to_string(), i64::from(partition.partition), partition.to_string());
     let Some(p) = cluster.registrations()?.remove(&(topic.clone(), number)) else {
         return Ok(vec!["UNKNOWN_TOPIC_OR_PARTITION".to_string()]);

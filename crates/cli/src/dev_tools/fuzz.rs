@@ -1,11 +1,11 @@
 //! `kafka-playground fuzz`: feeds corrupted links, scenarios, serialized worlds, questions and metadata logs to their parsers. No input may cause
 //! a panic or a hang.
 
-use kafka_playground::incident::report::Report;
+use kafka_playground::incident::report::IncidentReport;
 use kafka_playground::incident::{File, reader, simulate, why};
-use kafka_playground::lab::player::OPENING;
+use kafka_playground::lab::player::DEFAULT_SCENARIO;
 use kafka_playground::lab::{golden, link, runner};
-use kafka_playground::question::{Question, Texts};
+use kafka_playground::question::{Question, QuestionFiles};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, incident};
 use kafka_playground::world::World;
@@ -45,9 +45,9 @@ const LOGS: [(&str, &[u8]); 5] = [
     ("dump.txt", include_bytes!("../../../../tests/kafka/incidents/reassignment-stuck/dump.txt")),
 ];
 /// How many consecutive lines of the dump are used per excerpt. The limit exists because parsing JSON is slow.
-const DUMPED: usize = 60;
+const DUMP_EXCERPT_LINES: usize = 60;
 /// Tokens that are likely to break a parser: boundary values, quotes and multi-byte characters.
-const PIECES: &[&str] = &[
+const EDGE_CASE_TOKENS: &[&str] = &[
     "@9",
     "@99999999999999999999",
     "+1",
@@ -75,7 +75,7 @@ const PIECES: &[&str] = &[
 ];
 /// Only one in this many scenarios is also run, because running takes a thousand times as long as parsing.
 const RUN_ONE_IN: u64 = 2_000;
-const STEPS: u64 = 2_000;
+const MAX_STEPS_PER_RUN: u64 = 2_000;
 
 thread_local! {
     static INPUT: RefCell<String> = RefCell::default();
@@ -84,14 +84,14 @@ thread_local! {
 
 /// Statistics of a fuzzing session.
 #[derive(Debug, Default)]
-pub(crate) struct Tried {
+pub(crate) struct FuzzStats {
     /// How many inputs were accepted despite the corruption.
     pub(crate) read: u64,
     pub(crate) slowest: Duration,
 }
 
 /// Generates and tests `inputs` inputs, deterministically for a given `seed`. On a panic, prints the input that caused it.
-pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
+pub(crate) fn fuzz(inputs: u64, seed: u64) -> FuzzStats {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         INPUT.with_borrow(|input| eprintln!("{input:?}"));
@@ -99,13 +99,13 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
         usual(panic);
     }));
     let mut rng = Rng::stream(seed, "fuzz");
-    let mut tried = Tried::default();
+    let mut tried = FuzzStats::default();
     let [link, _, scenario] = Vec::from_iter(LINK.splitn(3, '\n'))[..] else { return tried };
-    let stored = runner::run(OPENING).world.store();
+    let stored = runner::run(DEFAULT_SCENARIO).world.store();
     for _ in 0..inputs {
         let which = rng.below(13);
         if which == 12 {
-            let line = broken_world(&stored, &mut rng);
+            let line = corrupted_world(&stored, &mut rng);
             let start = Instant::now();
             INPUT.with_borrow_mut(|kept| kept.clone_from(&line));
             tried.read += u64::from(Command::parse(&line).is_ok_and(|command| World::new().apply(&command).is_ok()));
@@ -113,29 +113,29 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
             continue;
         }
         if which >= 8 {
-            let log = broken_log(&mut rng);
+            let log = corrupted_log(&mut rng);
             INPUT.with_borrow_mut(String::clear);
             LOG.with_borrow_mut(|kept| kept.clone_from(&log));
             let start = Instant::now();
-            tried.read += u64::from(is_told(log, &mut rng));
+            tried.read += u64::from(parse_and_report(log, &mut rng));
             tried.slowest = tried.slowest.max(start.elapsed());
             continue;
         }
         let sample = match which {
             0..=3 => link.trim_start_matches('#'),
             4 => scenario,
-            5 => OPENING,
+            5 => DEFAULT_SCENARIO,
             6 => golden::SCENARIO,
             _ => QUESTION[rng.below(3) as usize],
         };
-        let input = broken(sample, &mut rng);
+        let input = corrupted_text(sample, &mut rng);
         let start = Instant::now();
         INPUT.with_borrow_mut(|kept| kept.clone_from(&input));
         tried.read += u64::from(match which {
             0..=3 => link::read(&input).is_ok(),
             4..=6 => {
                 if rng.ratio(1, RUN_ONE_IN) {
-                    runner::run_within(STEPS, &input);
+                    runner::run_within(MAX_STEPS_PER_RUN, &input);
                 }
                 Script::parse(&input).is_ok_and(|script| {
                     script.print(&script.expected());
@@ -144,7 +144,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
             }
             _ => {
                 let texts = QUESTION.map(|own| Some(if own == sample { &input } else { own }.to_owned()));
-                Question::parse(&Texts(texts)).is_ok()
+                Question::parse(&QuestionFiles(texts)).is_ok()
             }
         });
         tried.slowest = tried.slowest.max(start.elapsed());
@@ -153,7 +153,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
 }
 
 /// Returns a `world` command with a few corrupted bytes. The checksum is valid, so that the code after the checksum test is reached.
-fn broken_world(stored: &[u8], rng: &mut Rng) -> String {
+fn corrupted_world(stored: &[u8], rng: &mut Rng) -> String {
     let mut bytes = stored.to_vec();
     for _ in 0..=rng.below(3) {
         let at = rng.below(bytes.len() as u64) as usize;
@@ -163,14 +163,14 @@ fn broken_world(stored: &[u8], rng: &mut Rng) -> String {
 }
 
 /// Parses a metadata log and generates every report that the page would show. Returns false if the log is rejected.
-fn is_told(log: Vec<File>, rng: &mut Rng) -> bool {
+fn parse_and_report(log: Vec<File>, rng: &mut Rng) -> bool {
     let Ok(past) = reader::read(log) else { return false };
-    let report = Report::new(&past);
+    let report = IncidentReport::new(&past);
     incident::markdown(Lang::En, &past, &report);
     let moments = rng.below(past.moments.len() as u64 + 1) as usize;
     past.describe(moments);
     simulate::simulation(&past, moments, None);
-    for id in report.offline.iter().chain(&report.short).flat_map(|outage| &outage.partitions).take(4) {
+    for id in report.offline.iter().chain(&report.under_min_isr).flat_map(|outage| &outage.partitions).take(4) {
         why::why(&past, *id, moments).iter().for_each(|step| _ = incident::cause(Lang::Ko, step));
     }
     true
@@ -178,14 +178,16 @@ fn is_told(log: Vec<File>, rng: &mut Rng) -> bool {
 
 /// Returns the files of a metadata log with a few corruptions. The checksums are usually valid, so that the code after the checksum test is
 /// reached.
-fn broken_log(rng: &mut Rng) -> Vec<File> {
+fn corrupted_log(rng: &mut Rng) -> Vec<File> {
     let (path, data) = LOGS[rng.below(LOGS.len() as u64) as usize];
     let file = |path: &str, data: Vec<u8>| File { path: path.to_owned(), data };
     if path.ends_with(".txt") {
         let lines: Vec<&[u8]> = data.split_inclusive(|byte| *byte == b'\n').collect();
-        let from = rng.below((lines.len() - DUMPED) as u64) as usize;
-        let text = String::from_utf8_lossy(&[lines[..DUMPED].concat(), lines[from..from + DUMPED].concat()].concat()).into_owned();
-        return vec![file(path, broken(&text, rng).into_bytes())];
+        let from = rng.below((lines.len() - DUMP_EXCERPT_LINES) as u64) as usize;
+        let text =
+            String::from_utf8_lossy(&[lines[..DUMP_EXCERPT_LINES].concat(), lines[from..from + DUMP_EXCERPT_LINES].concat()].concat())
+                .into_owned();
+        return vec![file(path, corrupted_text(&text, rng).into_bytes())];
     }
     let mut data = data.to_vec();
     for _ in 0..=rng.below(3) {
@@ -202,7 +204,7 @@ fn broken_log(rng: &mut Rng) -> Vec<File> {
         }
     }
     if rng.ratio(7, 8) {
-        seal(&mut data);
+        fix_checksums(&mut data);
     }
     let others = LOGS[1..4].iter().filter(|(other, _)| *other != path).map(|(path, data)| file(path, data.to_vec()));
     let others: Vec<File> = if path == LOGS[0].0 { Vec::new() } else { others.collect() };
@@ -210,7 +212,7 @@ fn broken_log(rng: &mut Rng) -> Vec<File> {
 }
 
 /// Recomputes the CRC of every batch from its current contents.
-fn seal(data: &mut [u8]) {
+fn fix_checksums(data: &mut [u8]) {
     let mut at = 0;
     while let Some(length) = data.get(at + 8..at + 12).and_then(|length| length.try_into().ok()).map(i32::from_be_bytes) {
         let Some(batch) =
@@ -225,7 +227,7 @@ fn seal(data: &mut [u8]) {
 }
 
 /// Returns `text` with up to four small random mutations.
-fn broken(text: &str, rng: &mut Rng) -> String {
+fn corrupted_text(text: &str, rng: &mut Rng) -> String {
     let mut bytes = text.as_bytes().to_vec();
     for _ in 0..=rng.below(4) {
         let at = rng.below(bytes.len() as u64 + 1) as usize;
@@ -235,7 +237,7 @@ fn broken(text: &str, rng: &mut Rng) -> String {
             1 => bytes[at..to].fill(32 + rng.below(95) as u8),
             2 => bytes.truncate(at),
             3 => _ = bytes.splice(at..at, bytes[at..to].to_vec()),
-            4 => _ = bytes.splice(at..to, PIECES[rng.below(PIECES.len() as u64) as usize].bytes()),
+            4 => _ = bytes.splice(at..to, EDGE_CASE_TOKENS[rng.below(EDGE_CASE_TOKENS.len() as u64) as usize].bytes()),
             _ => bytes[at..to].reverse(),
         }
     }
@@ -248,7 +250,7 @@ mod tests {
 
     // Links are untrusted and files may be corrupt. Ten million inputs were tested once; this test runs a sample of each kind.
     #[test]
-    fn nothing_that_is_read_can_break_the_program() {
+    fn corrupted_input_never_causes_a_panic() {
         let tried = fuzz(1_000, 1);
         assert!(tried.read > 30, "{tried:?}");
     }

@@ -4,25 +4,25 @@ const BROKERS: i32 = 9;
 const TOPICS: i32 = 100;
 const PARTITIONS: i32 = 100;
 /// The timestamp of the first record: 2026-01-01, in milliseconds since the Unix epoch.
-const START: i64 = 1_767_225_600_000;
+const START_TIME_MS: i64 = 1_767_225_600_000;
 /// An idle controller writes a `NoOpRecord` at this interval (`metadata.max.idle.interval.ms`).
-const IDLE: i64 = 500;
+const IDLE_INTERVAL_MS: i64 = 500;
 /// The number of `NoOpRecord`s between two broker state changes.
-const QUIET_RECORDS: i64 = 20;
+const IDLE_RECORD_COUNT: i64 = 20;
 
 const UNFENCED: u8 = 0xff;
 const FENCED: u8 = 1;
 
 #[derive(Default)]
-struct Log {
+struct MetadataLogWriter {
     data: Vec<u8>,
     offset: i64,
     time: i64,
 }
 
 /// Returns the bytes of a log segment that starts at offset 0 and has at least `records` records.
-pub(crate) fn log(records: u64) -> Vec<u8> {
-    let mut log = Log { time: START, ..Log::default() };
+pub(crate) fn metadata_log(records: u64) -> Vec<u8> {
+    let mut log = MetadataLogWriter { time: START_TIME_MS, ..MetadataLogWriter::default() };
     for broker in 1..=BROKERS {
         log.register(broker);
     }
@@ -39,21 +39,21 @@ pub(crate) fn log(records: u64) -> Vec<u8> {
     }
     while log.offset < i64::try_from(records).unwrap_or(i64::MAX) {
         for broker in 1..=BROKERS {
-            log.quiet();
-            log.changes(broker, false);
+            log.append_idle_records();
+            log.append_partition_changes(broker, false);
             log.batch(&[fencing(broker, FENCED)]);
-            log.quiet();
+            log.append_idle_records();
             log.register(broker);
-            log.changes(broker, true);
+            log.append_partition_changes(broker, true);
         }
     }
     log.data
 }
 
-impl Log {
-    fn quiet(&mut self) {
-        for _ in 0..QUIET_RECORDS {
-            self.time += IDLE;
+impl MetadataLogWriter {
+    fn append_idle_records(&mut self) {
+        for _ in 0..IDLE_RECORD_COUNT {
+            self.time += IDLE_INTERVAL_MS;
             self.batch(&[record(20, 0, &[&[0]])]);
         }
     }
@@ -67,7 +67,7 @@ impl Log {
 
     /// Appends the partition changes for a broker that leaves all its ISRs or, if `is_back`, rejoins them and becomes leader where it is
     /// the preferred replica.
-    fn changes(&mut self, broker: i32, is_back: bool) {
+    fn append_partition_changes(&mut self, broker: i32, is_back: bool) {
         for topic in 0..TOPICS {
             let (mut batch, mut elections) = (Vec::new(), Vec::new());
             for partition in 0..PARTITIONS {

@@ -4,13 +4,13 @@ mod fuzz;
 mod generate;
 mod storm;
 
-use crate::GOOD;
+use crate::EXIT_SUCCESS;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
 #[derive(clap::Subcommand)]
 pub(crate) enum DevTool {
-    Storm(storm::Storm),
+    Storm(storm::StormArgs),
     /// Feed damaged links, scenarios, questions and metadata logs to their parsers
     Fuzz {
         /// Number of inputs
@@ -37,9 +37,10 @@ impl DevTool {
             DevTool::Fuzz { inputs, seed } => {
                 let tried = fuzz::fuzz(inputs, seed);
                 let (read, slowest) = (tried.read, tried.slowest.as_millis());
-                writeln!(out, "{inputs} inputs broke nothing; {read} could be read, and the slowest took {slowest} ms").map(|()| GOOD)
+                writeln!(out, "{inputs} inputs broke nothing; {read} could be read, and the slowest took {slowest} ms")
+                    .map(|()| EXIT_SUCCESS)
             }
-            DevTool::GenerateLog { path, records } => std::fs::write(path, generate::log(records)).map(|()| GOOD),
+            DevTool::GenerateLog { path, records } => std::fs::write(path, generate::metadata_log(records)).map(|()| EXIT_SUCCESS),
         }
     }
 }

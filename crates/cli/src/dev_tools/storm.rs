@@ -1,7 +1,7 @@
 //! `kafka-playground storm`: runs many simulations with random fault injection.
 
 use crate::search::shard;
-use crate::{DIFFERS, GOOD};
+use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS};
 use kafka_playground::lab::storm;
 use std::io::{self, Write};
 
@@ -9,7 +9,7 @@ use std::io::{self, Write};
 ///
 /// At the end, all faults are healed and the cluster must recover. For a failing seed, prints the scenario that replays it.
 #[derive(clap::Args)]
-pub(crate) struct Storm {
+pub(crate) struct StormArgs {
     /// Number of seeds, starting at 0
     #[arg(long, default_value_t = 100)]
     seeds: u64,
@@ -17,13 +17,13 @@ pub(crate) struct Storm {
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
     shard: (u64, u64),
     /// Number of steps with fault injection for each seed
-    #[arg(long, default_value_t = storm::STEPS)]
+    #[arg(long, default_value_t = storm::DEFAULT_FAULT_STEPS)]
     steps: u64,
 }
 
-impl Storm {
+impl StormArgs {
     pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
-        let (mut code, mut storms, mut steps_checked, mut acknowledged) = (GOOD, 0, 0, 0);
+        let (mut code, mut storms, mut steps_checked, mut acknowledged) = (EXIT_SUCCESS, 0, 0, 0);
         let (share, shares) = self.shard;
         for seed in (share - 1..self.seeds).step_by(usize::try_from(shares).unwrap_or(usize::MAX)) {
             match storm::run(seed, self.steps) {
@@ -33,7 +33,7 @@ impl Storm {
                     acknowledged += storm.promised;
                 }
                 Err(why) => {
-                    code = DIFFERS;
+                    code = EXIT_CHECK_FAILED;
                     writeln!(out, "{why}")?;
                     out.flush()?;
                 }

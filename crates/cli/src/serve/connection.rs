@@ -1,6 +1,6 @@
 //! A client connection: decodes request frames and writes responses. Invalid input affects only the connection that sent it.
 
-use super::live::Input;
+use super::live::ServerInput;
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -15,20 +15,20 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 // Kafka's defaults of `socket.request.max.bytes` and `connections.max.idle.ms`.
-const LONGEST_FRAME: i32 = 100 << 20;
-const LONGEST_SILENCE: Duration = Duration::from_secs(600);
+const MAX_FRAME_BYTES: i32 = 100 << 20;
+const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Large enough for most requests, but small because there can be thousands of connections.
-const BUFFER: usize = 4 << 10;
+const READ_BUFFER_BYTES: usize = 4 << 10;
 /// How many requests per connection can be read before the first one is answered.
-const READ_AHEAD: u32 = 16;
+const MAX_IN_FLIGHT_REQUESTS: u32 = 16;
 /// At most 1 MiB is preallocated for a frame, because its length is untrusted. The buffer grows as more bytes arrive.
-const TRUSTED: usize = 1 << 20;
+const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
 
 /// The id of the next connection. Ids are never reused.
-static NEXT: AtomicU64 = AtomicU64::new(1);
+static NEXT_CONNECTION_ID: AtomicU64 = AtomicU64::new(1);
 
 /// The details of a new connection that the simulation thread needs.
-pub(super) struct Opened {
+pub(super) struct ConnectionInfo {
     pub(super) number: u64,
     pub(super) broker: i32,
     /// The client's name, taken from its first request.
@@ -38,42 +38,42 @@ pub(super) struct Opened {
     /// The address at which the client reached the broker.
     pub(super) host: IpAddr,
     /// The channel for responses to the client. Dropping it closes the connection.
-    pub(super) answers: UnboundedSender<Answer>,
+    pub(super) answers: UnboundedSender<OutgoingResponse>,
 }
 
 /// A slot among a connection's in-flight requests. It is held from reading the request until the response has been written.
-pub(super) type Place = OwnedSemaphorePermit;
+pub(super) type RequestPermit = OwnedSemaphorePermit;
 
 /// A response that is ready to be encoded and written to the client.
-pub(super) struct Answer {
+pub(super) struct OutgoingResponse {
     pub(super) response: Response,
     pub(super) version: i16,
     pub(super) correlation_id: i32,
-    pub(super) place: Place,
+    pub(super) place: RequestPermit,
 }
 
 /// A drop guard that notifies the simulation thread when the connection ends for any reason.
-struct Ending {
+struct CloseGuard {
     number: u64,
-    inputs: Sender<Input>,
+    inputs: Sender<ServerInput>,
 }
 
-impl Drop for Ending {
+impl Drop for CloseGuard {
     fn drop(&mut self) {
         // Sending fails only when the program is shutting down.
-        _ = self.inputs.send(Input::Close(self.number));
+        _ = self.inputs.send(ServerInput::Close(self.number));
     }
 }
 
-pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<Input>) {
+pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<ServerInput>) {
     let (Ok(client), Ok(own)) = (socket.peer_addr(), socket.local_addr()) else { return };
     _ = socket.set_nodelay(true);
-    let ending = Ending { number: NEXT.fetch_add(1, Ordering::Relaxed), inputs };
+    let ending = CloseGuard { number: NEXT_CONNECTION_ID.fetch_add(1, Ordering::Relaxed), inputs };
     let (from, to) = socket.into_split();
     let (answers, answered) = unbounded_channel();
-    let requests = Requests { from: BufReader::with_capacity(BUFFER, from), own, broker, ending };
+    let requests = RequestReader { from: BufReader::with_capacity(READ_BUFFER_BYTES, from), own, broker, ending };
     let ended = tokio::select! {
-        ended = requests.pass_on(answers) => ended,
+        ended = requests.forward_requests(answers) => ended,
         ended = write(to, answered) => ended,
     };
     if let Err(why) = ended {
@@ -82,10 +82,10 @@ pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<Input>)
 }
 
 /// Writes responses until the cluster or the client closes the connection.
-async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<Answer>) -> Result<(), String> {
-    while let Some(Answer { response, version, correlation_id, place }) = answered.recv().await {
+async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<OutgoingResponse>) -> Result<(), String> {
+    while let Some(OutgoingResponse { response, version, correlation_id, place }) = answered.recv().await {
         let frame = response.encode(version, correlation_id);
-        let written = timeout(LONGEST_SILENCE, to.write_all(&frame)).await;
+        let written = timeout(IDLE_TIMEOUT, to.write_all(&frame)).await;
         if written.map_err(|_| "the client does not read its responses".to_owned())?.is_err() {
             break;
         }
@@ -94,52 +94,52 @@ async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<Answer>) 
     Ok(())
 }
 
-struct Requests {
+struct RequestReader {
     from: BufReader<OwnedReadHalf>,
     own: SocketAddr,
     broker: i32,
-    ending: Ending,
+    ending: CloseGuard,
 }
 
-impl Requests {
+impl RequestReader {
     /// Forwards requests to the simulation thread until the client closes the connection, times out, or sends an invalid request.
-    async fn pass_on(mut self, answers: UnboundedSender<Answer>) -> Result<(), String> {
-        let places = Arc::new(Semaphore::new(READ_AHEAD as usize));
+    async fn forward_requests(mut self, answers: UnboundedSender<OutgoingResponse>) -> Result<(), String> {
+        let places = Arc::new(Semaphore::new(MAX_IN_FLIGHT_REQUESTS as usize));
         let mut answers = Some(answers);
         loop {
             let Ok(mut place) = places.clone().acquire_owned().await else { return Ok(()) };
-            let frame = timeout(LONGEST_SILENCE, self.frame()).await;
+            let frame = timeout(IDLE_TIMEOUT, self.read_frame()).await;
             let Some(mut frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
             let header = RequestHeader::decode(&mut frame).map_err(|error| error.to_string())?;
             let request = decode(&header, frame).map_err(|error| error.to_string())?;
             // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
             if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) {
-                let Ok(others) = places.clone().acquire_many_owned(READ_AHEAD - 1).await else { return Ok(()) };
+                let Ok(others) = places.clone().acquire_many_owned(MAX_IN_FLIGHT_REQUESTS - 1).await else { return Ok(()) };
                 place.merge(others);
             }
             let connection = self.ending.number;
             if let Some(answers) = answers.take() {
-                let (client, library) = (name(&header, &request), library(&request));
-                let opened = Opened { number: connection, broker: self.broker, client, library, host: self.own.ip(), answers };
-                self.pass(Input::Open(opened));
+                let (client, library) = (client_name(&header, &request), library(&request));
+                let opened = ConnectionInfo { number: connection, broker: self.broker, client, library, host: self.own.ip(), answers };
+                self.send_input(ServerInput::Open(opened));
             }
-            self.pass(Input::Request { connection, header, request: request.into(), place, since: Instant::now() });
+            self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });
         }
     }
 
-    fn pass(&self, input: Input) {
+    fn send_input(&self, input: ServerInput) {
         // Sending fails only when the program is shutting down.
         _ = self.ending.inputs.send(input);
     }
 
     /// Reads the next frame and strips its length prefix. Returns `None` if the client has closed the connection.
-    async fn frame(&mut self) -> Result<Option<Bytes>, String> {
+    async fn read_frame(&mut self) -> Result<Option<Bytes>, String> {
         let Ok(length) = self.from.read_i32().await else { return Ok(None) };
-        if !(0..=LONGEST_FRAME).contains(&length) {
+        if !(0..=MAX_FRAME_BYTES).contains(&length) {
             return Err(format!("found a frame of {length} bytes, expected a Kafka protocol request without TLS"));
         }
         let length = length as usize;
-        let mut frame = Vec::with_capacity(length.min(TRUSTED));
+        let mut frame = Vec::with_capacity(length.min(MAX_PREALLOCATED_BYTES));
         let read = (&mut self.from).take(length as u64).read_to_end(&mut frame).await;
         Ok(read.ok().filter(|read| *read == length).map(|_| frame.into()))
     }
@@ -155,7 +155,7 @@ fn decode(header: &RequestHeader, frame: Bytes) -> Result<Request, Error> {
 }
 
 /// Returns the client id, or else the name of the client library, or else "client".
-fn name(header: &RequestHeader, request: &Request) -> String {
+fn client_name(header: &RequestHeader, request: &Request) -> String {
     let names = header.client_id.iter().map(ToString::to_string).chain(library(request).map(|[name, _]| name));
     names.into_iter().find(|name| !name.is_empty()).unwrap_or_else(|| "client".to_owned())
 }

@@ -1,22 +1,22 @@
 //! The simulation thread: owns the `World` and runs it in real time. Clients, the page and standard input reach it through a channel.
 
 use super::api;
-use super::connection::{Answer, Opened, Place};
-use super::plan::{self, Context, Plan};
-use super::ports::Ports;
-use super::recording::{Bookmark, Recording, Start, Unread};
-use super::test::Test;
+use super::connection::{ConnectionInfo, OutgoingResponse, RequestPermit};
+use super::plan::{self, RequestContext, RequestPlan};
+use super::ports::BrokerPorts;
+use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
+use super::test::TestCommandRun;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::{self, Response};
 use kafka_playground::kafka::record::is_internal;
-use kafka_playground::lab::player::{Player, Typed};
+use kafka_playground::lab::player::{ParsedInput, Player};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
 use kafka_playground::world::apply::{CommandId, Refusal};
 use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::store::pack;
-use kafka_playground::world::{Reply, World};
+use kafka_playground::world::{OutsideReply, World};
 use kafka_wire::{Request, RequestHeader};
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Write};
@@ -28,24 +28,24 @@ use std::{iter, mem, thread};
 use tokio::sync::oneshot;
 
 /// How long the loop runs due simulation steps before it handles inputs again.
-const STRETCH: Duration = Duration::from_millis(20);
+const STEP_TIME_BUDGET: Duration = Duration::from_millis(20);
 /// How many more queued inputs the loop handles after the first, before it runs simulation steps again.
-const INPUTS: usize = 1_000;
+const MAX_INPUTS_PER_ITERATION: usize = 1_000;
 /// A request that waits longer than this for the simulation thread causes a warning.
-const LONGEST_WAIT: Duration = Duration::from_millis(250);
-const QUIET: Duration = Duration::from_secs(10);
+const SLOW_REQUEST_THRESHOLD: Duration = Duration::from_millis(250);
+const MIN_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// The longest time that the cluster pauses when the system clock is set back.
-const LONGEST_PAUSE: Micros = SECOND;
+const MAX_CLOCK_PAUSE_DURATION: Micros = SECOND;
 
 /// A message to the simulation thread.
-pub(super) enum Input {
+pub(super) enum ServerInput {
     /// A client has connected. Its first request follows.
-    Open(Opened),
+    Open(ConnectionInfo),
     Request {
         connection: u64,
         header: RequestHeader,
         request: Box<Request>,
-        place: Place,
+        place: RequestPermit,
         since: Instant,
     },
     Close(u64),
@@ -57,24 +57,24 @@ pub(super) enum Input {
         answer: oneshot::Sender<Result<Vec<String>, String>>,
     },
     /// A subscriber of `GET /run` polls for the part of the recording after its bookmark.
-    Look {
+    Poll {
         bookmark: Option<Bookmark>,
         with_state: bool,
-        answer: oneshot::Sender<News>,
+        answer: oneshot::Sender<RunUpdate>,
     },
     /// A background thread has finished encoding a snapshot of the world as text.
-    Stored {
-        start: Start,
+    SnapshotEncoded {
+        start: SnapshotPosition,
         world: String,
     },
     /// The user's test command has exited.
-    Tested(Option<ExitStatus>),
-    End,
+    TestExited(Option<ExitStatus>),
+    Shutdown,
 }
 
 /// The reply to a poll from a subscriber of `GET /run`.
-pub(super) struct News {
-    pub(super) unread: Unread,
+pub(super) struct RunUpdate {
+    pub(super) unread: RecordingChunk,
     /// The instant up to which this update is complete.
     pub(super) reached: When,
     /// The state hash at `reached`, if the subscriber requested it.
@@ -86,29 +86,29 @@ pub(super) struct News {
 }
 
 /// The origin of a command, which is also where its answer is sent.
-enum Asker {
-    Keyboard,
+enum CommandOrigin {
+    Stdin,
     Web(oneshot::Sender<Result<Vec<String>, String>>),
 }
 
 /// An open connection and its pending requests, in the order in which they will be answered.
 struct Connection {
-    opened: Opened,
-    waiting: VecDeque<Waiting>,
+    opened: ConnectionInfo,
+    waiting: VecDeque<PendingRequest>,
 }
 
-struct Waiting {
+struct PendingRequest {
     header: RequestHeader,
-    place: Place,
+    place: RequestPermit,
     /// The requests sent to the simulated broker. The answer needs one response for each.
     requests: Vec<Rc<protocol::Request>>,
     responses: Vec<Response>,
-    answer: plan::Answer,
+    answer: plan::ResponseBuilder,
 }
 
 /// Counters for the summary that is printed on exit.
 #[derive(Default)]
-struct Count {
+struct ServerStats {
     connections: u64,
     requests: u64,
     records: i64,
@@ -116,93 +116,93 @@ struct Count {
 }
 
 /// The simulated cluster running in real time, with its client connections and its recording.
-pub(super) struct Live {
+pub(super) struct LiveCluster {
     pub(super) world: World,
     /// The wall-clock time minus the simulation's time, which may have started in a different year.
-    ahead: Micros,
-    pub(super) ports: Ports,
+    clock_offset: Micros,
+    pub(super) ports: BrokerPorts,
     connections: BTreeMap<u64, Connection>,
     /// Typed lines that have not run yet. They stay queued while the command in `wait` is unfinished.
     lines: VecDeque<String>,
     wait: Option<CommandId>,
     /// Commands that have not been answered yet.
-    commands: Vec<(CommandId, Asker)>,
+    commands: Vec<(CommandId, CommandOrigin)>,
     /// Answer lines waiting to be printed to standard output.
-    said: Vec<String>,
+    pending_output: Vec<String>,
     pub(super) recording: Recording,
-    pub(super) test: Option<Test>,
-    inputs: Sender<Input>,
-    warned: Option<Instant>,
-    count: Count,
+    pub(super) test: Option<TestCommandRun>,
+    inputs: Sender<ServerInput>,
+    last_warning_at: Option<Instant>,
+    stats: ServerStats,
 }
 
-impl Live {
+impl LiveCluster {
     /// Continues from the state in which the setup scenario ended.
-    pub(super) fn new(world: World, ports: Ports, recording: Recording, inputs: Sender<Input>) -> Live {
-        Live {
-            ahead: wall_clock() - world.now,
+    pub(super) fn new(world: World, ports: BrokerPorts, recording: Recording, inputs: Sender<ServerInput>) -> LiveCluster {
+        LiveCluster {
+            clock_offset: wall_clock() - world.now,
             world,
             ports,
             connections: BTreeMap::new(),
             lines: VecDeque::new(),
             wait: None,
             commands: Vec::new(),
-            said: Vec::new(),
+            pending_output: Vec::new(),
             recording,
             test: None,
             inputs,
-            warned: None,
-            count: Count::default(),
+            last_warning_at: None,
+            stats: ServerStats::default(),
         }
     }
 
     /// Prints usage hints for interactive use.
-    pub(super) fn greet(&self, out: &mut impl Write) -> io::Result<()> {
+    pub(super) fn print_usage_hints(&self, out: &mut impl Write) -> io::Result<()> {
         let kept = self.world.brokers.values().next().map_or(-1, |broker| broker.settings.server.long("log.retention.bytes"));
         let kept = if kept < 0 { "all records".to_owned() } else { format!("the last {} MB of each partition", kept >> 20) };
         if self.world.brokers.len() > 1 {
-            writeln!(out, "Clients that start while a broker is down need the other addresses too: {}", self.ports.all())?;
+            writeln!(out, "Clients that start while a broker is down need the other addresses too: {}", self.ports.all_addresses())?;
         }
         writeln!(out, "The cluster keeps {kept} in memory. Type commands such as `kill 2`; press Ctrl-C to stop.")?;
         out.flush()
     }
 
     /// Serves clients until the user stops the server or the test run is finished.
-    pub(super) fn run(&mut self, inputs: &Receiver<Input>, out: &mut impl Write) -> io::Result<()> {
+    pub(super) fn run(&mut self, inputs: &Receiver<ServerInput>, out: &mut impl Write) -> io::Result<()> {
         loop {
             let idle = self.advance(out)?;
-            if self.is_tested() {
+            if self.finish_test_if_done() {
                 return Ok(());
             }
             let Ok(first) = inputs.recv_timeout(idle) else { continue };
             self.advance(out)?;
-            for input in iter::once(first).chain(inputs.try_iter().take(INPUTS)) {
+            for input in iter::once(first).chain(inputs.try_iter().take(MAX_INPUTS_PER_ITERATION)) {
                 match input {
-                    Input::Open(opened) => self.open(opened),
-                    Input::Request { connection, header, request, place, since } => {
-                        self.note_wait(since.elapsed());
-                        self.ask(connection, header, *request, place);
+                    ServerInput::Open(opened) => self.open(opened),
+                    ServerInput::Request { connection, header, request, place, since } => {
+                        self.record_request_wait(since.elapsed());
+                        self.on_request(connection, header, *request, place);
                     }
-                    Input::Close(connection) => {
+                    ServerInput::Close(connection) => {
                         if self.connections.remove(&connection).is_some() {
-                            self.give(Outside::Close { connection });
+                            self.apply_client_input(Outside::Close { connection });
                         }
                     }
-                    Input::Line(line) => self.lines.push_back(line),
-                    Input::Command { line, answer } => self.command(&line, Asker::Web(answer)),
-                    Input::Look { bookmark, with_state, answer } => {
+                    ServerInput::Line(line) => self.lines.push_back(line),
+                    ServerInput::Command { line, answer } => self.run_line(&line, CommandOrigin::Web(answer)),
+                    ServerInput::Poll { bookmark, with_state, answer } => {
                         let state = with_state.then(|| self.world.state_hash());
                         // The send below fails if the subscriber has disconnected, which is harmless.
                         let (unread, reached) = (self.recording.since(bookmark), self.world.when());
                         let (brokers, begins_at) = (self.ports.by_broker(), self.recording.begins_at);
-                        _ = answer.send(News { unread, reached, state, brokers, begins_at });
+                        _ = answer.send(RunUpdate { unread, reached, state, brokers, begins_at });
                     }
-                    Input::Stored { start, world } => self.recording.store(start, &world),
-                    Input::Tested(status) => {
+                    ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
+                    ServerInput::TestExited(status) => {
                         let now = self.world.now;
-                        self.test.iter_mut().for_each(|test| test.end(status, now));
+                        self.test.iter_mut().for_each(|test| test.on_exit(status, now));
                     }
-                    Input::End => return Ok(()),
+                    ServerInput::Shutdown => return Ok(()),
                 }
             }
         }
@@ -211,9 +211,9 @@ impl Live {
     /// Runs the steps that are due, for at most `STEP_TIME_BUDGET`. Returns the time until the next step is due.
     fn advance(&mut self, out: &mut impl Write) -> io::Result<Duration> {
         let begun = Instant::now();
-        while self.world.next_at().is_some_and(|next| next <= self.now()) && begun.elapsed() < STRETCH {
+        while self.world.next_at().is_some_and(|next| next <= self.now()) && begun.elapsed() < STEP_TIME_BUDGET {
             self.world.step();
-            self.answer();
+            self.forward_responses();
         }
         let now = self.now();
         match self.world.next_at().map_or(0, |next| now - next) {
@@ -223,27 +223,27 @@ impl Live {
         }
         let facts = self.world.drain_facts();
         if !facts.is_empty()
-            && let Err(error) = self.ports.follow(&self.world)
+            && let Err(error) = self.ports.sync_with(&self.world)
         {
             eprintln!("{error}");
         }
         if let Some(test) = &mut self.test {
-            test.hear(&self.world, &facts);
+            test.on_facts(&self.world, &facts);
         }
         for fact in facts {
             if let Fact::Appended { partition, base_offset, last_offset, .. } = fact.fact
                 && !is_internal(&partition.topic)
             {
-                self.count.records += last_offset - base_offset + 1;
+                self.stats.records += last_offset - base_offset + 1;
             }
         }
-        self.obey(out)?;
-        self.store();
+        self.process_commands(out)?;
+        self.snapshot_if_due();
         Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64))
     }
 
     /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
-    fn is_tested(&mut self) -> bool {
+    fn finish_test_if_done(&mut self) -> bool {
         let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline().map(|at| (test, at))) else { return false };
         // With no clients connected, the simulation need not follow real time, so fast-forward to the deadline.
         while self.connections.is_empty() && !test.is_settled() && self.world.now < deadline {
@@ -252,7 +252,7 @@ impl Live {
                 None => self.world.idle_to(deadline),
             }
             let facts = self.world.drain_facts();
-            test.hear(&self.world, &facts);
+            test.on_facts(&self.world, &facts);
         }
         self.world.now >= deadline || (self.connections.is_empty() && test.is_settled())
     }
@@ -260,48 +260,48 @@ impl Live {
     /// Returns the simulation time that corresponds to the wall clock. The cluster catches up after the machine has slept, and pauses only
     /// briefly if the clock is set back.
     fn now(&mut self) -> Micros {
-        self.ahead = self.ahead.min(wall_clock() - self.world.now + LONGEST_PAUSE);
-        wall_clock() - self.ahead
+        self.clock_offset = self.clock_offset.min(wall_clock() - self.world.now + MAX_CLOCK_PAUSE_DURATION);
+        wall_clock() - self.clock_offset
     }
 
     // ---- clients
 
-    fn open(&mut self, opened: Opened) {
-        self.count.connections += 1;
+    fn open(&mut self, opened: ConnectionInfo) {
+        self.stats.connections += 1;
         let (connection, client, broker) = (opened.number, opened.client.as_str().into(), opened.broker);
         let library =
             opened.library.as_ref().map(|[name, version]| Library { name: name.as_str().into(), version: version.as_str().into() });
         self.connections.insert(connection, Connection { opened, waiting: VecDeque::new() });
-        self.give(Outside::Connect { connection, client, broker, library });
+        self.apply_client_input(Outside::Connect { connection, client, broker, library });
     }
 
-    fn ask(&mut self, connection: u64, header: RequestHeader, request: Request, place: Place) {
-        self.count.requests += 1;
+    fn on_request(&mut self, connection: u64, header: RequestHeader, request: Request, place: RequestPermit) {
+        self.stats.requests += 1;
         let Some(open) = self.connections.get_mut(&connection) else { return };
-        let Plan { requests, answer } = api::plan(request, &open.context(&self.world, &self.ports, &header));
+        let RequestPlan { requests, answer } = api::plan(request, &open.context(&self.world, &self.ports, &header));
         let requests: Vec<_> = requests.into_iter().map(Rc::new).collect();
         if let Some(answer) = answer {
-            open.waiting.push_back(Waiting { header, place, requests: requests.clone(), responses: Vec::new(), answer });
+            open.waiting.push_back(PendingRequest { header, place, requests: requests.clone(), responses: Vec::new(), answer });
         }
         // Responses arrive in request order, so the call numbers are not needed to match them.
         for (call, request) in (0..).zip(requests) {
-            self.give(Outside::Request { connection, call, request });
+            self.apply_client_input(Outside::Request { connection, call, request });
         }
     }
 
     /// Applies a client's connect, request or disconnect to the simulation.
-    fn give(&mut self, input: Outside) {
+    fn apply_client_input(&mut self, input: Outside) {
         // The world never rejects a `Command::Outside`.
         _ = self.apply(&Command::Outside(input));
     }
 
     /// Sends the simulation's new responses to their clients, and drops the connections that it has closed.
-    fn answer(&mut self) {
+    fn forward_responses(&mut self) {
         let mut mismatched = Vec::new();
         for reply in self.world.take_replies() {
             let (connection, response) = match reply {
-                Reply::Response { connection, response, .. } => (connection, response),
-                Reply::Closed { connection } => {
+                OutsideReply::Response { connection, response, .. } => (connection, response),
+                OutsideReply::Closed { connection } => {
                     self.connections.remove(&connection);
                     continue;
                 }
@@ -323,15 +323,15 @@ impl Live {
                 open.waiting.push_front(first);
                 continue;
             }
-            let Waiting { header, place, responses, answer, .. } = first;
+            let PendingRequest { header, place, responses, answer, .. } = first;
             let response = answer(responses, &open.context(&self.world, &self.ports, &header));
             // Only ApiVersions can get here with an unsupported version. It is answered in version 0 (KIP-511).
             let version = if header.api.versions().contains(&header.version) { header.version } else { 0 };
             // The client may have closed the connection meanwhile.
-            _ = open.opened.answers.send(Answer { response, version, correlation_id: header.correlation_id, place });
+            _ = open.opened.answers.send(OutgoingResponse { response, version, correlation_id: header.correlation_id, place });
         }
         for connection in mismatched {
-            self.give(Outside::Close { connection });
+            self.apply_client_input(Outside::Close { connection });
         }
     }
 
@@ -339,94 +339,94 @@ impl Live {
 
     /// Delivers the answers of finished commands and runs the queued lines. Each line runs immediately unless an earlier `wait` is
     /// unfinished.
-    fn obey(&mut self, out: &mut impl Write) -> io::Result<()> {
+    fn process_commands(&mut self, out: &mut impl Write) -> io::Result<()> {
         for (id, asker) in mem::take(&mut self.commands) {
             match self.world.take_answer(id) {
-                Some(answer) => self.tell(asker, Ok(answer)),
+                Some(answer) => self.send_answer(asker, Ok(answer)),
                 None => self.commands.push((id, asker)),
             }
         }
         while self.wait.is_none_or(|wait| self.commands.iter().all(|(id, _)| *id != wait))
             && let Some(line) = self.lines.pop_front()
         {
-            self.command(&line, Asker::Keyboard);
+            self.run_line(&line, CommandOrigin::Stdin);
         }
-        if self.said.is_empty() {
+        if self.pending_output.is_empty() {
             return Ok(());
         }
-        writeln!(out, "{}", mem::take(&mut self.said).join("\n"))?;
+        writeln!(out, "{}", mem::take(&mut self.pending_output).join("\n"))?;
         out.flush()
     }
 
     /// Parses and runs one command line. Its answer goes to `asker`.
-    fn command(&mut self, line: &str, asker: Asker) {
+    fn run_line(&mut self, line: &str, asker: CommandOrigin) {
         if let Some(help) = help(Lang::En, line) {
-            return self.tell(asker, Ok(help));
+            return self.send_answer(asker, Ok(help));
         }
-        let command = match Player::read(line) {
-            Ok(Typed::Nothing) => return self.tell(asker, Ok(Vec::new())),
-            Ok(Typed::Command(command)) => Ok(command),
-            Ok(Typed::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
+        let command = match Player::parse_input(line) {
+            Ok(ParsedInput::Nothing) => return self.send_answer(asker, Ok(Vec::new())),
+            Ok(ParsedInput::Command(command)) => Ok(command),
+            Ok(ParsedInput::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
             Err(error) => Err(error),
         };
         match command.and_then(|command| Ok((self.apply(&command)?, command))) {
             Ok((id, command)) => {
-                if matches!((&asker, command), (Asker::Keyboard, Command::Wait { .. } | Command::WaitOn(_))) {
+                if matches!((&asker, command), (CommandOrigin::Stdin, Command::Wait { .. } | Command::WaitOn(_))) {
                     self.wait = Some(id);
                 }
                 self.commands.push((id, asker));
             }
-            Err(error) => self.tell(asker, Err(error.to_string())),
+            Err(error) => self.send_answer(asker, Err(error.to_string())),
         }
     }
 
-    fn tell(&mut self, asker: Asker, answer: Result<Vec<String>, String>) {
+    fn send_answer(&mut self, asker: CommandOrigin, answer: Result<Vec<String>, String>) {
         match asker {
-            Asker::Keyboard => self.said.extend(answer.unwrap_or_else(|error| vec![error])),
+            CommandOrigin::Stdin => self.pending_output.extend(answer.unwrap_or_else(|error| vec![error])),
             // The HTTP client may have disconnected.
-            Asker::Web(waiting) => _ = waiting.send(answer),
+            CommandOrigin::Web(waiting) => _ = waiting.send(answer),
         }
     }
 
     fn apply(&mut self, command: &Command) -> Result<CommandId, LineError> {
-        let line = format!("{} {}", self.world.when(), self.world.recorded(command));
+        let line = format!("{} {}", self.world.when(), self.world.for_recording(command));
         let id = self.world.apply(command).map_err(LineError::Refused)?;
         self.recording.add(&line);
-        self.answer();
+        self.forward_responses();
         if let (Some(test), Command::Promise(promise)) = (&mut self.test, command) {
-            test.promise(promise);
+            test.add_promise(promise);
         }
         Ok(id)
     }
 
     /// Takes a snapshot of the world if one is due, so that the recording can later start from that point.
-    fn store(&mut self) {
-        if let Some(start) = self.recording.start_for_world(self.world.now) {
+    fn snapshot_if_due(&mut self) {
+        if let Some(start) = self.recording.next_snapshot_position(self.world.now) {
             let (world, inputs) = (self.world.store(), self.inputs.clone());
             // Encoding the snapshot is slower than taking it, so do it on another thread.
-            thread::spawn(move || inputs.send(Input::Stored { start, world: pack(&world) }));
+            thread::spawn(move || inputs.send(ServerInput::SnapshotEncoded { start, world: pack(&world) }));
         }
     }
 
     /// Records how long a request waited, and warns if it was too long. Overload does not show as clock lag, because waiting clients send
     /// less.
-    fn note_wait(&mut self, wait: Duration) {
-        self.count.longest_wait = self.count.longest_wait.max(wait);
-        if wait > LONGEST_WAIT {
+    fn record_request_wait(&mut self, wait: Duration) {
+        self.stats.longest_wait = self.stats.longest_wait.max(wait);
+        if wait > SLOW_REQUEST_THRESHOLD {
             self.warn(&format!("Requests wait for {} ms, because the simulation can't keep up with its clients.", wait.as_millis()));
         }
     }
 
     fn warn(&mut self, what: &str) {
-        if self.warned.is_none_or(|at| at.elapsed() > QUIET) {
-            self.warned = Some(Instant::now());
+        if self.last_warning_at.is_none_or(|at| at.elapsed() > MIN_WARNING_INTERVAL) {
+            self.last_warning_at = Some(Instant::now());
             eprintln!("{what}");
         }
     }
 
     /// Prints the summary of connections, requests and records.
-    pub(super) fn sum_up(&self, out: &mut impl Write) -> io::Result<()> {
-        let Count { connections, requests, records, longest_wait } = &self.count;
+    pub(super) fn print_summary(&self, out: &mut impl Write) -> io::Result<()> {
+        let ServerStats { connections, requests, records, longest_wait } = &self.stats;
         let (lost, wait) = (self.world.ledger.lost().count(), longest_wait.as_millis());
         writeln!(out, "{connections} connections and {requests} requests. The longest wait was {wait} ms.")?;
         writeln!(out, "{records} records written. {lost} acknowledged records lost.")
@@ -439,9 +439,9 @@ pub(super) fn wall_clock() -> Micros {
 }
 
 impl Connection {
-    fn context<'a>(&self, world: &'a World, ports: &'a Ports, header: &'a RequestHeader) -> Context<'a> {
-        let Opened { broker, host, .. } = self.opened;
+    fn context<'a>(&self, world: &'a World, ports: &'a BrokerPorts, header: &'a RequestHeader) -> RequestContext<'a> {
+        let ConnectionInfo { broker, host, .. } = self.opened;
         let client_id = header.client_id.as_deref().unwrap_or_default();
-        Context { world, ports, broker, host, client_id, version: header.version }
+        RequestContext { world, ports, broker, host, client_id, version: header.version }
     }
 }

@@ -10,25 +10,25 @@ pub(crate) mod server;
 mod test;
 mod web;
 
-use crate::{GOOD, WRONG, run};
-use kafka_playground::lab::is_whole;
+use crate::{EXIT_ERROR, EXIT_SUCCESS, run};
+use kafka_playground::lab::is_complete_scenario;
 use kafka_playground::lab::player::Player;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::ScenarioError;
-use live::{Input, Live, wall_clock};
-use ports::{Ports, from_here};
+use live::{LiveCluster, ServerInput, wall_clock};
+use ports::{BrokerPorts, connectable_address};
 use recording::Recording;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::mpsc;
 use std::thread;
-use test::Test;
+use test::TestCommandRun;
 use web::page;
 
 /// The default network latency between brokers. A lower value does not make the cluster any faster.
-const LATENCY: Micros = 200;
+const DEFAULT_LATENCY: Micros = 200;
 
 /// Run a simulated cluster in real time, for your own applications and any Kafka client
 ///
@@ -44,7 +44,7 @@ const LATENCY: Micros = 200;
 /// exit code is 1 if a promise is broken or the command failed. Inject faults from FILE (`after 10s kill 1`), or from the test: `curl -d
 /// 'kill 1' $PLAYGROUND_URL/command`.
 #[derive(clap::Args)]
-pub(crate) struct Serve {
+pub(crate) struct ServeArgs {
     /// A scenario file or link that sets up the cluster [default: three brokers]
     file: Option<String>,
     /// The first broker's port; the other brokers use the following ports. 0 picks any free ports [default: 9092, or 0 with a test command]
@@ -71,13 +71,13 @@ pub(crate) struct Serve {
     command: Vec<String>,
 }
 
-impl Serve {
+impl ServeArgs {
     pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
         let player = match self.open() {
             Ok(player) => player,
             Err(error) => {
                 eprintln!("{error}");
-                return Ok(WRONG);
+                return Ok(EXIT_ERROR);
             }
         };
         // Raise the limit on open files: a shell's default allows about a thousand connections or fewer.
@@ -87,23 +87,24 @@ impl Serve {
         let (inputs, waiting) = mpsc::channel();
         let is_test = !self.command.is_empty();
         let port = self.port.unwrap_or(if is_test { 0 } else { 9092 });
-        let mut ports = Ports::new(self.listen, port, runtime.handle().clone(), inputs.clone());
-        ports.follow(player.lab.world())?;
+        let mut ports = BrokerPorts::new(self.listen, port, runtime.handle().clone(), inputs.clone());
+        ports.sync_with(player.lab.world())?;
         let bootstrap = ports.bootstrap();
         let page = web::serve(runtime.handle(), self.listen, self.page, inputs.clone())?;
         // Promises are checked over the whole run, so a test run keeps all history.
         let keep = if is_test { Micros::MAX / 2 } else { self.keep };
         let recording = Recording::new(&player.lab, self.save.as_deref(), keep)?;
-        let page = format!("http://{}", from_here(page));
-        let mut live = Live::new(player.lab.world().clone(), ports, recording, inputs.clone());
+        let page = format!("http://{}", connectable_address(page));
+        let mut live = LiveCluster::new(player.lab.world().clone(), ports, recording, inputs.clone());
         if is_test {
-            live.test = Some(Test::start(&runtime, &self.command, &player.lab, &live.ports.all(), &page, inputs.clone())?);
+            live.test =
+                Some(TestCommandRun::start(&runtime, &self.command, &player.lab, &live.ports.all_addresses(), &page, inputs.clone())?);
         } else {
             writeln!(out, "bootstrap.servers={bootstrap}\npage={page}")?;
-            if !page::IS_INSIDE {
-                writeln!(out, "{}", page::MISSING)?;
+            if !page::IS_EMBEDDED {
+                writeln!(out, "{}", page::NOT_EMBEDDED_MESSAGE)?;
             }
-            live.greet(out)?;
+            live.print_usage_hints(out)?;
         }
         if !self.listen.is_loopback() {
             eprintln!(
@@ -112,26 +113,26 @@ impl Serve {
             );
         }
         let end = inputs.clone();
-        ctrlc::set_handler(move || _ = end.send(Input::End)).map_err(io::Error::other)?;
+        ctrlc::set_handler(move || _ = end.send(ServerInput::Shutdown)).map_err(io::Error::other)?;
         if !is_test {
-            thread::spawn(move || io::stdin().lines().map_while(Result::ok).try_for_each(|line| inputs.send(Input::Line(line))));
+            thread::spawn(move || io::stdin().lines().map_while(Result::ok).try_for_each(|line| inputs.send(ServerInput::Line(line))));
         }
         live.run(&waiting, out)?;
         runtime.shutdown_background();
-        let Live { world, recording, test, .. } = &mut live;
-        recording.end(world.when(), &test.as_ref().map(Test::title).unwrap_or_default())?;
+        let LiveCluster { world, recording, test, .. } = &mut live;
+        recording.end(world.when(), &test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
         if let Some(test) = test {
             let name = self.file.as_deref().unwrap_or("playground");
             return test.report(world, &recording.since(None).text, name, self.junit.as_deref(), out);
         }
-        live.sum_up(out)?;
-        Ok(GOOD)
+        live.print_summary(out)?;
+        Ok(EXIT_SUCCESS)
     }
 
     /// Runs the setup scenario. Its start time is moved back so that it ends at the current wall-clock time.
     fn open(&self) -> Result<Player, String> {
         let file = self.file.as_deref().unwrap_or_default();
-        let text = if file.is_empty() { Ok(String::new()) } else { run::read(file) };
+        let text = if file.is_empty() { Ok(String::new()) } else { run::read_scenario(file) };
         let text = text.map_err(|error| format!("{file}: {error}"))?;
         open_for_clients(&text).map_err(|ScenarioError { line, cause }| format!("{file}:{line}: {cause}"))
     }
@@ -139,9 +140,9 @@ impl Serve {
 
 /// Runs the scenario that creates the cluster, with its start set so that it ends at the present time. Without `cluster`, it gets three brokers.
 fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
-    let first = if is_whole(scenario) { "" } else { "cluster brokers=3\n" };
+    let first = if is_complete_scenario(scenario) { "" } else { "cluster brokers=3\n" };
     let open = |start: Micros| {
-        let lines: Vec<String> = first.lines().chain(scenario.lines()).map(|line| for_clients(line, start)).collect();
+        let lines: Vec<String> = first.lines().chain(scenario.lines()).map(|line| with_serve_defaults(line, start)).collect();
         Player::open(&lines.join("\n")).map_err(|error| error.cause.at(error.line - first.lines().count()))
     };
     let length = open(0)?.elapsed();
@@ -158,7 +159,7 @@ fn span(text: &str) -> Result<Micros, String> {
 
 /// Adds defaults suitable for real clients to a `cluster` line, unless the line sets them; returns other lines unchanged. Logs are held in
 /// memory, so their size must be bounded.
-fn for_clients(line: &str, start: Micros) -> String {
+fn with_serve_defaults(line: &str, start: Micros) -> String {
     let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return line.to_owned() };
     let defaults = [
         ("default.replication.factor", cluster.brokers.min(3)),
@@ -180,6 +181,6 @@ fn for_clients(line: &str, start: Micros) -> String {
         }
     }
     cluster.start_ms.get_or_insert(start / MILLISECOND);
-    cluster.latency.get_or_insert(LATENCY);
+    cluster.latency.get_or_insert(DEFAULT_LATENCY);
     Command::Cluster(cluster).to_string()
 }

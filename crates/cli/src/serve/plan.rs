@@ -1,11 +1,11 @@
 //! Describes how to handle a stock client's request: which requests go to the simulation, and how their responses become the client's
 //! response.
 
-use super::ports::Ports;
+use super::ports::BrokerPorts;
 use kafka_playground::kafka::broker::Broker;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::MetadataImage;
-use kafka_playground::kafka::protocol::{AdminRequest, Inquiry, Refused, Request, Response};
+use kafka_playground::kafka::protocol::{AdminError, AdminRequest, Inquiry, Request, Response};
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
 use kafka_playground::world::World;
 use kafka_wire::{self as wire, ByteString};
@@ -13,91 +13,97 @@ use std::net::IpAddr;
 use std::rc::Rc;
 
 /// Builds the client's response from the simulation's responses, one for each of the plan's requests.
-pub(super) type Answer = Box<dyn FnOnce(Vec<Response>, &Context) -> wire::Response>;
+pub(super) type ResponseBuilder = Box<dyn FnOnce(Vec<Response>, &RequestContext) -> wire::Response>;
 
 /// The simulation requests for one client request, and the callback that builds the client's response.
-pub(super) struct Plan {
+pub(super) struct RequestPlan {
     pub(super) requests: Vec<Request>,
     /// `None` if the client expects no response.
-    pub(super) answer: Option<Answer>,
+    pub(super) answer: Option<ResponseBuilder>,
 }
 
-impl Plan {
+impl RequestPlan {
     /// Builds the response directly from the cluster's state. A request is still sent, so that a paused or unreachable broker does not
     /// respond.
-    pub(super) fn inquire<A: Into<wire::Response>>(inquiry: Inquiry, answer: impl FnOnce(&Context) -> A + 'static) -> Plan {
-        Plan::ask(Request::Inquiry(inquiry), |_, at| answer(at))
+    pub(super) fn from_state<A: Into<wire::Response>>(
+        inquiry: Inquiry,
+        answer: impl FnOnce(&RequestContext) -> A + 'static,
+    ) -> RequestPlan {
+        RequestPlan::single(Request::Inquiry(inquiry), |_, at| answer(at))
     }
 
     /// Sends one request and builds the client's response from its response.
-    pub(super) fn ask<A: Into<wire::Response>>(request: Request, answer: impl FnOnce(Response, &Context) -> A + 'static) -> Plan {
-        Plan::ask_each(vec![((), request)], |responses, at| {
+    pub(super) fn single<A: Into<wire::Response>>(
+        request: Request,
+        answer: impl FnOnce(Response, &RequestContext) -> A + 'static,
+    ) -> RequestPlan {
+        RequestPlan::multiple(vec![((), request)], |responses, at| {
             let response = responses.into_iter().next().map(|(_, response)| response);
             answer(response.unwrap_or(Response::Inquiry), at)
         })
     }
 
     /// Sends several requests in order. `answer` receives each response paired with the key of its request.
-    pub(super) fn ask_each<T: 'static, A: Into<wire::Response>>(
+    pub(super) fn multiple<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Request)>,
-        answer: impl FnOnce(Vec<(T, Response)>, &Context) -> A + 'static,
-    ) -> Plan {
+        answer: impl FnOnce(Vec<(T, Response)>, &RequestContext) -> A + 'static,
+    ) -> RequestPlan {
         let (things, mut requests): (Vec<T>, Vec<Request>) = requests.into_iter().unzip();
         if requests.is_empty() {
             requests.push(Request::Inquiry(Inquiry::Other));
         }
-        let answer = |responses: Vec<Response>, at: &Context| answer(things.into_iter().zip(responses).collect(), at).into();
-        Plan { requests, answer: Some(Box::new(answer)) }
+        let answer = |responses: Vec<Response>, at: &RequestContext| answer(things.into_iter().zip(responses).collect(), at).into();
+        RequestPlan { requests, answer: Some(Box::new(answer)) }
     }
 
     /// Sends several admin requests in order. An entry that is already an error is not sent; its outcome is that error.
-    pub(super) fn administer<T: 'static, A: Into<wire::Response>>(
+    pub(super) fn admin<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Result<AdminRequest, ErrorCode>)>,
-        answer: impl FnOnce(Vec<(T, Outcome)>, &Context) -> A + 'static,
-    ) -> Plan {
+        answer: impl FnOnce(Vec<(T, AdminOutcome)>, &RequestContext) -> A + 'static,
+    ) -> RequestPlan {
         let (mut refused, mut asked) = (Vec::new(), Vec::new());
         for (thing, request) in requests {
             match request {
                 Ok(request) => asked.push((thing, Request::Admin(request))),
-                Err(error) => refused.push((thing, Outcome::from(Response::Error(error)))),
+                Err(error) => refused.push((thing, AdminOutcome::from(Response::Error(error)))),
             }
         }
-        Plan::ask_each(asked, |responses, at| {
-            let outcomes = responses.into_iter().map(|(thing, response)| (thing, Outcome::from(response)));
+        RequestPlan::multiple(asked, |responses, at| {
+            let outcomes = responses.into_iter().map(|(thing, response)| (thing, AdminOutcome::from(response)));
             answer(outcomes.chain(refused).collect(), at)
         })
     }
 
     /// Sends a request for which the client expects no response.
-    pub(super) fn tell(request: Request) -> Plan {
-        Plan { requests: vec![request], answer: None }
+    pub(super) fn without_response(request: Request) -> RequestPlan {
+        RequestPlan { requests: vec![request], answer: None }
     }
 }
 
 /// The result of an admin request, as the error code and message of Kafka's responses.
-pub(super) struct Outcome {
+pub(super) struct AdminOutcome {
     pub(super) error_code: i16,
     pub(super) error_message: Option<ByteString>,
 }
 
-impl From<Response> for Outcome {
-    fn from(response: Response) -> Outcome {
+impl From<Response> for AdminOutcome {
+    fn from(response: Response) -> AdminOutcome {
         let (error, error_message) = match response {
             Response::Refused(refused) => {
-                let Refused { error, message, config } = *refused;
+                let AdminError { error, message, config } = *refused;
                 (error, message.map(|message| (&*message).into()).or_else(|| config.map(|config| config.to_string().into())))
             }
             Response::Error(error) => (error, None),
             _ => (ErrorCode::None, None),
         };
-        Outcome { error_code: error.code(), error_message }
+        AdminOutcome { error_code: error.code(), error_message }
     }
 }
 
 /// The context of a request: the client, the receiving broker, and the cluster state that a response may be built from.
-pub(super) struct Context<'a> {
+pub(super) struct RequestContext<'a> {
     pub(super) world: &'a World,
-    pub(super) ports: &'a Ports,
+    pub(super) ports: &'a BrokerPorts,
     /// The id of the broker that received the request.
     pub(super) broker: i32,
     /// The IP address at which the client reached this broker. It is advertised for all brokers.
@@ -107,7 +113,7 @@ pub(super) struct Context<'a> {
     pub(super) version: i16,
 }
 
-impl Context<'_> {
+impl RequestContext<'_> {
     pub(super) fn broker(&self) -> Option<&Broker> {
         self.world.brokers.get(&self.broker)
     }
@@ -119,7 +125,7 @@ impl Context<'_> {
 
     /// Returns a broker's advertised host and port, or an empty host and -1 for an unknown broker.
     pub(super) fn endpoint(&self, broker: i32) -> (ByteString, i32) {
-        self.ports.of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
+        self.ports.port_of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
     }
 
     /// Resolves a topic by name or, if `uuid` is not 0, by topic id (KIP-516). Returns `None` if the id is unknown.

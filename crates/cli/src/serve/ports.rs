@@ -2,7 +2,7 @@
 //! them.
 
 use super::connection;
-use super::live::Input;
+use super::live::ServerInput;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use std::collections::BTreeMap;
@@ -16,13 +16,13 @@ use tokio::task::AbortHandle;
 use tokio::time::sleep;
 
 /// The delay before retrying a failed `bind` or `accept`.
-const PAUSE: Duration = Duration::from_millis(500);
+const RETRY_BACKOFF: Duration = Duration::from_millis(500);
 
-pub(super) struct Ports {
+pub(super) struct BrokerPorts {
     host: IpAddr,
     first: u16,
     runtime: Handle,
-    inputs: Sender<Input>,
+    inputs: Sender<ServerInput>,
     ports: BTreeMap<i32, Port>,
 }
 
@@ -32,36 +32,36 @@ struct Port {
     listener: Option<AbortHandle>,
 }
 
-impl Ports {
+impl BrokerPorts {
     /// The first broker gets the port `first`, and the others get the next free ports. If `first` is 0, the OS picks every port.
-    pub(super) fn new(host: IpAddr, first: u16, runtime: Handle, inputs: Sender<Input>) -> Ports {
-        Ports { host, first, runtime, inputs, ports: BTreeMap::new() }
+    pub(super) fn new(host: IpAddr, first: u16, runtime: Handle, inputs: Sender<ServerInput>) -> BrokerPorts {
+        BrokerPorts { host, first, runtime, inputs, ports: BTreeMap::new() }
     }
 
     /// Returns a broker's port number.
-    pub(super) fn of(&self, broker: i32) -> Option<u16> {
+    pub(super) fn port_of(&self, broker: i32) -> Option<u16> {
         self.ports.get(&broker).map(|port| port.number)
     }
 
     /// The address of the first broker.
     pub(super) fn bootstrap(&self) -> String {
-        self.ports.values().next().map_or(String::new(), |port| from_here(SocketAddr::new(self.host, port.number)).to_string())
+        self.ports.values().next().map_or(String::new(), |port| connectable_address(SocketAddr::new(self.host, port.number)).to_string())
     }
 
     /// The comma-separated addresses of all brokers, for clients that start while some brokers are down.
-    pub(super) fn all(&self) -> String {
-        let address = |port: &Port| from_here(SocketAddr::new(self.host, port.number)).to_string();
+    pub(super) fn all_addresses(&self) -> String {
+        let address = |port: &Port| connectable_address(SocketAddr::new(self.host, port.number)).to_string();
         self.ports.values().map(address).collect::<Vec<_>>().join(",")
     }
 
     /// Each broker with its address, for the page: `1=127.0.0.1:9092,2=127.0.0.1:9093`.
     pub(super) fn by_broker(&self) -> String {
-        let broker = |(id, port): (&i32, &Port)| format!("{id}={}", from_here(SocketAddr::new(self.host, port.number)));
+        let broker = |(id, port): (&i32, &Port)| format!("{id}={}", connectable_address(SocketAddr::new(self.host, port.number)));
         self.ports.iter().map(broker).collect::<Vec<_>>().join(",")
     }
 
     /// Opens and closes ports to match which brokers are running in `world`.
-    pub(super) fn follow(&mut self, world: &World) -> io::Result<()> {
+    pub(super) fn sync_with(&mut self, world: &World) -> io::Result<()> {
         for id in world.brokers.keys() {
             let is_open = !world.network.refuses(NodeId(*id));
             match self.ports.get_mut(id) {
@@ -93,30 +93,30 @@ impl Ports {
 }
 
 /// Returns the address that local programs can connect to: a wildcard IP address is replaced with localhost.
-pub(super) fn from_here(address: SocketAddr) -> SocketAddr {
+pub(super) fn connectable_address(address: SocketAddr) -> SocketAddr {
     let host = if address.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { address.ip() };
     SocketAddr::new(host, address.port())
 }
 
 /// Binds a restarted broker's port again, retrying until that succeeds, and accepts connections.
-async fn reopen(address: SocketAddr, broker: i32, inputs: Sender<Input>) {
+async fn reopen(address: SocketAddr, broker: i32, inputs: Sender<ServerInput>) {
     loop {
         match TcpListener::bind(address).await {
             Ok(listener) => return accept(listener, broker, inputs).await,
             Err(error) => eprintln!("{address}: {error}"),
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_BACKOFF).await;
     }
 }
 
-async fn accept(listener: TcpListener, broker: i32, inputs: Sender<Input>) {
+async fn accept(listener: TcpListener, broker: i32, inputs: Sender<ServerInput>) {
     loop {
         match listener.accept().await {
             Ok((socket, _)) => _ = tokio::spawn(connection::serve(socket, broker, inputs.clone())),
             // The cause may be too many open connections. Existing connections are unaffected, so retry later.
             Err(error) => {
                 eprintln!("broker {broker} can't accept a connection: {error}");
-                sleep(PAUSE).await;
+                sleep(RETRY_BACKOFF).await;
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Records the recent part of the run as scenario text. `--save` writes it to a file, and the page reads it incrementally.
 
 use super::live::wall_clock;
-use kafka_playground::lab::{Lab, scenario_of, titled};
+use kafka_playground::lab::{Lab, scenario_of, with_title};
 use kafka_playground::sim::{EPOCH, Micros};
 use std::collections::VecDeque;
 use std::fmt;
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 /// How many snapshots of the world are taken per retention period (`--keep`).
-const WORLDS: Micros = 5;
+const SNAPSHOTS_PER_RETENTION: Micros = 5;
 
 pub(super) struct Recording {
     /// The wall-clock time at which recording started. It distinguishes this recording from those of other clusters.
@@ -21,20 +21,20 @@ pub(super) struct Recording {
     world: String,
     text: String,
     /// How many bytes have been discarded from the front of `text`.
-    forgotten: usize,
+    discarded_bytes: usize,
     /// The simulation time at which `text` begins.
     pub(super) begins_at: Micros,
     /// The minimum duration of history to keep.
     keep: Micros,
     /// Snapshots that the recording can later be truncated to, each with its position and its `world` line.
-    worlds: VecDeque<(Start, String)>,
+    snapshots: VecDeque<(SnapshotPosition, String)>,
     stored_at: Micros,
     file: Option<(PathBuf, BufWriter<File>)>,
 }
 
 /// The position in the recording at which a snapshot was taken.
 #[derive(Clone, Copy)]
-pub(super) struct Start {
+pub(super) struct SnapshotPosition {
     at: Micros,
     /// The number of bytes recorded before the snapshot, including discarded ones.
     read: usize,
@@ -48,7 +48,7 @@ pub(super) struct Bookmark {
 }
 
 /// The part of a recording that a subscriber has not read yet.
-pub(super) struct Unread {
+pub(super) struct RecordingChunk {
     /// Whether `text` is the whole recording, starting with the cluster's state, rather than a continuation from the bookmark.
     pub(super) is_whole: bool,
     pub(super) text: String,
@@ -58,16 +58,16 @@ pub(super) struct Unread {
 impl Recording {
     /// Starts a recording that continues the run in `lab`.
     pub(super) fn new(lab: &Lab, file: Option<&Path>, keep: Micros) -> io::Result<Recording> {
-        let text = scenario_of(lab.commands(), lab.opening());
+        let text = scenario_of(lab.commands(), lab.setup_len());
         let (begun, stored_at) = (wall_clock(), lab.now());
         let mut recording = Recording {
             begun,
             world: String::new(),
             text,
-            forgotten: 0,
+            discarded_bytes: 0,
             begins_at: EPOCH,
             keep,
-            worlds: VecDeque::new(),
+            snapshots: VecDeque::new(),
             stored_at,
             file: None,
         };
@@ -92,52 +92,56 @@ impl Recording {
         if let Some((_, file)) = &mut self.file
             && let Err(error) = writeln!(file, "{line}")
         {
-            self.cannot_save(&error);
+            self.on_save_error(&error);
         }
     }
 
-    fn cannot_save(&mut self, error: &io::Error) {
+    fn on_save_error(&mut self, error: &io::Error) {
         eprintln!("Stopped saving the run because of an error: {error}");
         self.file = None;
     }
 
     /// Returns the current position if a snapshot is due, and restarts the snapshot interval.
-    pub(super) fn start_for_world(&mut self, now: Micros) -> Option<Start> {
-        let is_due = now - self.stored_at >= self.keep / WORLDS;
+    pub(super) fn next_snapshot_position(&mut self, now: Micros) -> Option<SnapshotPosition> {
+        let is_due = now - self.stored_at >= self.keep / SNAPSHOTS_PER_RETENTION;
         is_due.then(|| {
             self.stored_at = now;
-            Start { at: now, read: self.forgotten + self.text.len() }
+            SnapshotPosition { at: now, read: self.discarded_bytes + self.text.len() }
         })
     }
 
     /// Adds a snapshot, and discards history older than the retention period.
-    pub(super) fn store(&mut self, start: Start, world: &str) {
-        self.worlds.push_back((start, format!("world {world}\n")));
-        let old = self.worlds.iter().take_while(|(other, _)| other.at <= start.at - self.keep).count();
-        let Some((start, world)) = self.worlds.drain(..old).next_back() else { return };
-        self.text.drain(..start.read - self.forgotten);
-        (self.forgotten, self.begins_at, self.world) = (start.read, start.at, world);
+    pub(super) fn add_snapshot(&mut self, start: SnapshotPosition, world: &str) {
+        self.snapshots.push_back((start, format!("world {world}\n")));
+        let old = self.snapshots.iter().take_while(|(other, _)| other.at <= start.at - self.keep).count();
+        let Some((start, world)) = self.snapshots.drain(..old).next_back() else { return };
+        self.text.drain(..start.read - self.discarded_bytes);
+        (self.discarded_bytes, self.begins_at, self.world) = (start.read, start.at, world);
         if let Some((path, _)) = self.file.take() {
             match self.write(&path) {
                 Ok(file) => self.file = Some(file),
-                Err(error) => self.cannot_save(&error),
+                Err(error) => self.on_save_error(&error),
             }
         }
     }
 
     /// Returns the text after `bookmark`. Returns the whole recording if the bookmark is `None`, belongs to another recording, or points to
     /// discarded text.
-    pub(super) fn since(&self, bookmark: Option<Bookmark>) -> Unread {
+    pub(super) fn since(&self, bookmark: Option<Bookmark>) -> RecordingChunk {
         let bookmark = bookmark.filter(|bookmark| bookmark.begun == self.begun);
-        let rest = bookmark.and_then(|bookmark| self.text.get(bookmark.read.checked_sub(self.forgotten)?..));
-        let end = Bookmark { begun: self.begun, read: self.forgotten + self.text.len() };
-        Unread { is_whole: rest.is_none(), text: rest.map_or_else(|| format!("{}{}", self.world, self.text), str::to_owned), bookmark: end }
+        let rest = bookmark.and_then(|bookmark| self.text.get(bookmark.read.checked_sub(self.discarded_bytes)?..));
+        let end = Bookmark { begun: self.begun, read: self.discarded_bytes + self.text.len() };
+        RecordingChunk {
+            is_whole: rest.is_none(),
+            text: rest.map_or_else(|| format!("{}{}", self.world, self.text), str::to_owned),
+            bookmark: end,
+        }
     }
 
     /// Appends the final instant of the run, adds the title, and flushes the file.
     pub(super) fn end(&mut self, reached: impl fmt::Display, title: &str) -> io::Result<()> {
         self.add(&reached.to_string());
-        self.world = titled(title, mem::take(&mut self.world));
+        self.world = with_title(title, mem::take(&mut self.world));
         match self.file.take() {
             Some((path, _)) if !title.is_empty() => self.write(&path).map(drop),
             file => file.into_iter().try_for_each(|(_, mut file)| file.flush()),

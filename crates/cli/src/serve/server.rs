@@ -1,8 +1,8 @@
 //! The server inside another Rust program, such as a test.
 
-use super::live::{Input, Live};
+use super::live::{LiveCluster, ServerInput};
 use super::open_for_clients;
-use super::ports::Ports;
+use super::ports::BrokerPorts;
 use super::recording::Recording;
 use kafka_playground::sim::{Micros, SECOND};
 use std::net::Ipv4Addr;
@@ -32,7 +32,7 @@ const RECORDING_DURATION: Micros = 600 * SECOND;
 #[derive(Debug)]
 pub struct Server {
     bootstrap_servers: String,
-    inputs: Sender<Input>,
+    inputs: Sender<ServerInput>,
     thread: Option<JoinHandle<io::Result<()>>>,
 }
 
@@ -61,11 +61,11 @@ impl Server {
         let thread = thread::spawn(move || {
             let player = open_for_clients(&scenario).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
             let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-            let mut ports = Ports::new(Ipv4Addr::LOCALHOST.into(), 0, runtime.handle().clone(), own_inputs.clone());
-            ports.follow(player.lab.world())?;
+            let mut ports = BrokerPorts::new(Ipv4Addr::LOCALHOST.into(), 0, runtime.handle().clone(), own_inputs.clone());
+            ports.sync_with(player.lab.world())?;
             let recording = Recording::new(&player.lab, None, RECORDING_DURATION)?;
-            _ = started.send(ports.all());
-            Live::new(player.lab.world().clone(), ports, recording, own_inputs).run(&received, &mut io::sink())
+            _ = started.send(ports.all_addresses());
+            LiveCluster::new(player.lab.world().clone(), ports, recording, own_inputs).run(&received, &mut io::sink())
         });
         match addresses.recv() {
             Ok(bootstrap_servers) => Ok(Server { bootstrap_servers, inputs, thread: Some(thread) }),
@@ -84,7 +84,7 @@ impl Server {
     /// See [`CommandError`].
     pub fn command(&self, line: &str) -> Result<Vec<String>, CommandError> {
         let (answer, answered) = oneshot::channel();
-        _ = self.inputs.send(Input::Command { line: line.to_owned(), answer });
+        _ = self.inputs.send(ServerInput::Command { line: line.to_owned(), answer });
         // `blocking_recv` panics on a thread of a tokio runtime, which is where `#[tokio::test]` calls this.
         let answer = thread::spawn(|| answered.blocking_recv().ok()).join().ok().flatten();
         answer.unwrap_or_else(|| Err("The server has stopped.".to_owned())).map_err(CommandError)
@@ -93,7 +93,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        _ = self.inputs.send(Input::End);
+        _ = self.inputs.send(ServerInput::Shutdown);
         _ = self.thread.take().map(JoinHandle::join);
     }
 }

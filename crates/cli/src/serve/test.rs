@@ -1,7 +1,7 @@
 //! A test run: starts the user's test command against the cluster, and checks the promises after it exits.
 
-use super::live::Input;
-use crate::{DIFFERS, GOOD, report};
+use super::live::ServerInput;
+use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::sim::{MILLISECOND, Micros};
@@ -9,7 +9,7 @@ use kafka_playground::text::{Lang, span};
 use kafka_playground::world::World;
 use kafka_playground::world::account::Account;
 use kafka_playground::world::command::Promise;
-use kafka_playground::world::trace::Entry;
+use kafka_playground::world::trace::TraceEntry;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitStatus;
@@ -18,9 +18,9 @@ use tokio::process;
 use tokio::runtime::Runtime;
 
 /// The time allowed after the command exits for the cluster to notice that its connections are closed.
-const CLOSES: Micros = 200 * MILLISECOND;
+const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
 
-pub(super) struct Test {
+pub(super) struct TestCommandRun {
     /// The command line, for display.
     command: String,
     status: Option<ExitStatus>,
@@ -30,7 +30,7 @@ pub(super) struct Test {
     ended_at: Option<Micros>,
 }
 
-impl Test {
+impl TestCommandRun {
     /// Starts the command, with the cluster's addresses in `BOOTSTRAP_SERVERS` and `PLAYGROUND_URL`.
     pub(super) fn start(
         runtime: &Runtime,
@@ -38,8 +38,8 @@ impl Test {
         lab: &Lab,
         bootstrap: &str,
         page: &str,
-        inputs: Sender<Input>,
-    ) -> io::Result<Test> {
+        inputs: Sender<ServerInput>,
+    ) -> io::Result<TestCommandRun> {
         let [program, arguments @ ..] = command else { return Err(io::Error::other("no test command was given")) };
         let _inside = runtime.enter();
         let mut started = process::Command::new(program);
@@ -48,37 +48,37 @@ impl Test {
         runtime.spawn(async move {
             let status = child.wait().await;
             // Sending fails if the cluster has already shut down.
-            _ = inputs.send(Input::Tested(status.ok()));
+            _ = inputs.send(ServerInput::TestExited(status.ok()));
         });
         let (promises, account) = (promises(lab.commands()), lab.account_since(&World::new()));
-        Ok(Test { command: command.join(" "), status: None, promises, account, ended_at: None })
+        Ok(TestCommandRun { command: command.join(" "), status: None, promises, account, ended_at: None })
     }
 
-    pub(super) fn hear(&mut self, world: &World, facts: &[Entry]) {
-        self.account.hear_latest(world, facts);
+    pub(super) fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
+        self.account.on_facts(world, facts);
     }
 
     /// Adds a promise that is declared while the test is running.
-    pub(super) fn promise(&mut self, promise: &Promise) {
+    pub(super) fn add_promise(&mut self, promise: &Promise) {
         self.promises.push(promise.clone());
     }
 
     /// Records that the command has exited.
-    pub(super) fn end(&mut self, status: Option<ExitStatus>, now: Micros) {
+    pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, now: Micros) {
         (self.status, self.ended_at) = (status, Some(now));
-        let patience = self.patience();
-        if !self.is_settled() && patience > CLOSES {
+        let patience = self.settle_timeout();
+        if !self.is_settled() && patience > DISCONNECT_DELAY {
             eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", span(Lang::En, patience));
         }
     }
 
-    fn patience(&self) -> Micros {
-        self.promises.iter().map(Promise::patience).max().unwrap_or(0).max(CLOSES)
+    fn settle_timeout(&self) -> Micros {
+        self.promises.iter().map(Promise::required_wait).max().unwrap_or(0).max(DISCONNECT_DELAY)
     }
 
     /// The latest time at which the run ends, or `None` while the command is running.
     pub(super) fn deadline(&self) -> Option<Micros> {
-        self.ended_at.map(|at| at + self.patience())
+        self.ended_at.map(|at| at + self.settle_timeout())
     }
 
     /// Whether every promise's verdict is final, so that running longer cannot change it.
@@ -116,6 +116,6 @@ impl Test {
         if let Some(file) = junit {
             report::write_junit(file, name, &review, world, Some((&self.command, wrong.clone())))?;
         }
-        Ok(if wrong.is_none() && review.is_passed() { GOOD } else { DIFFERS })
+        Ok(if wrong.is_none() && review.is_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
     }
 }

@@ -7,21 +7,21 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-pub(crate) struct Cluster {
+pub(crate) struct ServerProcess {
     process: Child,
     pub(crate) bootstrap: String,
     /// The host and port of the HTTP server.
     pub(crate) page: String,
 }
 
-impl Cluster {
+impl ServerProcess {
     /// Starts a server with a scenario. The scenario and the server's stderr are saved in `target/tmp` under `name`.
-    pub(crate) fn start(name: &str, scenario: &str) -> Cluster {
-        Cluster::with(name, scenario, &["--page", "0"])
+    pub(crate) fn start(name: &str, scenario: &str) -> ServerProcess {
+        ServerProcess::start_with(name, scenario, &["--page", "0"])
     }
 
     /// Like `start`, but with custom command-line arguments.
-    pub(crate) fn with(name: &str, scenario: &str, arguments: &[&str]) -> Cluster {
+    pub(crate) fn start_with(name: &str, scenario: &str, arguments: &[&str]) -> ServerProcess {
         let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
         fs::write(&file, scenario).expect("the scenario can be written");
         let log = File::create(file.with_extension("log")).expect("the log can be written");
@@ -32,7 +32,7 @@ impl Cluster {
         let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
         let bootstrap = after("bootstrap.servers=").expect("the address");
         let page = after("page=http://").expect("the page's address");
-        Cluster { process, bootstrap, page }
+        ServerProcess { process, bootstrap, page }
     }
 
     /// Writes a command line to the server's standard input.
@@ -41,7 +41,7 @@ impl Cluster {
     }
 }
 
-impl Drop for Cluster {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
         _ = self.process.kill();
         _ = self.process.wait();
@@ -49,7 +49,7 @@ impl Drop for Cluster {
 }
 
 /// Sends a request in its newest version and returns the response, or `None` if the connection fails or closes.
-pub(crate) fn ask(address: &str, request: impl Into<Request>) -> Option<Response> {
+pub(crate) fn send_request(address: &str, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let version = *request.api().versions().end();
     let header = RequestHeader { api: request.api(), version, correlation_id: 7, client_id: Some("checkout".into()) };

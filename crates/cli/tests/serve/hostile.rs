@@ -1,6 +1,6 @@
 //! Tests with clients that send malformed requests. `FRAMES=1000000 cargo test --release -p kafka-playground-cli malformed` sends a million.
 
-use crate::cluster::{Cluster, ask};
+use crate::cluster::{ServerProcess, send_request};
 use kafka_playground::sim::rng::Rng;
 use kafka_wire::{Bytes, MetadataRequest, Request, RequestHeader, Response};
 use std::io::{ErrorKind, Read, Write};
@@ -17,14 +17,14 @@ fn requests() -> Vec<Vec<u8>> {
 }
 
 /// Whether the cluster still answers a Metadata request from another client and lists all three brokers.
-fn is_well(cluster: &Cluster) -> bool {
-    matches!(ask(&cluster.bootstrap, MetadataRequest::default()), Some(Response::Metadata(metadata)) if metadata.brokers.len() == 3)
+fn is_healthy(cluster: &ServerProcess) -> bool {
+    matches!(send_request(&cluster.bootstrap, MetadataRequest::default()), Some(Response::Metadata(metadata)) if metadata.brokers.len() == 3)
 }
 
 #[test]
-fn nonsense_disturbs_nobody_else() {
+fn malformed_requests_do_not_affect_other_clients() {
     // Why: one client that sends an invalid request must not crash the cluster for all other clients.
-    let cluster = Cluster::start("hostile", "cluster brokers=3\ntopic é1 replicas=1,2,3\n");
+    let cluster = ServerProcess::start("hostile", "cluster brokers=3\ntopic é1 replicas=1,2,3\n");
     let mut rng = Rng::stream(1, "hostile");
     let frames = requests();
     let count: usize = std::env::var("FRAMES").map_or(3_000, |count| count.parse().expect("a number"));
@@ -47,16 +47,16 @@ fn nonsense_disturbs_nobody_else() {
             socket = TcpStream::connect(&cluster.bootstrap).expect("the cluster still listens");
         }
         if number % 1_000 == 0 {
-            assert!(is_well(&cluster), "after {number} frames");
+            assert!(is_healthy(&cluster), "after {number} frames");
         }
     }
-    assert!(is_well(&cluster));
+    assert!(is_healthy(&cluster));
 }
 
 #[test]
 fn a_frame_that_is_too_long_closes_the_connection() {
     // Why: browsers and TLS clients connect to this port by mistake, and should not hang while waiting for a response.
-    let cluster = Cluster::start("too-long", "cluster brokers=3\n");
+    let cluster = ServerProcess::start("too-long", "cluster brokers=3\n");
     for greeting in [&b"GET / HTTP/1.1\r\n\r\n"[..], b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"] {
         let mut socket = TcpStream::connect(&cluster.bootstrap).expect("a connection");
         socket.set_read_timeout(Some(Duration::from_secs(10))).expect("a timeout");
@@ -64,5 +64,5 @@ fn a_frame_that_is_too_long_closes_the_connection() {
         let end = socket.read(&mut [0; 1]);
         assert!(matches!(&end, Ok(0)) || end.is_err_and(|error| error.kind() == ErrorKind::ConnectionReset));
     }
-    assert!(is_well(&cluster));
+    assert!(is_healthy(&cluster));
 }

@@ -5,7 +5,7 @@ mod hostile;
 mod test_run;
 mod web;
 
-use cluster::{Cluster, ask};
+use cluster::{ServerProcess, send_request};
 use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
 use kafka_wire::metadata_request::MetadataRequestTopic;
@@ -23,7 +23,7 @@ topic orders replicas=1,2,3
 
 fn metadata(address: &str) -> Option<MetadataResponse> {
     let topic = MetadataRequestTopic { name: Some("orders".into()), ..Default::default() };
-    match ask(address, MetadataRequest { topics: Some(vec![topic]), ..Default::default() })? {
+    match send_request(address, MetadataRequest { topics: Some(vec![topic]), ..Default::default() })? {
         Response::Metadata(metadata) => Some(metadata),
         _ => None,
     }
@@ -52,7 +52,7 @@ fn produce(topic_id: u128, records: Bytes) -> ProduceRequest {
 }
 
 fn write(address: &str, topic_id: u128, records: Bytes) -> (i16, i64) {
-    let Some(Response::Produce(produced)) = ask(address, produce(topic_id, records)) else { panic!("no Produce response") };
+    let Some(Response::Produce(produced)) = send_request(address, produce(topic_id, records)) else { panic!("no Produce response") };
     let partition = &produced.responses[0].partition_responses[0];
     (partition.error_code, partition.base_offset)
 }
@@ -60,7 +60,8 @@ fn write(address: &str, topic_id: u128, records: Bytes) -> (i16, i64) {
 fn read(address: &str, topic_id: u128) -> Bytes {
     let partition = FetchPartition { partition: 0, fetch_offset: 0, partition_max_bytes: 1 << 20, ..Default::default() };
     let topics = vec![FetchTopic { topic_id, partitions: vec![partition], ..Default::default() }];
-    let Some(Response::Fetch(fetched)) = ask(address, FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics, ..Default::default() })
+    let Some(Response::Fetch(fetched)) =
+        send_request(address, FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics, ..Default::default() })
     else {
         panic!("no Fetch response")
     };
@@ -70,7 +71,7 @@ fn read(address: &str, topic_id: u128) -> Bytes {
 #[test]
 fn a_client_writes_and_reads_while_a_broker_dies() {
     // Why: users inject faults into this cluster while their applications use it. Acknowledged records must survive the loss of the leader.
-    let mut cluster = Cluster::start("a-broker-dies", SCENARIO);
+    let mut cluster = ServerProcess::start("a-broker-dies", SCENARIO);
     let sent = batch("paid");
 
     let before = metadata(&cluster.bootstrap).expect("metadata");

@@ -1,6 +1,6 @@
 //! Tests the exit code and the reports of `kafka-playground serve FILE -- COMMAND`, as a CI build sees them.
 
-use crate::cluster::ask;
+use crate::cluster::send_request;
 use crate::{batch, metadata, produce};
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// The exit code and the outputs of a test run.
-struct Run {
+struct TestRunOutput {
     code: Option<i32>,
     said: String,
     saved: PathBuf,
@@ -16,7 +16,7 @@ struct Run {
 }
 
 /// Runs `serve` with a waiting shell as the test command. Meanwhile, calls `act` with the first broker's address.
-fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> Run {
+fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> TestRunOutput {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
     fs::write(&file, scenario).expect("the scenario can be written");
     let (saved, junit) = (file.with_extension("run"), file.with_extension("xml"));
@@ -31,7 +31,12 @@ fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> Run {
     process.stdin.take().expect("stdin is piped").write_all(b"\n").expect("the shell reads stdin");
     let mut said = String::new();
     out.read_to_string(&mut said).expect("the report");
-    Run { code: process.wait().expect("the process exits").code(), said, saved, junit: fs::read_to_string(junit).expect("the XML") }
+    TestRunOutput {
+        code: process.wait().expect("the process exits").code(),
+        said,
+        saved,
+        junit: fs::read_to_string(junit).expect("the XML"),
+    }
 }
 
 fn code(arguments: &[&str]) -> Option<i32> {
@@ -40,13 +45,13 @@ fn code(arguments: &[&str]) -> Option<i32> {
 }
 
 #[test]
-fn the_exit_code_is_that_of_the_test_and_its_promises() {
+fn the_exit_code_reflects_the_test_command_and_the_promises() {
     // Why: a CI build checks only the exit code.
     assert_eq!([code(&["true"]), code(&["false"]), code(&["no-such-program"])], [Some(0), Some(1), Some(2)]);
 }
 
 #[test]
-fn a_fault_that_never_strikes_fails_the_run() {
+fn a_fault_that_is_never_triggered_fails_the_run() {
     // Why: with a misspelled name in its scenario, a test injects no fault and would pass without proving anything.
     let run = test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |_| {});
     assert_eq!(run.code, Some(1), "{}", run.said);
@@ -63,9 +68,9 @@ on Produce orders-0 nth=2 lose response\n";
     let run = |name: &str| {
         test(name, scenario, |address| {
             let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
-            assert!(ask(address, produce(topic_id, batch("a"))).is_some());
-            assert!(ask(address, produce(topic_id, batch("b"))).is_none(), "the response is lost");
-            assert!(ask(address, produce(topic_id, batch("b"))).is_some());
+            assert!(send_request(address, produce(topic_id, batch("a"))).is_some());
+            assert!(send_request(address, produce(topic_id, batch("b"))).is_none(), "the response is lost");
+            assert!(send_request(address, produce(topic_id, batch("b"))).is_some());
         })
     };
     let (first, second) = (run("test-run-1"), run("test-run-2"));

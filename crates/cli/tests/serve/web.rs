@@ -1,6 +1,6 @@
 //! Tests the HTTP endpoints that the page uses, and that other origins cannot access them.
 
-use crate::cluster::Cluster;
+use crate::cluster::ServerProcess;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use std::fs;
@@ -13,7 +13,7 @@ use std::time::Duration;
 const SCENARIO: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\n";
 
 /// Sends an HTTP request. Returns the status code and a reader positioned at the response body.
-fn send(cluster: &Cluster, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
+fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
     let mut socket = TcpStream::connect(&cluster.page).expect("a connection");
     let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
     // Use HTTP/1.0, in which the response body ends when the connection closes.
@@ -23,7 +23,7 @@ fn send(cluster: &Cluster, request: &str, headers: &[(&str, &str)], body: &str) 
     (head[0].split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status"), answer)
 }
 
-fn command(cluster: &Cluster, line: &str) -> (u16, String) {
+fn command(cluster: &ServerProcess, line: &str) -> (u16, String) {
     let (status, mut answer) = send(cluster, "POST /command", &[("Host", &cluster.page)], line);
     let mut text = String::new();
     answer.read_to_string(&mut text).expect("a text");
@@ -32,19 +32,19 @@ fn command(cluster: &Cluster, line: &str) -> (u16, String) {
 
 /// A server-sent event from `GET /run`.
 #[derive(Debug, Default)]
-struct Event {
+struct SseEvent {
     kind: String,
     id: String,
     data: Vec<String>,
 }
 
 /// Subscribes to `GET /run` with `after` as the last event id. Skips the `brokers` events, which another test covers.
-fn follow(cluster: &Cluster, after: &str) -> impl Iterator<Item = Event> {
+fn follow(cluster: &ServerProcess, after: &str) -> impl Iterator<Item = SseEvent> {
     let (status, answer) = send(cluster, "GET /run", &[("Host", &cluster.page), ("Last-Event-ID", after)], "");
     assert_eq!(status, 200);
     let mut lines = answer.lines().map_while(Result::ok);
     std::iter::from_fn(move || {
-        let mut event = Event::default();
+        let mut event = SseEvent::default();
         for line in lines.by_ref().take_while(|line| !line.is_empty()) {
             match line.split_once(": ").expect("a field") {
                 ("event", kind) => event.kind = kind.to_owned(),
@@ -59,7 +59,7 @@ fn follow(cluster: &Cluster, after: &str) -> impl Iterator<Item = Event> {
 }
 
 /// Whether the recorded run contains a command with this name.
-fn was_told(cluster: &Cluster, command: &str) -> bool {
+fn run_contains_command(cluster: &ServerProcess, command: &str) -> bool {
     let run = follow(cluster, "").next().expect("the run so far");
     run.data.iter().any(|line| line.split(' ').nth(1) == Some(command))
 }
@@ -67,19 +67,19 @@ fn was_told(cluster: &Cluster, command: &str) -> bool {
 #[test]
 fn a_command_is_answered_once_it_is_done() {
     // Why: tests in any language inject and heal faults over HTTP, and continue when the response arrives.
-    let cluster = Cluster::start("web-command", SCENARIO);
+    let cluster = ServerProcess::start("web-command", SCENARIO);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n"), (200, "orders-0@0\n".to_owned()));
     let (status, why) = command(&cluster, "kill 9");
     assert_eq!(status, 400, "{why}");
     let (status, why) = command(&cluster, "kill 1\nkill 2");
     assert_eq!((status, &*why), (400, "found 2 lines, expected one command\n"));
-    assert!(!was_told(&cluster, "kill"), "an invalid request is not partially applied");
+    assert!(!run_contains_command(&cluster, "kill"), "an invalid request is not partially applied");
 }
 
 #[test]
-fn a_stream_that_was_cut_goes_on_where_it_was() {
+fn an_interrupted_stream_resumes_from_the_last_event() {
     // Why: a page that reconnects must not download hours of the run again, and must reach the same state as the cluster.
-    let cluster = Cluster::start("web-cut", SCENARIO);
+    let cluster = ServerProcess::start("web-cut", SCENARIO);
     let begin = follow(&cluster, "").next().expect("the run so far");
     assert_eq!((&*begin.kind, begin.data[0].starts_with("cluster ")), ("begin", true));
 
@@ -96,14 +96,14 @@ fn a_stream_that_was_cut_goes_on_where_it_was() {
     let here = Player::open(&run).unwrap_or_else(|error| panic!("{error}\n{run}"));
     assert_eq!(format!("{:016x}", here.lab.world().state_hash()), hash, "{run}");
 
-    let other = Cluster::start("web-cut-other", SCENARIO);
+    let other = ServerProcess::start("web-cut-other", SCENARIO);
     assert_eq!(follow(&other, &begin.id).next().expect("an event").kind, "begin", "another cluster ignores the event id");
 }
 
 #[test]
-fn pages_of_other_sites_get_nothing_and_change_nothing() {
+fn cross_origin_requests_are_rejected() {
     // Why: any website open in the browser can send requests to this machine, including through DNS rebinding.
-    let cluster = Cluster::start("web-others", SCENARIO);
+    let cluster = ServerProcess::start("web-others", SCENARIO);
     let own = format!("http://{}", cluster.page);
     let port = cluster.page.rsplit(':').next().expect("a port");
     let (rebound, local) = (format!("evil.example:{port}"), format!("localhost:{port}"));
@@ -123,31 +123,31 @@ fn pages_of_other_sites_get_nothing_and_change_nothing() {
             assert!(answer.lines().map_while(Result::ok).all(|line| !line.contains("cluster ")));
         }
     }
-    assert!(!was_told(&cluster, "pause"));
+    assert!(!run_contains_command(&cluster, "pause"));
     let friends: [&[(&str, &str)]; 3] =
         [&[("Host", &cluster.page), ("Origin", &own)], &[("Host", &local)], &[("Host", &format!("[::1]:{port}"))]];
     for headers in friends {
         assert_eq!(send(&cluster, "POST /command", headers, "pause 1\n").0, 200, "{headers:?}");
         assert_eq!(command(&cluster, "resume 1").0, 200);
     }
-    assert!(was_told(&cluster, "pause"));
+    assert!(run_contains_command(&cluster, "pause"));
 }
 
 #[test]
-fn a_port_that_is_taken_is_no_obstacle() {
+fn the_page_uses_another_port_if_its_port_is_taken() {
     // Why: many programs listen on 8080, and a user who only needs the cluster should not have to configure the page.
     let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = taken.local_addr().expect("its address").port();
-    let cluster = Cluster::with("web-taken", SCENARIO, &["--page", &port.to_string()]);
+    let cluster = ServerProcess::start_with("web-taken", SCENARIO, &["--page", &port.to_string()]);
     assert_ne!(cluster.page, format!("127.0.0.1:{port}"));
     assert_eq!(command(&cluster, "describe brokers").0, 200);
 }
 
 #[test]
-fn a_reader_that_stops_reading_costs_no_memory() {
+fn events_are_not_buffered_for_a_stalled_subscriber() {
     // Why: a laptop that sleeps with the page open must not exhaust the server's memory. Missed events are generated only when the
     // subscriber reads again.
-    let cluster = Cluster::start("web-slow", SCENARIO);
+    let cluster = ServerProcess::start("web-slow", SCENARIO);
     let mut events = follow(&cluster, "");
     assert_eq!(events.next().expect("the run so far").kind, "begin");
     let (line, lines) = (format!("producer p2 client.rack={}", "x".repeat(1 << 20)), 15);
@@ -169,10 +169,10 @@ fn a_reader_that_stops_reading_costs_no_memory() {
 }
 
 #[test]
-fn what_is_older_than_the_server_keeps_is_forgotten() {
+fn history_older_than_the_retention_period_is_discarded() {
     // Why: a cluster that runs for days must use bounded memory, and its page and its saved file must open quickly.
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept.txt");
-    let cluster = Cluster::with("web-keep", SCENARIO, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
+    let cluster = ServerProcess::start_with("web-keep", SCENARIO, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n").0, 200);
     let begin = (0..200).find_map(|_| {
         sleep(Duration::from_millis(50));

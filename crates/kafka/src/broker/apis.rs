@@ -1,7 +1,7 @@
 //! Routes requests and replies (`KafkaApis`), and serves the simpler APIs: Metadata, ListOffsets, OffsetForLeaderEpoch, InitProducerId, and
 //! admin requests, which are forwarded to the controller.
 
-use super::disk::Write;
+use super::disk::DiskWrite;
 use super::{Broker, Forwarded};
 use crate::effect::{Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
@@ -18,7 +18,7 @@ use crate::timer::BrokerTimer;
 use std::rc::Rc;
 
 /// The delay before retrying to forward a request to the controller.
-const FORWARD_PAUSE: Micros = 50 * MILLISECOND;
+const FORWARD_BACKOFF: Micros = 50 * MILLISECOND;
 /// How long a broker tries to forward a request, even if its client has given up (`BrokerServer.clientToControllerChannelManager`).
 const FORWARD_TIMEOUT: Micros = 60 * SECOND;
 
@@ -26,7 +26,7 @@ impl Broker {
     /// Handles a request. Produce requests are queued first if the disk is slow.
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         if let Request::Produce { .. } = &*incoming.request {
-            if let Some(Write::Request(incoming)) = self.wait_for_disk(now, Write::Request(incoming), out) {
+            if let Some(DiskWrite::Request(incoming)) = self.wait_for_disk(now, DiskWrite::Request(incoming), out) {
                 self.serve(now, incoming, out);
             }
         } else {
@@ -37,14 +37,14 @@ impl Broker {
     pub(super) fn serve(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let ticket = incoming.ticket;
         if self.zk.as_ref().is_some_and(|zk| zk.closing) {
-            out.hang_up(ticket, true);
+            out.end_without_response(ticket, true);
             return;
         }
         match &*incoming.request {
             Request::Metadata { topics, allow_auto_topic_creation } => {
                 self.on_metadata(now, ticket, topics, *allow_auto_topic_creation, out)
             }
-            Request::Inquiry(_) => out.answer(ticket, Response::Inquiry),
+            Request::Inquiry(_) => out.respond(ticket, Response::Inquiry),
             Request::Produce { transactional_id: Some(_), .. } | Request::Group(GroupRequest::TxnOffsetCommit { .. }) => {
                 self.verify_transaction(now, incoming, out)
             }
@@ -73,7 +73,7 @@ impl Broker {
             }
             Request::Admin(request) => self.on_admin(now, ticket, request, out),
             Request::Control(request) => self.on_control(now, ticket, request, out),
-            _ => out.hang_up(ticket, true),
+            _ => out.end_without_response(ticket, true),
         }
     }
 
@@ -85,19 +85,19 @@ impl Broker {
     pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         match &*reply.request {
             Request::BrokerRegistration { .. } => self.on_registered(now, &reply, out),
-            Request::BrokerHeartbeat { .. } => self.on_heartbeat_answer(now, &reply, out),
+            Request::BrokerHeartbeat { .. } => self.on_heartbeat_reply(now, &reply, out),
             Request::FetchMetadata(_) => self.on_metadata_fetched(now, &reply, out),
-            Request::Fetch(_) => match fetched_bytes(&reply) {
+            Request::Fetch(_) => match has_fetched_records(&reply) {
                 false => self.on_fetched(now, &reply, out),
                 true => {
-                    if let Some(Write::Reply(reply)) = self.wait_for_disk(now, Write::Reply(reply), out) {
+                    if let Some(DiskWrite::Reply(reply)) = self.wait_for_disk(now, DiskWrite::Reply(reply), out) {
                         self.on_fetched(now, &reply, out);
                     }
                 }
             },
-            Request::AssignReplicasToDirs { .. } => self.on_assigned(now, &reply, out),
+            Request::AssignReplicasToDirs { .. } => self.on_assign_directories_reply(now, &reply, out),
             Request::OffsetForLeaderEpoch { .. } => self.on_fetched(now, &reply, out),
-            Request::AlterPartition { .. } => self.on_altered(now, &reply, out),
+            Request::AlterPartition { .. } => self.on_alter_partition_reply(now, &reply, out),
             Request::AllocateProducerIds { .. } => self.on_producer_ids(now, &reply, out),
             Request::ListOffsets { .. } => self.on_leader_offsets(now, &reply, out),
             Request::Transaction(request) => self.on_transaction_reply(now, request, &reply, out),
@@ -139,11 +139,11 @@ impl Broker {
             });
             answer.push(TopicMetadata { error: ErrorCode::None, topic: topic.clone(), topic_id: t.id, partitions: partitions.collect() });
         }
-        out.answer(ticket, self.metadata_of(answer));
+        out.respond(ticket, self.metadata_response(answer));
     }
 
     /// Builds a Metadata response from the unfenced brokers and the given topics.
-    pub(super) fn metadata_of(&self, topics: Vec<TopicMetadata>) -> Response {
+    pub(super) fn metadata_response(&self, topics: Vec<TopicMetadata>) -> Response {
         let live = self.image.brokers.iter().filter(|(_, broker)| !broker.fenced);
         let brokers = live.map(|(id, broker)| BrokerInfo { id: *id, rack: broker.rack.clone() }).collect();
         let known = self.zk.as_ref().map_or(NO_LEADER, |zk| zk.controller_id);
@@ -175,21 +175,21 @@ impl Broker {
         partitions: &[(TopicPartition, i32, OffsetQuery)],
         out: &mut Effects,
     ) {
-        let answer = partitions.iter().map(|(partition, epoch, query)| match self.offset_of(partition, *epoch, *query, isolation) {
+        let answer = partitions.iter().map(|(partition, epoch, query)| match self.lookup_offset(partition, *epoch, *query, isolation) {
             Ok((offset, leader_epoch)) => ListedOffset { partition: partition.clone(), error: ErrorCode::None, offset, leader_epoch },
             Err(error) => ListedOffset::failed(partition.clone(), error),
         });
-        out.answer(ticket, Response::ListOffsets(answer.collect()));
+        out.respond(ticket, Response::ListOffsets(answer.collect()));
     }
 
-    pub(super) fn offset_of(
+    pub(super) fn lookup_offset(
         &self,
         partition: &TopicPartition,
         epoch: i32,
         query: OffsetQuery,
         isolation: Isolation,
     ) -> Result<(i64, i32), ErrorCode> {
-        let r = self.replicas.get(partition).ok_or_else(|| self.missing_error(partition))?;
+        let r = self.replicas.get(partition).ok_or_else(|| self.missing_replica_error(partition))?;
         if epoch >= 0 && epoch < r.leader_epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
         }
@@ -222,7 +222,7 @@ impl Broker {
     pub(super) fn on_offset_for_leader_epoch(&mut self, ticket: Ticket, partitions: &[(TopicPartition, i32, i32)], out: &mut Effects) {
         let answer = partitions.iter().map(|(partition, current, asked)| {
             let found = match self.replicas.get(partition) {
-                None => Err(self.missing_error(partition)),
+                None => Err(self.missing_replica_error(partition)),
                 Some(r) if *current >= 0 && *current < r.leader_epoch => Err(ErrorCode::FencedLeaderEpoch),
                 Some(r) if *current > r.leader_epoch => Err(ErrorCode::UnknownLeaderEpoch),
                 Some(r) if r.leader().is_none() => Err(ErrorCode::NotLeaderOrFollower),
@@ -233,25 +233,25 @@ impl Broker {
                 Err(error) => (partition.clone(), error, -1, -1),
             }
         });
-        out.answer(ticket, Response::OffsetForLeaderEpoch(answer.collect()));
+        out.respond(ticket, Response::OffsetForLeaderEpoch(answer.collect()));
     }
 
     pub(super) fn on_init_producer_id(&mut self, _now: Micros, ticket: Ticket, out: &mut Effects) {
         match self.producer_ids.next() {
-            Some(producer_id) => out.answer(ticket, Response::InitProducerId { error: ErrorCode::None, producer_id, epoch: 0 }),
+            Some(producer_id) => out.respond(ticket, Response::InitProducerId { error: ErrorCode::None, producer_id, epoch: 0 }),
             None => {
-                let first = self.wants_producer_id.is_empty();
-                self.wants_producer_id.push(ticket);
+                let first = self.pending_producer_id_requests.is_empty();
+                self.pending_producer_id_requests.push(ticket);
                 if first {
-                    self.ask_producer_ids(out);
+                    self.request_producer_ids(out);
                 }
             }
         }
     }
 
-    pub(super) fn ask_producer_ids(&mut self, out: &mut Effects) {
+    pub(super) fn request_producer_ids(&mut self, out: &mut Effects) {
         let Some(controller) = self.controller() else {
-            self.no_producer_ids(out);
+            self.fail_producer_id_requests(out);
             return;
         };
         let request = Request::AllocateProducerIds { broker: self.identity() };
@@ -261,17 +261,17 @@ impl Broker {
     pub(super) fn on_producer_ids(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         if let Ok(Response::AllocateProducerIds { first, count }) = &reply.result {
             self.producer_ids = *first..*first + i64::from(*count);
-            for ticket in std::mem::take(&mut self.wants_producer_id) {
+            for ticket in std::mem::take(&mut self.pending_producer_id_requests) {
                 self.on_init_producer_id(now, ticket, out);
             }
         } else {
-            self.no_producer_ids(out);
+            self.fail_producer_id_requests(out);
         }
     }
 
-    fn no_producer_ids(&mut self, out: &mut Effects) {
-        for ticket in std::mem::take(&mut self.wants_producer_id) {
-            out.answer(ticket, Response::InitProducerId { error: ErrorCode::CoordinatorLoadInProgress, producer_id: -1, epoch: -1 });
+    fn fail_producer_id_requests(&mut self, out: &mut Effects) {
+        for ticket in std::mem::take(&mut self.pending_producer_id_requests) {
+            out.respond(ticket, Response::InitProducerId { error: ErrorCode::CoordinatorLoadInProgress, producer_id: -1, epoch: -1 });
         }
     }
 
@@ -289,9 +289,9 @@ impl Broker {
 
     fn forward_later(&mut self, now: Micros, forwarded: Forwarded, request: Rc<Request>, out: &mut Effects) {
         self.waiting_forwards.push((forwarded, request));
-        if !self.forward_is_armed {
-            self.forward_is_armed = true;
-            self.wake(now + FORWARD_PAUSE, BrokerTimer::Forward, out);
+        if !self.forward_timer_set {
+            self.forward_timer_set = true;
+            self.set_timer(now + FORWARD_BACKOFF, BrokerTimer::Forward, out);
         }
     }
 
@@ -309,10 +309,10 @@ impl Broker {
                 self.auto_creating.remove(&t.topic);
             }
         }
-        out.answer(forwarded.ticket, response);
+        out.respond(forwarded.ticket, response);
     }
 
-    pub(super) fn retry_waiting(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn retry_forwards(&mut self, now: Micros, out: &mut Effects) {
         for (forwarded, request) in std::mem::take(&mut self.waiting_forwards) {
             if now < forwarded.deadline {
                 self.forward(now, forwarded.ticket, request, forwarded.deadline, out);
@@ -324,6 +324,6 @@ impl Broker {
 }
 
 /// Whether a fetch response contains records to be written.
-fn fetched_bytes(reply: &Reply) -> bool {
+fn has_fetched_records(reply: &Reply) -> bool {
     matches!(&reply.result, Ok(Response::Fetch(answer)) if answer.iter().any(|p| !p.batches.is_empty()))
 }

@@ -23,14 +23,14 @@ impl Broker {
     /// Deletes old segments of the logs that are not compacted (`LogManager.cleanupLogs`).
     pub(super) fn check_retention(&mut self, now: Micros, out: &mut Effects) {
         self.clean(now, false, out);
-        self.wake(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
+        self.set_timer(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
     }
 
     /// Compacts logs, and deletes old segments of the compacted logs that also have the `delete` policy (`LogCleaner.CleanerThread`).
     pub(super) fn run_cleaner(&mut self, now: Micros, out: &mut Effects) {
         self.clean(now, true, out);
         if let Some(backoff) = self.settings.cleaner_backoff {
-            self.wake(now + backoff.max(MILLISECOND), BrokerTimer::Cleaner, out);
+            self.set_timer(now + backoff.max(MILLISECOND), BrokerTimer::Cleaner, out);
         }
     }
 
@@ -63,7 +63,7 @@ impl Broker {
                 self.deletes.push(DelayedDelete { ticket, partition: partition.clone(), offset });
                 self.check_deletes(out);
             }
-            Err(error) => out.answer(ticket, Response::Error(error)),
+            Err(error) => out.respond(ticket, Response::Error(error)),
         }
     }
 
@@ -72,7 +72,7 @@ impl Broker {
             return Err(ErrorCode::InvalidTopicException);
         }
         let allowed = self.log_config(&partition.topic).allows_delete_records();
-        let missing = self.missing_error(partition);
+        let missing = self.missing_replica_error(partition);
         let replica = self.replicas.get_mut(partition).ok_or(missing)?;
         replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if !allowed {
@@ -96,12 +96,12 @@ impl Broker {
         for delete in deletes {
             let leader = self.replicas.get(&delete.partition).and_then(|replica| replica.leader());
             let Some(leader) = leader else {
-                out.answer(delete.ticket, Response::Error(ErrorCode::NotLeaderOrFollower));
+                out.respond(delete.ticket, Response::Error(ErrorCode::NotLeaderOrFollower));
                 continue;
             };
             let is_live = |id: &i32| self.image.brokers.get(id).is_some_and(|broker| !broker.fenced);
             if leader.followers.iter().all(|(id, follower)| follower.log_start_offset >= delete.offset || !is_live(id)) {
-                out.answer(delete.ticket, Response::Admin);
+                out.respond(delete.ticket, Response::Admin);
             } else {
                 self.deletes.push(delete);
             }

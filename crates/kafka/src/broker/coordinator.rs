@@ -5,8 +5,8 @@ use super::{Broker, share};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::group;
-use crate::group::coordinator::refusal;
-use crate::group::effects::{Append, AppendId, CoordinatorEffects};
+use crate::group::coordinator::group_error_response;
+use crate::group::effects::{AppendId, CoordinatorAppend, CoordinatorEffects};
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::Response;
 use crate::protocol::group::{GroupRequest, GroupResponse};
@@ -23,19 +23,19 @@ pub(super) const TRANSACTION_TOPIC: &str = "__transaction_state";
 
 /// The action to take when a coordinator's append commits or fails.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) enum WrittenFor {
+pub(super) enum AppendCallback {
     /// Notify the group or transaction coordinator.
     Append(AppendId),
     /// Send the pending share response, if there is one.
-    Share(Option<share::Answer>),
+    Share(Option<share::PendingShareResponse>),
 }
 
 /// A coordinator's append that is waiting to be committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Wait {
-    purpose: WrittenFor,
+pub(super) struct UncommittedAppend {
+    purpose: AppendCallback,
     partition: TopicPartition,
-    required: i64,
+    required_offset: i64,
 }
 
 impl Broker {
@@ -45,7 +45,7 @@ impl Broker {
                 Some(broker) => (ErrorCode::None, broker),
                 None => (ErrorCode::CoordinatorNotAvailable, -1),
             };
-            out.answer(ticket, Response::Group(Box::new(GroupResponse::FindCoordinator { error, broker })));
+            out.respond(ticket, Response::Group(Box::new(GroupResponse::FindCoordinator { error, broker })));
             return;
         }
         // A group keeps its type even when empty, so a share group cannot be joined with another protocol.
@@ -55,24 +55,24 @@ impl Broker {
             _ => None,
         };
         if let Some((_, error)) = refused.filter(|(group, _)| self.share.groups.get(group).is_some()) {
-            return out.answer(ticket, Response::Group(Box::new(refusal(request, error))));
+            return out.respond(ticket, Response::Group(Box::new(group_error_response(request, error))));
         }
         let mut effects = CoordinatorEffects::default();
         self.groups.on_request(now, ticket, request, &self.image, out.rng, &mut effects);
-        self.apply_coordinator(now, effects, out);
+        self.apply_group_effects(now, effects, out);
     }
 
     /// Deletes the offsets that groups have committed for a deleted topic, as `BrokerMetadataPublisher` does.
-    pub(super) fn forget_offsets(&mut self, now: Micros, topic: &str, out: &mut Effects) {
+    pub(super) fn delete_topic_offsets(&mut self, now: Micros, topic: &str, out: &mut Effects) {
         let mut effects = CoordinatorEffects::default();
         self.groups.on_topic_deleted(now, topic, &mut effects);
-        self.apply_coordinator(now, effects, out);
+        self.apply_group_effects(now, effects, out);
     }
 
     pub(super) fn on_group_timer(&mut self, now: Micros, timer: GroupTimer, out: &mut Effects) {
         let mut effects = CoordinatorEffects::default();
         self.groups.on_timer(now, timer, &mut effects);
-        self.apply_coordinator(now, effects, out);
+        self.apply_group_effects(now, effects, out);
     }
 
     /// Returns the leader of the group's `__consumer_offsets` partition. If the topic is missing, requests its creation.
@@ -89,15 +89,15 @@ impl Broker {
         topic.partitions.get(partition).map(|r| r.leader).filter(|l| *l != NO_LEADER && image.brokers.contains_key(l))
     }
 
-    fn apply_coordinator(&mut self, now: Micros, effects: CoordinatorEffects, out: &mut Effects) {
+    fn apply_group_effects(&mut self, now: Micros, effects: CoordinatorEffects, out: &mut Effects) {
         for fact in effects.facts {
             out.fact(fact);
         }
         for (at, timer) in effects.wakes {
-            self.wake(at, BrokerTimer::Group(timer), out);
+            self.set_timer(at, BrokerTimer::Group(timer), out);
         }
         for (ticket, response) in effects.answers {
-            out.answer(ticket, Response::Group(Box::new(response)));
+            out.respond(ticket, Response::Group(Box::new(response)));
         }
         for append in effects.appends {
             self.append_records(now, &OFFSETS_TOPIC.into(), append, out);
@@ -106,23 +106,23 @@ impl Broker {
 
     /// Appends records of the group or transaction coordinator. Transactional offset commits are written with their producer's id and
     /// epoch.
-    pub(super) fn append_records(&mut self, now: Micros, topic: &Topic, append: Append, out: &mut Effects) {
+    pub(super) fn append_records(&mut self, now: Micros, topic: &Topic, append: CoordinatorAppend, out: &mut Effects) {
         let mut batch = RecordBatch::new(append.records);
         if let Some(CoordinatorRecord::PendingOffset { producer, .. }) =
             batch.records.simulated().first().and_then(|(_, r)| r.coordinator.as_deref())
         {
             (batch.producer_id, batch.producer_epoch, batch.kind) = (producer.id, producer.epoch, BatchKind::Transactional);
         }
-        self.write(now, &TopicPartition::new(topic, append.partition), &batch, WrittenFor::Append(append.id), out);
+        self.write_coordinator_batch(now, &TopicPartition::new(topic, append.partition), &batch, AppendCallback::Append(append.id), out);
     }
 
     /// Writes a coordinator's batch with acks=all. Returns whether it was appended.
-    pub(super) fn write(
+    pub(super) fn write_coordinator_batch(
         &mut self,
         now: Micros,
         partition: &TopicPartition,
         batch: &RecordBatch,
-        purpose: WrittenFor,
+        purpose: AppendCallback,
         out: &mut Effects,
     ) -> bool {
         match self.append(partition, batch, true, None, out) {
@@ -134,52 +134,52 @@ impl Broker {
                 true
             }
             Err(error) => {
-                self.append_ended(now, partition, purpose, Err(error), out);
+                self.on_append_result(now, partition, purpose, Err(error), out);
                 false
             }
         }
     }
 
     /// Registers a callback that runs when the high watermark reaches `required`.
-    pub(super) fn await_append(&mut self, purpose: WrittenFor, partition: &TopicPartition, required: i64) {
-        self.coordinator_waits.push_back(Wait { purpose, partition: partition.clone(), required });
+    pub(super) fn await_append(&mut self, purpose: AppendCallback, partition: &TopicPartition, required: i64) {
+        self.coordinator_appends.push_back(UncommittedAppend { purpose, partition: partition.clone(), required_offset: required });
     }
 
-    fn append_ended(
+    fn on_append_result(
         &mut self,
         now: Micros,
         partition: &TopicPartition,
-        purpose: WrittenFor,
+        purpose: AppendCallback,
         result: Result<(), ErrorCode>,
         out: &mut Effects,
     ) {
         let append = match purpose {
-            WrittenFor::Append(append) => append,
-            WrittenFor::Share(answer) => return share::written(result, answer, out),
+            AppendCallback::Append(append) => append,
+            AppendCallback::Share(answer) => return share::respond_after_write(result, answer, out),
         };
         if &*partition.topic == TRANSACTION_TOPIC {
-            return self.transaction_append_ended(now, append, result, out);
+            return self.on_transaction_append_result(now, append, result, out);
         }
         let mut effects = CoordinatorEffects::default();
         match result {
             Ok(()) => self.groups.append_done(now, append, &mut effects),
             Err(error) => self.groups.append_failed(now, append, error, &mut effects),
         }
-        self.apply_coordinator(now, effects, out);
+        self.apply_group_effects(now, effects, out);
     }
 
     /// Completes the coordinators' appends to a partition that are committed by now.
     pub(super) fn check_coordinator_appends(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let mut index = 0;
-        while let Some(wait) = self.coordinator_waits.get(index) {
-            let required = (wait.partition == *partition).then_some(wait.required);
-            let Some(result) = required.and_then(|required| self.reached(partition, required)) else {
+        while let Some(wait) = self.coordinator_appends.get(index) {
+            let required = (wait.partition == *partition).then_some(wait.required_offset);
+            let Some(result) = required.and_then(|required| self.check_committed(partition, required)) else {
                 index += 1;
                 continue;
             };
-            let Some(wait) = self.coordinator_waits.remove(index) else { return };
+            let Some(wait) = self.coordinator_appends.remove(index) else { return };
             index = 0;
-            self.append_ended(now, partition, wait.purpose, result, out);
+            self.on_append_result(now, partition, wait.purpose, result, out);
         }
     }
 
@@ -197,7 +197,7 @@ impl Broker {
         }
         let mut effects = CoordinatorEffects::default();
         self.groups.load(now, partition.partition, records, &mut effects);
-        self.apply_coordinator(now, effects, out);
+        self.apply_group_effects(now, effects, out);
     }
 
     /// Unloads the groups or transactions of a partition that this broker no longer leads.
@@ -208,7 +208,7 @@ impl Broker {
         if &*partition.topic == OFFSETS_TOPIC {
             let mut effects = CoordinatorEffects::default();
             self.groups.resign(partition.partition, &mut effects);
-            self.apply_coordinator(now, effects, out);
+            self.apply_group_effects(now, effects, out);
         }
     }
 }

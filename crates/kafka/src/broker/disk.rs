@@ -1,6 +1,6 @@
 //! A broker's disk: log directories, directory failures, power loss and write latency.
 
-use super::replica::Role;
+use super::replica::ReplicaRole;
 use super::{Broker, BrokerState};
 use crate::effect::{Channel, Effects, Incoming, Reply};
 use crate::fact::Fact;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// How long directory assignments are collected into one AssignReplicasToDirs request (`AssignmentsManagerDeadlineFunction`).
-const ASSIGN_PAUSE: Micros = 100 * MILLISECOND;
+const ASSIGNMENT_DELAY: Micros = 100 * MILLISECOND;
 
 /// A directory of `log.dirs`.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ pub struct Disk {
     pub directories: Vec<Directory>,
     /// Time that each write takes.
     pub latency: Micros,
-    formatted: u32,
+    formatted_count: u32,
 }
 
 impl Disk {
@@ -55,8 +55,8 @@ impl Disk {
     }
 
     fn new_id(&mut self, broker: i32) -> DirectoryId {
-        self.formatted += 1;
-        DirectoryId((u64::from(broker.unsigned_abs()) << 32) | u64::from(self.formatted))
+        self.formatted_count += 1;
+        DirectoryId((u64::from(broker.unsigned_abs()) << 32) | u64::from(self.formatted_count))
     }
 
     /// Replaces the disk with an empty one whose directories have new ids. Returns (partition, log end offset, log start offset) for each
@@ -65,8 +65,8 @@ impl Disk {
         let lost = self.logs.iter().map(|(p, (_, log))| (p.clone(), log.end_offset(), log.start_offset()));
         let lost = lost.filter(|(_, end, start)| end > start).collect();
         let names: Vec<Rc<str>> = self.directories.iter().map(|d| d.name.clone()).collect();
-        let formatted = self.formatted;
-        *self = Disk { formatted, ..Disk::default() };
+        let formatted = self.formatted_count;
+        *self = Disk { formatted_count: formatted, ..Disk::default() };
         for name in names {
             let id = self.new_id(broker);
             self.directories.push(Directory { name, id, online: true, reported: false });
@@ -116,7 +116,7 @@ impl Disk {
 
 /// A write that waits for a slow disk.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) enum Write {
+pub(super) enum DiskWrite {
     Request(Incoming),
     Reply(Reply),
 }
@@ -144,7 +144,7 @@ impl Broker {
     }
 
     /// Marks these failed directories as reported, after the controller has received them in a heartbeat.
-    pub(super) fn directories_reported(&mut self, reported: &[DirectoryId]) {
+    pub(super) fn mark_directories_reported(&mut self, reported: &[DirectoryId]) {
         for directory in self.disk.directories.iter_mut().filter(|d| reported.contains(&d.id)) {
             directory.reported = true;
         }
@@ -168,7 +168,7 @@ impl Broker {
 
     /// Fails a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker must stop, because the directory was the
     /// last one online or holds the metadata log.
-    pub fn lose_directory(&mut self, now: Micros, name: &str, out: &mut Effects) -> bool {
+    pub fn fail_directory(&mut self, now: Micros, name: &str, out: &mut Effects) -> bool {
         let Some(index) = self.disk.directories.iter().position(|d| *d.name == *name) else { return true };
         let id = self.disk.directories[index].id;
         self.disk.directories[index].online = false;
@@ -185,7 +185,7 @@ impl Broker {
                 if from > to {
                     out.fact(Fact::DataLost { partition: partition.clone(), from, to });
                 }
-                replica.role = Role::Follower { leader: NO_LEADER };
+                replica.role = ReplicaRole::Follower { leader: NO_LEADER };
             }
             self.leadership_lost(now, &partition, was_leader, out);
             self.replicas.remove(&partition);
@@ -196,13 +196,13 @@ impl Broker {
             return false;
         }
         if self.zk.is_some() {
-            self.note_log_dir_failure(out);
+            self.report_log_dir_failure(out);
             return true;
         }
         if self.state != BrokerState::NotRunning && self.epoch >= 0 {
-            self.next_heartbeat(now, 0, out);
+            self.schedule_heartbeat(now, 0, out);
         }
-        self.wake(now + self.settings.log_dir_failure_timeout, BrokerTimer::DirectoryFailure, out);
+        self.set_timer(now + self.settings.log_dir_failure_timeout, BrokerTimer::DirectoryFailure, out);
         true
     }
 
@@ -214,7 +214,7 @@ impl Broker {
     }
 
     /// Queues a replica whose actual directory differs from the one in the controller's metadata.
-    pub(super) fn note_unassigned(&mut self, partition: &TopicPartition) {
+    pub(super) fn queue_directory_assignment(&mut self, partition: &TopicPartition) {
         if !self.unassigned.contains(partition) {
             self.unassigned.push(partition.clone());
         }
@@ -223,13 +223,13 @@ impl Broker {
     /// Schedules an AssignReplicasToDirs request if any assignments are queued.
     pub(super) fn schedule_assignment(&self, now: Micros, out: &mut Effects) {
         if !self.unassigned.is_empty() {
-            self.wake(now + ASSIGN_PAUSE, BrokerTimer::AssignDirectories, out);
+            self.set_timer(now + ASSIGNMENT_DELAY, BrokerTimer::AssignDirectories, out);
         }
     }
 
     /// Sends the queued directory assignments to the controller. As in `AssignmentsManager`, only one request is in flight at a time.
     pub(super) fn assign_directories(&mut self, out: &mut Effects) {
-        if self.assigning || self.epoch < 0 || self.unassigned.is_empty() {
+        if self.assignment_in_flight || self.epoch < 0 || self.unassigned.is_empty() {
             return;
         }
         // If no controller is known, this is retried when the next controller's metadata arrives.
@@ -246,13 +246,13 @@ impl Broker {
         if replicas.is_empty() {
             return;
         }
-        self.assigning = true;
+        self.assignment_in_flight = true;
         let request = Request::AssignReplicasToDirs { broker: self.identity(), replicas };
         out.call(controller, Channel::Control, request, self.settings.controller_socket_timeout);
     }
 
-    pub(super) fn on_assigned(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
-        self.assigning = false;
+    pub(super) fn on_assign_directories_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        self.assignment_in_flight = false;
         let Request::AssignReplicasToDirs { replicas, .. } = &*reply.request else { return };
         if !matches!(reply.result, Ok(Response::AssignReplicasToDirs)) {
             self.unassigned.extend(replicas.iter().map(|(partition, ..)| partition.clone()));
@@ -271,11 +271,11 @@ impl Broker {
                 replica.log.flushed_at = now;
             }
         }
-        self.wake(now.saturating_add(self.settings.flush_scheduler_interval), BrokerTimer::Flush, out);
+        self.set_timer(now.saturating_add(self.settings.flush_scheduler_interval), BrokerTimer::Flush, out);
     }
 
     /// Queues a write if the disk is slow. Otherwise returns the write, for the caller to perform immediately.
-    pub(super) fn wait_for_disk(&mut self, now: Micros, write: Write, out: &mut Effects) -> Option<Write> {
+    pub(super) fn wait_for_disk(&mut self, now: Micros, write: DiskWrite, out: &mut Effects) -> Option<DiskWrite> {
         if self.disk.latency == 0 && self.writes.is_empty() {
             return Some(write);
         }
@@ -283,7 +283,7 @@ impl Broker {
         let free_at = self.writes.back().map_or(now, |(due, _)| *due);
         let due = free_at + self.disk.latency;
         self.writes.push_back((due, write));
-        self.wake(due, BrokerTimer::Write, out);
+        self.set_timer(due, BrokerTimer::Write, out);
         None
     }
 
@@ -291,8 +291,8 @@ impl Broker {
         while self.writes.front().is_some_and(|(due, _)| *due <= now) {
             let Some((_, write)) = self.writes.pop_front() else { return };
             match write {
-                Write::Request(incoming) => self.serve(now, incoming, out),
-                Write::Reply(reply) => self.on_fetched(now, &reply, out),
+                DiskWrite::Request(incoming) => self.serve(now, incoming, out),
+                DiskWrite::Reply(reply) => self.on_fetched(now, &reply, out),
             }
         }
     }

@@ -8,7 +8,7 @@ use crate::fetch_session::{CachedPartition, FetchSession};
 use crate::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
 use crate::record::TopicPartition;
 use crate::sim::network::Ticket;
-use crate::sim::{Few, Micros};
+use crate::sim::{Micros, ShortVec};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -35,19 +35,19 @@ impl Broker {
         let mut session = self.take_session(ticket);
         if let Err(error) = session.update(fetch) {
             self.fetch_sessions.remove(&ticket.connection);
-            return out.answer(ticket, Response::Error(error));
+            return out.respond(ticket, Response::Error(error));
         }
         let answer = match fetch.replica {
             Some(follower) => self.read_for_follower(now, fetch, follower, &session, out),
             None => self.read(fetch, &session),
         };
-        if fetch.max_wait <= 0 || session.partitions().is_empty() || is_enough(fetch, &answer) {
-            session.note_answer(&answer);
-            out.answer(ticket, Response::Fetch(answer));
+        if fetch.max_wait <= 0 || session.partitions().is_empty() || can_complete(fetch, &answer) {
+            session.record_response(&answer);
+            out.respond(ticket, Response::Fetch(answer));
         } else {
             let deadline = now + fetch.max_wait;
             self.fetches.insert(ticket, DelayedFetch { request, deadline });
-            self.wake_by(deadline, out);
+            self.set_request_timer(deadline, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
     }
@@ -68,16 +68,16 @@ impl Broker {
         out: &mut Effects,
     ) -> Vec<FetchedPartition> {
         let stale = self.image.brokers.get(&follower.id).is_some_and(|b| follower.epoch != -1 && b.epoch > follower.epoch);
-        let (mut answer, mut moved) = (Vec::new(), Few::new());
+        let (mut answer, mut moved) = (Vec::new(), ShortVec::new());
         self.visit_replicas(session, |broker, cached, replica| {
-            let news = broker.news(fetch, cached, replica.as_deref());
-            let p = &cached.asked;
+            let news = broker.read_if_changed(fetch, cached, replica.as_deref());
+            let p = &cached.requested;
             let replica = replica.filter(|_| news.as_ref().is_none_or(|news| news.error.is_none() && news.diverging.is_none()));
             if let Some(replica) = replica {
                 let end = replica.log.end_offset();
-                if stale || !replica.note_fetch(now, follower, p.fetch_offset, p.log_start_offset, end) {
+                if stale || !replica.update_follower_state(now, follower, p.fetch_offset, p.log_start_offset, end) {
                     let error = if stale { ErrorCode::NotLeaderOrFollower } else { ErrorCode::UnknownLeaderEpoch };
-                    answer.push(failed(&p.partition, error));
+                    answer.push(partition_error(&p.partition, error));
                     return;
                 }
                 let in_sync = replica.leader().is_some_and(|l| l.isr.contains(&follower.id));
@@ -112,7 +112,7 @@ impl Broker {
         let mut next = rest.next();
         for cached in session.partitions() {
             let found = loop {
-                match next.as_ref().map(|(partition, _)| (*partition).cmp(&cached.asked.partition)) {
+                match next.as_ref().map(|(partition, _)| (*partition).cmp(&cached.requested.partition)) {
                     Some(Ordering::Less) => next = rest.next(),
                     Some(Ordering::Equal) => break std::mem::replace(&mut next, rest.next()),
                     Some(Ordering::Greater) | None => break None,
@@ -127,28 +127,30 @@ impl Broker {
     fn read(&mut self, fetch: &FetchRequest, session: &FetchSession) -> Vec<FetchedPartition> {
         let mut answer = Vec::new();
         if fetch.replica.is_some() {
-            self.visit_replicas(session, |broker, cached, replica| answer.extend(broker.news(fetch, cached, replica.as_deref())));
+            self.visit_replicas(session, |broker, cached, replica| {
+                answer.extend(broker.read_if_changed(fetch, cached, replica.as_deref()))
+            });
         } else {
-            let news = |cached: &CachedPartition| self.news(fetch, cached, self.replicas.get(&cached.asked.partition));
+            let news = |cached: &CachedPartition| self.read_if_changed(fetch, cached, self.replicas.get(&cached.requested.partition));
             // Without a session the client rotates its partitions, so that each comes first at times.
             match fetch.session_epoch {
                 0 => answer.extend(fetch.partitions.iter().filter_map(|asked| news(session.partition(&asked.partition)?))),
                 _ => answer.extend(session.partitions().iter().filter_map(news)),
             }
-            limit(&mut answer, fetch.max_bytes);
+            truncate_response(&mut answer, fetch.max_bytes);
         }
         answer
     }
 
     /// Reads one partition of a session, or returns `None` if the response can omit it (`CachedPartition.maybeUpdateResponseData`).
     #[inline(always)] // most partitions are unchanged, and the call would cost as much as that check
-    fn news(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
-        let p = &cached.asked;
-        let Some(replica) = replica else { return Some(failed(&p.partition, self.missing_error(&p.partition))) };
+    fn read_if_changed(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
+        let p = &cached.requested;
+        let Some(replica) = replica else { return Some(partition_error(&p.partition, self.missing_replica_error(&p.partition))) };
         let rack = fetch.rack.as_ref().filter(|_| self.settings.selects_replicas_by_rack);
         let preferred_read_replica = rack.and_then(|rack| self.preferred_read_replica(replica, p.fetch_offset, rack));
-        let is_known = cached.knows(replica.high_watermark, replica.log.start_offset());
-        if is_known && preferred_read_replica.is_none() && !has_news(replica, fetch, p) {
+        let is_known = cached.has_sent_offsets(replica.high_watermark, replica.log.start_offset());
+        if is_known && preferred_read_replica.is_none() && !may_have_data(replica, fetch, p) {
             return None;
         }
         let mut read = read(replica, fetch, p);
@@ -175,9 +177,9 @@ impl Broker {
         let Some(replica) = self.replicas.get(partition) else { return };
         let with_news = self.fetches.iter().filter(|(ticket, delayed)| {
             let cached = self.fetch_sessions.get(&ticket.connection).and_then(|session| session.partition(partition));
-            cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| has_news(replica, fetch, &cached.asked))
+            cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| may_have_data(replica, fetch, &cached.requested))
         });
-        for ticket in with_news.map(|(ticket, _)| *ticket).collect::<Few<_>>() {
+        for ticket in with_news.map(|(ticket, _)| *ticket).collect::<ShortVec<_>>() {
             self.try_fetch(ticket, false, out);
         }
     }
@@ -189,17 +191,17 @@ impl Broker {
         let Request::Fetch(fetch) = &*request else { return };
         let mut session = self.take_session(ticket);
         let answer = self.read(fetch, &session);
-        if is_up || is_enough(fetch, &answer) {
+        if is_up || can_complete(fetch, &answer) {
             self.fetches.remove(&ticket);
-            session.note_answer(&answer);
-            out.answer(ticket, Response::Fetch(answer));
+            session.record_response(&answer);
+            out.respond(ticket, Response::Fetch(answer));
         }
         self.fetch_sessions.insert(ticket.connection, session);
     }
 }
 
 /// Truncates a response to `max_bytes`. The first batch is always kept (`ReplicaManager.readFromLog`).
-fn limit(answer: &mut [FetchedPartition], max_bytes: i32) {
+fn truncate_response(answer: &mut [FetchedPartition], max_bytes: i32) {
     let mut bytes = 0;
     for batches in answer.iter_mut().map(|p| &mut p.batches) {
         let fitting = batches.iter().take_while(|batch| {
@@ -213,18 +215,18 @@ fn limit(answer: &mut [FetchedPartition], max_bytes: i32) {
 }
 
 /// Whether reading a partition could return anything. Cheaper than reading it.
-fn has_news(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> bool {
+fn may_have_data(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> bool {
     let log = &replica.log;
     let as_usual = p.topic_id == replica.topic_id
         && (p.current_leader_epoch == -1 || p.current_leader_epoch == replica.leader_epoch)
         && (replica.leader().is_some() || fetch.replica.is_none())
         && (p.last_fetched_epoch < 0 || log.epochs.latest_epoch() == Some(p.last_fetched_epoch))
         && (log.start_offset()..=log.end_offset()).contains(&p.fetch_offset);
-    !as_usual || p.fetch_offset < bound(replica, fetch)
+    !as_usual || p.fetch_offset < max_fetch_offset(replica, fetch)
 }
 
 /// The offset up to which a fetch may read.
-fn bound(replica: &Replica, fetch: &FetchRequest) -> i64 {
+fn max_fetch_offset(replica: &Replica, fetch: &FetchRequest) -> i64 {
     match fetch.isolation {
         Isolation::LogEnd => replica.log.end_offset(),
         Isolation::HighWatermark => replica.high_watermark,
@@ -235,17 +237,17 @@ fn bound(replica: &Replica, fetch: &FetchRequest) -> i64 {
 /// Reads one partition, without side effects.
 fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedPartition {
     if p.topic_id != replica.topic_id {
-        return failed(&p.partition, ErrorCode::UnknownTopicId);
+        return partition_error(&p.partition, ErrorCode::UnknownTopicId);
     }
     if p.current_leader_epoch >= 0 && p.current_leader_epoch < replica.leader_epoch {
-        return failed(&p.partition, ErrorCode::FencedLeaderEpoch);
+        return partition_error(&p.partition, ErrorCode::FencedLeaderEpoch);
     }
     if p.current_leader_epoch > replica.leader_epoch {
-        return failed(&p.partition, ErrorCode::UnknownLeaderEpoch);
+        return partition_error(&p.partition, ErrorCode::UnknownLeaderEpoch);
     }
     // Consumers may read from followers (KIP-392).
     if replica.leader().is_none() && fetch.replica.is_some() {
-        return failed(&p.partition, ErrorCode::NotLeaderOrFollower);
+        return partition_error(&p.partition, ErrorCode::NotLeaderOrFollower);
     }
     let log = &replica.log;
     let mut answer = FetchedPartition {
@@ -262,7 +264,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     if p.last_fetched_epoch >= 0 {
         let (epoch, end) = log.epochs.end_offset_for(p.last_fetched_epoch, log.end_offset());
         if epoch < 0 || p.fetch_offset < log.start_offset() {
-            return failed(&p.partition, ErrorCode::OffsetOutOfRange);
+            return partition_error(&p.partition, ErrorCode::OffsetOutOfRange);
         }
         if epoch < p.last_fetched_epoch || end < p.fetch_offset {
             answer.diverging = Some((epoch, end));
@@ -270,9 +272,9 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
         }
     }
     if p.fetch_offset < log.start_offset() || p.fetch_offset > log.end_offset() {
-        return failed(&p.partition, ErrorCode::OffsetOutOfRange);
+        return partition_error(&p.partition, ErrorCode::OffsetOutOfRange);
     }
-    let bound = bound(replica, fetch);
+    let bound = max_fetch_offset(replica, fetch);
     if p.fetch_offset < bound {
         answer.batches = log.read(p.fetch_offset, bound, fetch.partition_max_bytes);
         if fetch.isolation == Isolation::LastStable
@@ -284,7 +286,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     answer
 }
 
-pub(super) fn failed(partition: &TopicPartition, error: ErrorCode) -> FetchedPartition {
+pub(super) fn partition_error(partition: &TopicPartition, error: ErrorCode) -> FetchedPartition {
     FetchedPartition {
         partition: partition.clone(),
         error,
@@ -299,7 +301,7 @@ pub(super) fn failed(partition: &TopicPartition, error: ErrorCode) -> FetchedPar
 }
 
 /// Whether a fetch can complete now: it has enough bytes, an error, a diverging epoch or a preferred read replica.
-fn is_enough(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
+fn can_complete(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
     let mut bytes = 0;
     for p in answer {
         if !p.error.is_none() || p.diverging.is_some() || p.preferred_read_replica.is_some() {

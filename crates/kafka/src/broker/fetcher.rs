@@ -2,7 +2,7 @@
 //! (`AbstractFetcherThread`).
 
 use super::Broker;
-use super::replica::{Replica, Role};
+use super::replica::{Replica, ReplicaRole};
 use super::truncation::{truncate, truncation_offset};
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
@@ -13,7 +13,7 @@ use crate::protocol::{
     BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
 };
 use crate::record::{TopicPartition, is_internal};
-use crate::sim::{Few, Micros, NodeId};
+use crate::sim::{Micros, NodeId, ShortVec};
 use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ impl Broker {
     /// (`AbstractFetcherThread.markPartitionFailed`). Returns false if this broker doesn't follow the partition.
     pub fn fail_partition(&mut self, partition: &TopicPartition) -> bool {
         match self.replicas.get_mut(partition) {
-            Some(r) if matches!(r.role, Role::Follower { .. }) => {
+            Some(r) if matches!(r.role, ReplicaRole::Follower { .. }) => {
                 r.fetch_failed = true;
                 true
             }
@@ -39,8 +39,8 @@ impl Broker {
     }
 
     /// Like `fail_partition`, for a partition that this broker doesn't follow yet. Takes effect when the broker becomes a follower.
-    pub fn give_up(&mut self, partition: TopicPartition) {
-        self.given_up.insert(partition);
+    pub fn fail_partition_later(&mut self, partition: TopicPartition) {
+        self.partitions_to_fail.insert(partition);
     }
 
     /// Runs the fetchers for all leaders that this broker follows.
@@ -49,7 +49,7 @@ impl Broker {
             .replicas
             .values()
             .filter_map(|r| match r.role {
-                Role::Follower { leader } if leader >= 0 => Some(leader),
+                ReplicaRole::Follower { leader } if leader >= 0 => Some(leader),
                 _ => None,
             })
             .collect();
@@ -62,23 +62,23 @@ impl Broker {
         if !self.image.brokers.contains_key(&leader) || self.fetchers.get(&leader).is_some_and(|f| f.in_flight.is_some()) {
             return;
         }
-        let follows = |r: &&Replica| matches!(r.role, Role::Follower { leader: l } if l == leader) && !r.fetch_failed;
-        if let Some(call) = self.ask_epoch_ends(now, leader, out) {
+        let follows = |r: &&Replica| matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader) && !r.fetch_failed;
+        if let Some(call) = self.request_epoch_end_offsets(now, leader, out) {
             self.fetchers.entry(leader).or_default().in_flight = Some(call);
             return;
         }
         let followed = || self.replicas.values().filter(follows);
-        let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.asks_epoch_end;
+        let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.needs_epoch_end_offset;
         if !followed().any(|r| is_ready(&r)) {
             if followed().next().is_none() {
                 // Remove the idle fetcher; a later one begins a new fetch session (`AbstractFetcherManager.shutdownIdleFetcherThreads`).
                 self.fetchers.remove(&leader);
             } else if let Some(next) = followed().map(|r| r.fetch_not_before).filter(|at| *at > now).min() {
-                self.wake(next, BrokerTimer::Fetcher(leader), out);
+                self.set_timer(next, BrokerTimer::Fetcher(leader), out);
             }
             return;
         }
-        let fences = self.settings.truncation.fences();
+        let fences = self.settings.truncation.fences_stale_fetches();
         let wanted = followed().filter(is_ready).map(|r| FetchPartition {
             partition: r.partition.clone(),
             topic_id: r.topic_id,
@@ -110,14 +110,14 @@ impl Broker {
         let Some(fetcher) = self.fetchers.get_mut(&leader).filter(|fetcher| fetcher.in_flight == Some(reply.call)) else { return };
         fetcher.in_flight = None;
         if !matches!(&*reply.request, Request::Fetch(_)) {
-            self.on_epoch_ends(now, reply, out);
+            self.on_epoch_end_offsets(now, reply, out);
             self.run_fetcher(now, leader, out);
             return;
         }
         let mut session = std::mem::take(&mut fetcher.session);
         match &reply.result {
             Ok(Response::Fetch(answer)) => {
-                let mut with_news = Few::new();
+                let mut with_news = ShortVec::new();
                 let mut replicas = std::mem::take(&mut self.replicas);
                 for fetched in answer {
                     let Some(asked) = session.partition(&fetched.partition) else { continue };
@@ -134,12 +134,12 @@ impl Broker {
                     with_news.into_iter().for_each(|partition| self.complete_fetches(partition, out));
                 }
             }
-            Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.end(),
+            Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.reset(),
             _ => {
                 for asked in session.partitions() {
                     self.back_off(now, leader, &asked.partition);
                 }
-                session.end();
+                session.reset();
             }
         }
         self.fetchers.entry(leader).or_default().session = session;
@@ -149,7 +149,7 @@ impl Broker {
     fn back_off(&mut self, now: Micros, leader: i32, partition: &TopicPartition) {
         let until = now + self.settings.replica_fetch_backoff;
         if let Some(r) = self.replicas.get_mut(partition)
-            && matches!(r.role, Role::Follower { leader: l } if l == leader)
+            && matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader)
         {
             r.fetch_not_before = until;
         }
@@ -166,9 +166,9 @@ impl Broker {
     ) {
         let internal = || is_internal(&asked.partition.topic);
         let flush = if fetched.batches.is_empty() { FlushPolicy::NEVER } else { self.log_config(&asked.partition.topic).flush };
-        let still = matches!(r.role, Role::Follower { leader: l } if l == leader)
+        let still = matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader)
             && (asked.current_leader_epoch < 0 || r.leader_epoch == asked.current_leader_epoch)
-            && !r.asks_epoch_end
+            && !r.needs_epoch_end_offset
             && r.log.end_offset() == asked.fetch_offset
             && r.topic_id == asked.topic_id;
         if !still {
@@ -224,7 +224,7 @@ impl Broker {
         }
         let from = r.high_watermark;
         r.high_watermark = fetched.high_watermark.clamp(r.log.start_offset(), end);
-        r.log.producers.note_high_watermark(r.high_watermark);
+        r.log.producers.on_high_watermark_updated(r.high_watermark);
         if from != r.high_watermark && !internal() {
             out.fact(Fact::HighWatermarkLearned { partition: asked.partition.clone(), from, to: r.high_watermark });
         }
@@ -246,7 +246,7 @@ impl Broker {
             return;
         };
         let Some(r) = self.replicas.get_mut(partition) else { return };
-        if !matches!(r.role, Role::Follower { leader: l } if l == leader) {
+        if !matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader) {
             return;
         }
         r.fetch_not_before = now;

@@ -19,7 +19,7 @@ impl Broker {
             return;
         }
         let from = std::mem::replace(&mut replica.high_watermark, to);
-        replica.log.producers.note_high_watermark(to);
+        replica.log.producers.on_high_watermark_updated(to);
         if !is_internal(&partition.topic) {
             out.fact(Fact::HighWatermarkAdvanced { partition: partition.clone(), from, to });
         }

@@ -1,7 +1,7 @@
 //! Proposes ISR changes to the controller and handles its responses (`AlterPartitionManager`).
 
 use super::Broker;
-use super::lifecycle::LOOK_FOR_CONTROLLER;
+use super::lifecycle::CONTROLLER_LOOKUP_BACKOFF;
 use super::replica::PendingIsr;
 use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
@@ -12,7 +12,7 @@ use crate::sim::{MILLISECOND, Micros};
 use crate::timer::BrokerTimer;
 
 /// The delay before a failed AlterPartition request is retried.
-const RETRY_PAUSE: Micros = 50 * MILLISECOND;
+const RETRY_BACKOFF: Micros = 50 * MILLISECOND;
 
 impl Broker {
     pub(super) fn expand_isr(&mut self, partition: &TopicPartition, follower: i32, out: &mut Effects) {
@@ -21,7 +21,7 @@ impl Broker {
         let Some(r) = self.replicas.get_mut(partition) else { return };
         if let Some(pending) = r.maybe_expand_isr(me, follower, &*image) {
             let from = r.leader().map(|l| l.isr.clone()).unwrap_or_default();
-            self.wants_alter = true;
+            self.has_unsent_isr_change = true;
             report_proposal(partition, from, &pending, out);
         }
     }
@@ -31,24 +31,24 @@ impl Broker {
         for (partition, r) in &mut self.replicas {
             if let Some(pending) = r.maybe_shrink_isr(now, me, lag_max) {
                 let from = r.leader().map(|l| l.isr.clone()).unwrap_or_default();
-                self.wants_alter = true;
+                self.has_unsent_isr_change = true;
                 report_proposal(partition, from, &pending, out);
             }
         }
         self.send_alter_partition(now, out);
-        self.wake(now + lag_max / 2, BrokerTimer::IsrCheck, out);
+        self.set_timer(now + lag_max / 2, BrokerTimer::IsrCheck, out);
     }
 
     /// Sends all unsent ISR proposals. Only one request is in flight at a time.
     pub(super) fn send_alter_partition(&mut self, now: Micros, out: &mut Effects) {
-        if !self.wants_alter || self.alter_in_flight || self.alter_waits || self.epoch < 0 {
+        if !self.has_unsent_isr_change || self.alter_in_flight || self.alter_timer_set || self.epoch < 0 {
             return;
         }
         let Some(controller) = self.controller() else {
-            self.alter_later(now, LOOK_FOR_CONTROLLER, out);
+            self.schedule_alter_partition(now, CONTROLLER_LOOKUP_BACKOFF, out);
             return;
         };
-        self.wants_alter = false;
+        self.has_unsent_isr_change = false;
         let mut changes = Vec::new();
         for (partition, r) in &mut self.replicas {
             let (topic_id, leader_epoch, partition_epoch) = (r.topic_id, r.leader_epoch, r.partition_epoch);
@@ -68,43 +68,43 @@ impl Broker {
         out.call(controller, Channel::Control, request, self.settings.controller_socket_timeout);
     }
 
-    pub(super) fn on_altered(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_alter_partition_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         self.alter_in_flight = false;
         let Request::AlterPartition { changes, .. } = &*reply.request else { return };
         if let Ok(Response::AlterPartition { partitions }) = &reply.result {
             for altered in partitions {
-                self.apply_altered(now, changes, altered, out);
+                self.apply_alter_partition_result(now, changes, altered, out);
             }
             self.send_alter_partition(now, out);
             return;
         }
         for change in changes {
-            if let Some(pending) = self.pending(change) {
+            if let Some(pending) = self.pending_isr(change) {
                 pending.in_flight = false;
             }
         }
-        self.wants_alter = true;
-        self.alter_later(now, RETRY_PAUSE, out);
+        self.has_unsent_isr_change = true;
+        self.schedule_alter_partition(now, RETRY_BACKOFF, out);
     }
 
-    fn alter_later(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
-        self.alter_waits = true;
-        self.wake(now + pause, BrokerTimer::AlterPartition, out);
+    fn schedule_alter_partition(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
+        self.alter_timer_set = true;
+        self.set_timer(now + pause, BrokerTimer::AlterPartition, out);
     }
 
     pub(super) fn on_alter_timer(&mut self, now: Micros, out: &mut Effects) {
-        self.alter_waits = false;
+        self.alter_timer_set = false;
         self.send_alter_partition(now, out);
     }
 
     /// The proposal that a request carried, if it is still current.
-    fn pending(&mut self, change: &AlterPartitionItem) -> Option<&mut PendingIsr> {
+    fn pending_isr(&mut self, change: &AlterPartitionItem) -> Option<&mut PendingIsr> {
         let r = self.replicas.get_mut(&change.partition)?;
         let same = r.leader_epoch == change.leader_epoch && r.partition_epoch == change.partition_epoch;
         r.leader_mut().and_then(|l| l.pending.as_mut()).filter(|p| same && p.in_flight)
     }
 
-    fn apply_altered(&mut self, now: Micros, changes: &[AlterPartitionItem], altered: &AlteredPartition, out: &mut Effects) {
+    fn apply_alter_partition_result(&mut self, now: Micros, changes: &[AlterPartitionItem], altered: &AlteredPartition, out: &mut Effects) {
         let Some(change) = changes.iter().find(|c| c.partition == altered.partition) else { return };
         let Some(r) = self.replicas.get_mut(&altered.partition) else { return };
         if r.leader_epoch != change.leader_epoch {
@@ -138,8 +138,8 @@ impl Broker {
                 if let Some(pending) = &mut leader.pending {
                     pending.in_flight = false;
                 }
-                self.wants_alter = true;
-                self.alter_later(now, RETRY_PAUSE, out);
+                self.has_unsent_isr_change = true;
+                self.schedule_alter_partition(now, RETRY_BACKOFF, out);
             }
         }
     }

@@ -4,26 +4,26 @@ use super::{Broker, BrokerState};
 use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
-use crate::protocol::{Broken, BrokerRegistrationRequest, Request, Response};
+use crate::protocol::{BrokerRegistrationRequest, CallError, Request, Response};
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::timer::BrokerTimer;
 
 /// Flush intervals from this value up mean "never", which is the default of `log.flush.scheduler.interval.ms`.
-const FOREVER: Micros = i64::MAX / 8;
+const NEVER_FLUSH_INTERVAL: Micros = i64::MAX / 8;
 // Heartbeat intervals while the broker catches up, and while it waits for permission to shut down.
-const STARTING_PAUSE: Micros = 10 * MILLISECOND;
-const STOPPING_PAUSE: Micros = 50 * MILLISECOND;
+const STARTUP_HEARTBEAT_INTERVAL: Micros = 10 * MILLISECOND;
+const SHUTDOWN_HEARTBEAT_INTERVAL: Micros = 50 * MILLISECOND;
 /// The delay before a broker looks for the active controller again (`NodeToControllerChannelManager`).
-pub(super) const LOOK_FOR_CONTROLLER: Micros = 100 * MILLISECOND;
+pub(super) const CONTROLLER_LOOKUP_BACKOFF: Micros = 100 * MILLISECOND;
 /// How long a broker waits for the controller's permission to shut down (`BrokerServer.shutdown`).
-const SHUTDOWN_LIMIT: Micros = 300 * SECOND;
+const SHUTDOWN_TIMEOUT: Micros = 300 * SECOND;
 
 impl Broker {
     /// Starts the process from the state on disk.
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
         self.state = BrokerState::Starting;
         self.incarnation += 1;
-        self.lifecycle += 1;
+        self.lifecycle_timer_id += 1;
         out.fact(Fact::Started);
         self.mount();
         if self.zk.is_some() {
@@ -33,16 +33,16 @@ impl Broker {
         } else {
             self.register(now, out);
             self.fetch_metadata(out);
-            self.wake(now + self.settings.initial_registration_timeout, BrokerTimer::RegistrationDeadline, out);
+            self.set_timer(now + self.settings.initial_registration_timeout, BrokerTimer::RegistrationDeadline, out);
         }
-        self.wake(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
-        self.wake(now + self.settings.replica_lag_time_max / 2, BrokerTimer::IsrCheck, out);
-        if self.settings.flush_scheduler_interval < FOREVER {
-            self.wake(now + self.settings.initial_task_delay, BrokerTimer::Flush, out);
+        self.set_timer(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
+        self.set_timer(now + self.settings.replica_lag_time_max / 2, BrokerTimer::IsrCheck, out);
+        if self.settings.flush_scheduler_interval < NEVER_FLUSH_INTERVAL {
+            self.set_timer(now + self.settings.initial_task_delay, BrokerTimer::Flush, out);
         }
-        self.wake(now + self.settings.initial_task_delay, BrokerTimer::Retention, out);
+        self.set_timer(now + self.settings.initial_task_delay, BrokerTimer::Retention, out);
         if let Some(backoff) = self.settings.cleaner_backoff {
-            self.wake(now + backoff, BrokerTimer::Cleaner, out);
+            self.set_timer(now + backoff, BrokerTimer::Cleaner, out);
         }
     }
 
@@ -62,8 +62,8 @@ impl Broker {
             BrokerState::Running if self.settings.controlled_shutdown_enable && self.zk.is_some() => self.begin_zk_shutdown(now, out),
             BrokerState::Running if self.settings.controlled_shutdown_enable => {
                 self.state = BrokerState::ControlledShutdown;
-                self.next_heartbeat(now, 0, out);
-                self.wake(now + SHUTDOWN_LIMIT, BrokerTimer::ShutdownDeadline, out);
+                self.schedule_heartbeat(now, 0, out);
+                self.set_timer(now + SHUTDOWN_TIMEOUT, BrokerTimer::ShutdownDeadline, out);
             }
             _ => self.shut_down(now, out),
         }
@@ -94,7 +94,7 @@ impl Broker {
 
     fn register(&mut self, now: Micros, out: &mut Effects) {
         let Some(controller) = self.controller() else {
-            self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            self.schedule_heartbeat(now, CONTROLLER_LOOKUP_BACKOFF, out);
             return;
         };
         let request = BrokerRegistrationRequest {
@@ -112,18 +112,18 @@ impl Broker {
             Ok(Response::BrokerRegistration { epoch }) => {
                 self.epoch = *epoch;
                 self.disk.clean_shutdown_epoch = None;
-                self.next_heartbeat(now, 0, out);
+                self.schedule_heartbeat(now, 0, out);
             }
-            Ok(Response::Error(ErrorCode::NotController)) | Err(Broken::Unreachable | Broken::Disconnected) => {
-                self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            Ok(Response::Error(ErrorCode::NotController)) | Err(CallError::Unreachable | CallError::Disconnected) => {
+                self.schedule_heartbeat(now, CONTROLLER_LOOKUP_BACKOFF, out);
             }
-            _ => self.next_heartbeat(now, self.settings.heartbeat_interval, out),
+            _ => self.schedule_heartbeat(now, self.settings.heartbeat_interval, out),
         }
     }
 
-    pub(super) fn next_heartbeat(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
-        self.lifecycle += 1;
-        self.wake(now + pause, BrokerTimer::Lifecycle(self.lifecycle), out);
+    pub(super) fn schedule_heartbeat(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
+        self.lifecycle_timer_id += 1;
+        self.set_timer(now + pause, BrokerTimer::Lifecycle(self.lifecycle_timer_id), out);
     }
 
     pub(super) fn on_lifecycle_timer(&mut self, now: Micros, out: &mut Effects) {
@@ -132,7 +132,7 @@ impl Broker {
             return;
         }
         let Some(controller) = self.controller() else {
-            self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            self.schedule_heartbeat(now, CONTROLLER_LOOKUP_BACKOFF, out);
             return;
         };
         let request = Request::BrokerHeartbeat {
@@ -145,12 +145,12 @@ impl Broker {
         out.call(controller, Channel::Heartbeat, request, self.settings.heartbeat_timeout);
     }
 
-    pub(super) fn on_heartbeat_answer(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_heartbeat_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         match &reply.result {
             Ok(Response::BrokerHeartbeat { is_caught_up, is_fenced, should_shut_down }) => {
                 self.fenced = *is_fenced;
                 if let Request::BrokerHeartbeat { offline_directories, .. } = &*reply.request {
-                    self.directories_reported(offline_directories);
+                    self.mark_directories_reported(offline_directories);
                 }
                 if *should_shut_down {
                     self.shut_down(now, out);
@@ -158,7 +158,7 @@ impl Broker {
                 }
                 let mut pause = self.settings.heartbeat_interval;
                 if self.state == BrokerState::ControlledShutdown {
-                    pause = STOPPING_PAUSE;
+                    pause = SHUTDOWN_HEARTBEAT_INTERVAL;
                 } else if self.state == BrokerState::Starting {
                     if !self.caught_up && *is_caught_up {
                         // The logs are loaded while the broker is still fenced. Its next heartbeat asks to be unfenced.
@@ -166,20 +166,20 @@ impl Broker {
                         self.publish_all(now, out);
                         pause = 0;
                     } else if !self.caught_up {
-                        pause = STARTING_PAUSE;
+                        pause = STARTUP_HEARTBEAT_INTERVAL;
                     } else if !*is_fenced {
                         self.state = BrokerState::Running;
                         out.fact(Fact::BrokerRunning { broker: self.id });
                     } else {
-                        pause = STARTING_PAUSE;
+                        pause = STARTUP_HEARTBEAT_INTERVAL;
                     }
                 }
-                self.next_heartbeat(now, pause, out);
+                self.schedule_heartbeat(now, pause, out);
             }
-            Ok(Response::Error(ErrorCode::NotController)) | Err(Broken::Unreachable | Broken::Disconnected) => {
-                self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            Ok(Response::Error(ErrorCode::NotController)) | Err(CallError::Unreachable | CallError::Disconnected) => {
+                self.schedule_heartbeat(now, CONTROLLER_LOOKUP_BACKOFF, out);
             }
-            _ => self.next_heartbeat(now, self.settings.heartbeat_interval, out),
+            _ => self.schedule_heartbeat(now, self.settings.heartbeat_interval, out),
         }
     }
 }

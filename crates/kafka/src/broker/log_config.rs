@@ -27,20 +27,20 @@ pub(super) struct LogConfig {
 
 /// A cache of each topic's log configuration, with the configuration image that it was computed from.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LogConfigs {
-    of: Rc<ConfigurationsImage>,
+pub(super) struct LogConfigCache {
+    source: Rc<ConfigurationsImage>,
     topics: SortedMap<Topic, LogConfig>,
 }
 
 /// The cache can be recomputed, so it does not contribute to the state hash.
-impl Hash for LogConfigs {
+impl Hash for LogConfigCache {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 impl Broker {
     pub(super) fn log_config(&mut self, topic: &Topic) -> LogConfig {
-        if !Rc::ptr_eq(&self.log_configs.of, &self.image.configs) {
-            self.log_configs = LogConfigs { of: self.image.configs.clone(), topics: SortedMap::new() };
+        if !Rc::ptr_eq(&self.log_configs.source, &self.image.configs) {
+            self.log_configs = LogConfigCache { source: self.image.configs.clone(), topics: SortedMap::new() };
         }
         if let Some(config) = self.log_configs.topics.get_by(|known| compare_topics(known, topic)) {
             return *config;

@@ -2,7 +2,7 @@
 //! `ReplicaManager.applyDelta`).
 
 use super::Broker;
-use super::replica::{Eligibility, Replica, Role};
+use super::replica::{IsrEligibility, Replica, ReplicaRole};
 use crate::effect::{Channel, Effects, Reply};
 use crate::fact::Fact;
 use crate::log::Log;
@@ -20,7 +20,7 @@ const METADATA_MAX_WAIT: Micros = 500 * MILLISECOND;
 /// The delay before a failed metadata fetch is retried.
 const METADATA_BACKOFF: Micros = 50 * MILLISECOND;
 
-impl Eligibility for MetadataImage {
+impl IsrEligibility for MetadataImage {
     fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool {
         self.brokers.get(&broker).is_some_and(|b| b.is_active() && (broker_epoch == -1 || broker_epoch == b.epoch))
     }
@@ -29,8 +29,8 @@ impl Eligibility for MetadataImage {
 impl Broker {
     /// Fetches metadata from the quorum leader, or from each controller in turn while the leader is unknown or unresponsive.
     pub(super) fn fetch_metadata(&mut self, out: &mut Effects) {
-        let any = || self.controllers.get(self.bootstrap % self.controllers.len().max(1)).copied();
-        let Some(to) = self.controller().filter(|_| !self.leader_is_silent).or_else(any) else { return };
+        let any = || self.controllers.get(self.bootstrap_index % self.controllers.len().max(1)).copied();
+        let Some(to) = self.controller().filter(|_| !self.leader_is_unresponsive).or_else(any) else { return };
         let request = FetchMetadata {
             replica: self.id,
             epoch: self.quorum.epoch,
@@ -48,10 +48,10 @@ impl Broker {
             Ok(Response::FetchMetadata(fetched)) => Some(fetched),
             _ => None,
         };
-        let news = fetched.is_some_and(|f| self.hear_of_leader(f.quorum));
+        let news = fetched.is_some_and(|f| self.update_quorum_leader(f.quorum));
         match fetched {
             Some(fetched) if fetched.error.is_none() => {
-                self.leader_is_silent = false;
+                self.leader_is_unresponsive = false;
                 if asked.offset == self.image.end_offset {
                     for batch in &fetched.batches {
                         self.apply_metadata(now, &batch.records, out);
@@ -62,22 +62,22 @@ impl Broker {
             _ if news && self.quorum.leader.is_some() => self.fetch_metadata(out),
             _ => {
                 // Try the other controllers in turn, then the leader again.
-                if let (false, Some(leader)) = (self.leader_is_silent, self.controller()) {
-                    self.leader_is_silent = true;
-                    self.bootstrap = self.controllers.iter().position(|c| *c == leader).unwrap_or(0);
+                if let (false, Some(leader)) = (self.leader_is_unresponsive, self.controller()) {
+                    self.leader_is_unresponsive = true;
+                    self.bootstrap_index = self.controllers.iter().position(|c| *c == leader).unwrap_or(0);
                 }
-                self.bootstrap += 1;
-                self.wake(now + METADATA_BACKOFF, BrokerTimer::Metadata, out);
+                self.bootstrap_index += 1;
+                self.set_timer(now + METADATA_BACKOFF, BrokerTimer::Metadata, out);
             }
         }
     }
 
     /// Updates the known quorum leader if `heard` is more recent. Returns whether it was.
-    fn hear_of_leader(&mut self, heard: QuorumLeader) -> bool {
+    fn update_quorum_leader(&mut self, heard: QuorumLeader) -> bool {
         let news = heard.epoch > self.quorum.epoch || heard.epoch == self.quorum.epoch && self.quorum.leader.is_none();
         if news {
             self.quorum = heard;
-            self.leader_is_silent = false;
+            self.leader_is_unresponsive = false;
         }
         news
     }
@@ -108,7 +108,7 @@ impl Broker {
             self.remove_topic(now, &topic, id, out);
         }
         self.publish(now, touched.into_iter().collect(), out);
-        self.retry_waiting(now, out);
+        self.retry_forwards(now, out);
     }
 
     /// Applies the metadata to all local replicas, once the broker has caught up with the metadata log.
@@ -157,13 +157,13 @@ impl Broker {
                 self.offline.remove(at);
             }
         }
-        let replica = self.host_replica(now, partition, topic_id, assigned);
+        let replica = self.get_or_create_replica(now, partition, topic_id, assigned);
         if registration.partition_epoch < replica.partition_epoch {
             return;
         }
         // In ZooKeeper mode the controller doesn't know about directories.
         if replica.log.directory != assigned && self.zk.is_none() {
-            self.note_unassigned(partition);
+            self.queue_directory_assignment(partition);
         }
         let Some(replica) = self.replicas.get_mut(partition) else { return };
         let r = registration;
@@ -178,9 +178,9 @@ impl Broker {
             self.advance_high_watermark(now, partition, out);
         } else {
             let was_leader = replica.leader().is_some();
-            let is_new_leader = !matches!(replica.role, Role::Follower { leader } if leader == r.leader);
+            let is_new_leader = !matches!(replica.role, ReplicaRole::Follower { leader } if leader == r.leader);
             let is_new_epoch = replica.become_follower(r.leader, &r.replicas, r.leader_epoch, r.partition_epoch);
-            if self.given_up.remove(partition) {
+            if self.partitions_to_fail.remove(partition) {
                 replica.fetch_failed = true;
                 out.fact(Fact::ReplicaFailed { partition: partition.clone() });
             }
@@ -195,7 +195,7 @@ impl Broker {
     }
 
     /// Returns the local replica of a partition, creating it if necessary. A new replica reuses the log on disk, if there is one.
-    pub(super) fn host_replica(
+    pub(super) fn get_or_create_replica(
         &mut self,
         now: Micros,
         partition: &TopicPartition,
@@ -221,14 +221,14 @@ impl Broker {
         for partition in partitions {
             self.remove_replica(now, &partition, out);
         }
-        self.forget_offsets(now, topic, out);
-        self.forget_shared(now, topic, out);
+        self.delete_topic_offsets(now, topic, out);
+        self.delete_topic_share_state(now, topic, out);
     }
 
     pub(super) fn remove_replica(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let was_leader = self.replicas.get(partition).is_some_and(|r| r.leader().is_some());
         if let Some(replica) = self.replicas.get_mut(partition) {
-            replica.role = Role::Follower { leader: NO_LEADER };
+            replica.role = ReplicaRole::Follower { leader: NO_LEADER };
         }
         self.leadership_lost(now, partition, was_leader, out);
         self.replicas.remove(partition);
@@ -249,7 +249,7 @@ impl Broker {
         self.complete_fetches(partition, out);
         if !was_leader {
             self.load_coordinator(now, partition, out);
-            self.share_leadership_won(now, partition, out);
+            self.share_leadership_gained(now, partition, out);
         }
     }
 

@@ -34,12 +34,12 @@ use crate::timer::{Alarm, BrokerTimer, Timer};
 use crate::transaction::coordinator::TransactionCoordinator;
 use fetch::DelayedFetch;
 use fetcher::Fetcher;
-use log_config::LogConfigs;
+use log_config::LogConfigCache;
 use produce::DelayedProduce;
 use replica::Replica;
 use serde::{Deserialize, Serialize};
 use settings::BrokerSettings;
-use share::Share;
+use share::BrokerShareState;
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 use zk::ZkClient;
@@ -81,7 +81,7 @@ pub struct Broker {
     pub groups: GroupCoordinator,
     pub transactions: TransactionCoordinator,
     /// State for share groups.
-    pub share: Box<Share>,
+    pub share: Box<BrokerShareState>,
     /// Whether the broker is fenced, according to the last heartbeat response.
     pub fenced: bool,
     /// State for ZooKeeper mode; `None` in KRaft mode.
@@ -90,13 +90,13 @@ pub struct Broker {
     pub quorum: QuorumLeader,
     /// All controllers. `bootstrap_index` selects the one to fetch metadata from while the leader is unknown or unresponsive.
     controllers: Vec<NodeId>,
-    bootstrap: usize,
-    leader_is_silent: bool,
-    lifecycle: u32,
+    bootstrap_index: usize,
+    leader_is_unresponsive: bool,
+    lifecycle_timer_id: u32,
     caught_up: bool,
     publishing: bool,
     #[serde(skip)]
-    log_configs: LogConfigs,
+    log_configs: LogConfigCache,
     fetchers: SortedMap<i32, Fetcher>,
     fetches: SortedMap<Ticket, DelayedFetch>,
     /// Keyed by connection id: after a failure, a client opens a new connection and begins a new session.
@@ -106,26 +106,26 @@ pub struct Broker {
     deletes: Vec<cleanup::DelayedDelete>,
     alter_in_flight: bool,
     /// Whether a timer will send the next AlterPartition.
-    alter_waits: bool,
+    alter_timer_set: bool,
     /// Whether an ISR change may be waiting to be sent.
-    wants_alter: bool,
+    has_unsent_isr_change: bool,
     forwarded: SortedMap<CallId, Forwarded>,
     waiting_forwards: Vec<(Forwarded, Rc<Request>)>,
-    forward_is_armed: bool,
-    coordinator_waits: VecDeque<coordinator::Wait>,
-    transactional: transactions::Waiting,
+    forward_timer_set: bool,
+    coordinator_appends: VecDeque<coordinator::UncommittedAppend>,
+    transactional: transactions::PendingTransactionWork,
     producer_ids: std::ops::Range<i64>,
-    wants_producer_id: Vec<Ticket>,
+    pending_producer_id_requests: Vec<Ticket>,
     auto_creating: BTreeSet<Topic>,
     /// Partitions whose log directory has failed (KAFKA_STORAGE_ERROR).
     offline: Vec<TopicPartition>,
     /// Partitions to mark as failed as soon as this broker becomes their follower.
-    given_up: BTreeSet<TopicPartition>,
+    partitions_to_fail: BTreeSet<TopicPartition>,
     /// Replicas whose log directory has not been reported to the controller yet.
     unassigned: Vec<TopicPartition>,
-    assigning: bool,
+    assignment_in_flight: bool,
     /// Writes queued for a slow disk, each with its completion time.
-    writes: VecDeque<(Micros, disk::Write)>,
+    writes: VecDeque<(Micros, disk::DiskWrite)>,
 }
 
 impl Broker {
@@ -154,12 +154,12 @@ impl Broker {
             zk,
             quorum: QuorumLeader { epoch: -1, leader },
             controllers,
-            bootstrap: 0,
-            leader_is_silent: false,
-            lifecycle: 0,
+            bootstrap_index: 0,
+            leader_is_unresponsive: false,
+            lifecycle_timer_id: 0,
             caught_up: false,
             publishing: false,
-            log_configs: LogConfigs::default(),
+            log_configs: LogConfigCache::default(),
             fetchers: SortedMap::new(),
             fetches: SortedMap::new(),
             fetch_sessions: SortedMap::new(),
@@ -167,20 +167,20 @@ impl Broker {
             produces: SortedMap::new(),
             deletes: Vec::new(),
             alter_in_flight: false,
-            alter_waits: false,
-            wants_alter: false,
+            alter_timer_set: false,
+            has_unsent_isr_change: false,
             forwarded: SortedMap::new(),
             waiting_forwards: Vec::new(),
-            forward_is_armed: false,
-            coordinator_waits: VecDeque::new(),
-            transactional: transactions::Waiting::default(),
+            forward_timer_set: false,
+            coordinator_appends: VecDeque::new(),
+            transactional: transactions::PendingTransactionWork::default(),
             producer_ids: 0..0,
-            wants_producer_id: Vec::new(),
+            pending_producer_id_requests: Vec::new(),
             auto_creating: BTreeSet::new(),
             offline: Vec::new(),
-            given_up: BTreeSet::new(),
+            partitions_to_fail: BTreeSet::new(),
             unassigned: Vec::new(),
-            assigning: false,
+            assignment_in_flight: false,
             writes: VecDeque::new(),
         }
     }
@@ -189,7 +189,7 @@ impl Broker {
     pub fn reconfigure(&mut self, settings: BrokerSettings) {
         self.zk = settings.zk.clone().map(|zk| Box::new(ZkClient::new(zk)));
         self.settings = settings;
-        self.log_configs = LogConfigs::default();
+        self.log_configs = LogConfigCache::default();
     }
 
     /// The broker's id and current broker epoch.
@@ -225,7 +225,7 @@ impl Broker {
         }
         match timer {
             BrokerTimer::Lifecycle(number) => {
-                if number == self.lifecycle {
+                if number == self.lifecycle_timer_id {
                     self.on_lifecycle_timer(now, out);
                 }
             }
@@ -234,7 +234,7 @@ impl Broker {
             BrokerTimer::Metadata => self.fetch_metadata(out),
             BrokerTimer::Fetcher(leader) => self.run_fetcher(now, leader, out),
             BrokerTimer::RequestsDue => {
-                self.requests_due.fired(now);
+                self.requests_due.on_fired(now);
                 let mut due: Vec<_> = self.deadlines().filter(|(at, _)| *at <= now).collect();
                 due.sort();
                 for (_, ticket) in due {
@@ -242,13 +242,13 @@ impl Broker {
                     self.try_fetch(ticket, true, out);
                 }
                 if let Some((next, _)) = self.deadlines().min() {
-                    self.wake_by(next, out);
+                    self.set_request_timer(next, out);
                 }
             }
             BrokerTimer::IsrCheck => self.check_isrs(now, out),
             BrokerTimer::HighWatermarkCheckpoint => {
                 self.checkpoint_high_watermarks();
-                self.wake(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
+                self.set_timer(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
             }
             BrokerTimer::AlterPartition => self.on_alter_timer(now, out),
             BrokerTimer::Write => self.finish_writes(now, out),
@@ -258,8 +258,8 @@ impl Broker {
             BrokerTimer::DirectoryFailure => self.on_directory_deadline(now, out),
             BrokerTimer::AssignDirectories => self.assign_directories(out),
             BrokerTimer::Forward => {
-                self.forward_is_armed = false;
-                self.retry_waiting(now, out);
+                self.forward_timer_set = false;
+                self.retry_forwards(now, out);
             }
             BrokerTimer::Group(timer) => self.on_group_timer(now, timer, out),
             BrokerTimer::Transaction(timer) => self.on_transaction_timer(now, timer, out),
@@ -269,13 +269,13 @@ impl Broker {
     }
 
     /// Ends the fetch and share sessions of a connection after the client closed it or died.
-    pub fn on_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
+    pub fn on_connection_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         self.fetch_sessions.remove(&connection);
         self.end_share_sessions(now, connection, out);
     }
 
-    fn wake(&self, at: Micros, timer: BrokerTimer, out: &mut Effects) {
-        out.wake(at, Timer::Broker(timer));
+    fn set_timer(&self, at: Micros, timer: BrokerTimer, out: &mut Effects) {
+        out.set_timer(at, Timer::Broker(timer));
     }
 
     /// The deadlines of all delayed fetch and produce requests.
@@ -285,9 +285,9 @@ impl Broker {
     }
 
     /// Ensures that the request timer fires by `deadline`. Most requests complete before their deadline, so they all share one timer.
-    fn wake_by(&mut self, deadline: Micros, out: &mut Effects) {
+    fn set_request_timer(&mut self, deadline: Micros, out: &mut Effects) {
         if self.requests_due.set(deadline) {
-            self.wake(deadline, BrokerTimer::RequestsDue, out);
+            self.set_timer(deadline, BrokerTimer::RequestsDue, out);
         }
     }
 

@@ -7,31 +7,31 @@ use crate::fact::Fact;
 use crate::log::producer_state::AppendCheck;
 use crate::protocol::transaction::TransactionResponse;
 use crate::protocol::{LeaderIdAndEpoch, ProducedPartition, Request, Response};
-use crate::record::{BatchKind, RecordBatch, Records, Topic, TopicId, TopicPartition, is_internal};
+use crate::record::{BatchKind, BatchRecords, RecordBatch, Topic, TopicId, TopicPartition, is_internal};
 use crate::sim::network::Ticket;
-use crate::sim::{Few, Micros, NodeId};
+use crate::sim::{Micros, NodeId, ShortVec};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The status of one partition in a produce request.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Status {
+pub(super) struct ProducePartitionStatus {
     partition: TopicPartition,
     error: ErrorCode,
     base_offset: i64,
     /// The offset that the high watermark must reach, or `None` if the partition no longer waits.
-    required: Option<i64>,
+    required_offset: Option<i64>,
 }
 
-impl Status {
+impl ProducePartitionStatus {
     /// Creates the status from an append's result. Only a successful append with acks=all (`all`) waits for the high watermark.
-    pub(super) fn new(partition: &TopicPartition, done: Result<Appended, ErrorCode>, all: bool) -> Status {
+    pub(super) fn new(partition: &TopicPartition, done: Result<AppendedOffsets, ErrorCode>, all: bool) -> ProducePartitionStatus {
         let partition = partition.clone();
         match done {
-            Ok(Appended { base_offset, last_offset }) => {
-                Status { partition, error: ErrorCode::None, base_offset, required: all.then_some(last_offset + 1) }
+            Ok(AppendedOffsets { base_offset, last_offset }) => {
+                ProducePartitionStatus { partition, error: ErrorCode::None, base_offset, required_offset: all.then_some(last_offset + 1) }
             }
-            Err(error) => Status { partition, error, base_offset: -1, required: None },
+            Err(error) => ProducePartitionStatus { partition, error, base_offset: -1, required_offset: None },
         }
     }
 }
@@ -39,14 +39,14 @@ impl Status {
 /// A Produce request with acks=all, or a WriteTxnMarkers request, that waits for the high watermark.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct DelayedProduce {
-    pub(super) statuses: Vec<Status>,
+    pub(super) statuses: Vec<ProducePartitionStatus>,
     pub(super) deadline: Micros,
     /// Whether the request is WriteTxnMarkers.
     pub(super) markers: bool,
 }
 
 /// The offsets of an appended batch, or of the original batch if this one was a duplicate.
-pub(super) struct Appended {
+pub(super) struct AppendedOffsets {
     pub(super) base_offset: i64,
     pub(super) last_offset: i64,
 }
@@ -71,10 +71,10 @@ impl Broker {
             if let Err(error) = done {
                 out.fact(Fact::ProduceRefused { partition: partition.clone(), error });
             }
-            statuses.push(Status::new(partition, done, acks == -1));
+            statuses.push(ProducePartitionStatus::new(partition, done, acks == -1));
         }
         if acks == 0 {
-            out.hang_up(ticket, statuses.iter().any(|s| s.error != ErrorCode::None));
+            out.end_without_response(ticket, statuses.iter().any(|s| s.error != ErrorCode::None));
         } else {
             self.await_produce(ticket, DelayedProduce { statuses, deadline: now + timeout, markers: false }, out);
         }
@@ -91,7 +91,7 @@ impl Broker {
 
     /// Responds once all appends are committed or the deadline has passed.
     pub(super) fn await_produce(&mut self, ticket: Ticket, delayed: DelayedProduce, out: &mut Effects) {
-        for status in delayed.statuses.iter().filter(|s| s.required.is_some()) {
+        for status in delayed.statuses.iter().filter(|s| s.required_offset.is_some()) {
             if let Some(replica) = self.replicas.get_mut(&status.partition) {
                 let waiting = &mut replica.waiting_produces;
                 waiting.insert(waiting.partition_point(|earlier| *earlier < ticket), ticket);
@@ -99,7 +99,7 @@ impl Broker {
         }
         let deadline = delayed.deadline;
         if !self.try_produce(ticket, delayed, out) {
-            self.wake_by(deadline, out);
+            self.set_request_timer(deadline, out);
         }
     }
 
@@ -112,9 +112,9 @@ impl Broker {
         all: bool,
         client: Option<NodeId>,
         out: &mut Effects,
-    ) -> Result<Appended, ErrorCode> {
+    ) -> Result<AppendedOffsets, ErrorCode> {
         let config = self.log_config(&partition.topic);
-        let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_error(partition)) };
+        let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_replica_error(partition)) };
         let min = replica.effective_min_isr(config.min_insync_replicas);
         let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if all && leader.isr.len() < min {
@@ -131,7 +131,7 @@ impl Broker {
             AppendCheck::Append => {}
             AppendCheck::Duplicate { base_offset, last_offset } => {
                 out.fact(Fact::DuplicateFound { partition: partition.clone(), base_offset });
-                return Ok(Appended { base_offset, last_offset });
+                return Ok(AppendedOffsets { base_offset, last_offset });
             }
             AppendCheck::Refused(error) => return Err(error),
         }
@@ -141,8 +141,8 @@ impl Broker {
         let written = RecordBatch { base_offset, last_offset, leader_epoch, ..batch.clone() };
         replica.log.append_and_flush(Rc::new(written), config.flush);
         if !is_internal(&partition.topic) {
-            let ids: Few<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
-            let (records, client) = (ids[..].into(), client.filter(|_| matches!(batch.records, Records::Sent(_))));
+            let ids: ShortVec<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
+            let (records, client) = (ids[..].into(), client.filter(|_| matches!(batch.records, BatchRecords::Raw(_))));
             let partition = partition.clone();
             out.fact(match batch.kind {
                 BatchKind::Commit | BatchKind::Abort => {
@@ -151,11 +151,11 @@ impl Broker {
                 _ => Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client },
             });
         }
-        Ok(Appended { base_offset, last_offset })
+        Ok(AppendedOffsets { base_offset, last_offset })
     }
 
     /// The error for a partition that has no local replica: its directory failed, another broker hosts it, or it doesn't exist.
-    pub(super) fn missing_error(&self, partition: &TopicPartition) -> ErrorCode {
+    pub(super) fn missing_replica_error(&self, partition: &TopicPartition) -> ErrorCode {
         if self.offline.contains(partition) {
             return ErrorCode::KafkaStorageError;
         }
@@ -164,7 +164,7 @@ impl Broker {
 
     /// Completes the produce requests that were waiting for a partition.
     pub(super) fn check_produces(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
-        for ticket in self.replicas.get(partition).map(|replica| Few::from_slice(&replica.waiting_produces)).unwrap_or_default() {
+        for ticket in self.replicas.get(partition).map(|replica| ShortVec::from_slice(&replica.waiting_produces)).unwrap_or_default() {
             if let Some(delayed) = self.produces.remove(&ticket) {
                 self.try_produce(ticket, delayed, out);
             }
@@ -175,16 +175,16 @@ impl Broker {
     /// Responds to a produce request if all its partitions are done; otherwise keeps it delayed. Returns whether it responded.
     fn try_produce(&mut self, ticket: Ticket, mut delayed: DelayedProduce, out: &mut Effects) -> bool {
         for status in &mut delayed.statuses {
-            let Some(required) = status.required else { continue };
-            if let Some(result) = self.reached(&status.partition, required) {
-                status.required = None;
+            let Some(required) = status.required_offset else { continue };
+            if let Some(result) = self.check_committed(&status.partition, required) {
+                status.required_offset = None;
                 if let Err(error) = result {
                     status.error = error;
                     status.base_offset = -1;
                 }
             }
         }
-        let done = delayed.statuses.iter().all(|s| s.required.is_none());
+        let done = delayed.statuses.iter().all(|s| s.required_offset.is_none());
         if done {
             self.finish_produce(ticket, delayed, out);
         } else {
@@ -195,8 +195,8 @@ impl Broker {
 
     /// The result of an append that needs the high watermark to reach `required`, or `None` if it must keep waiting
     /// (`Partition.checkEnoughReplicasReachOffset`).
-    pub(super) fn reached(&mut self, partition: &TopicPartition, required: i64) -> Option<Result<(), ErrorCode>> {
-        let Some(replica) = self.replicas.get(partition) else { return Some(Err(self.missing_error(partition))) };
+    pub(super) fn check_committed(&mut self, partition: &TopicPartition, required: i64) -> Option<Result<(), ErrorCode>> {
+        let Some(replica) = self.replicas.get(partition) else { return Some(Err(self.missing_replica_error(partition))) };
         let Some(leader) = replica.leader() else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
         if replica.high_watermark < required {
             return None;
@@ -209,7 +209,7 @@ impl Broker {
 
     pub(super) fn expire_produce(&mut self, _now: Micros, ticket: Ticket, out: &mut Effects) {
         let Some(mut delayed) = self.produces.remove(&ticket) else { return };
-        for status in delayed.statuses.iter_mut().filter(|s| s.required.is_some()) {
+        for status in delayed.statuses.iter_mut().filter(|s| s.required_offset.is_some()) {
             status.error = ErrorCode::RequestTimedOut;
             status.base_offset = -1;
         }
@@ -224,7 +224,7 @@ impl Broker {
         }
         if delayed.markers {
             let written = delayed.statuses.into_iter().map(|status| (status.partition, status.error)).collect();
-            return out.answer(ticket, Response::Transaction(TransactionResponse::WriteMarkers(written)));
+            return out.respond(ticket, Response::Transaction(TransactionResponse::WriteMarkers(written)));
         }
         let mut answer = Vec::with_capacity(delayed.statuses.len());
         for status in delayed.statuses {
@@ -241,6 +241,6 @@ impl Broker {
                 current_leader,
             });
         }
-        out.answer(ticket, Response::Produce(answer));
+        out.respond(ticket, Response::Produce(answer));
     }
 }

@@ -1,11 +1,11 @@
 //! Builds each API's error response for an injected error (`AbstractRequest.getErrorResponse`).
 
 use super::Broker;
-use super::fetch::failed;
+use super::fetch::partition_error;
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;
-use crate::fault::is_called;
-use crate::group::coordinator::refusal;
+use crate::fault::partition_matches_name;
+use crate::group::coordinator::group_error_response;
 use crate::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::protocol::{FetchRequest, ListedOffset, ProducedPartition, Request, Response, TopicMetadata};
 use crate::record::TopicId;
@@ -15,11 +15,11 @@ impl Broker {
     /// Responds to a request with `error` without processing it.
     pub fn refuse(&mut self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         let ticket = incoming.ticket;
-        out.answer(
+        out.respond(
             ticket,
             match &*incoming.request {
                 // With acks=0 there is no response, so closing the connection is the only way to signal the error.
-                Request::Produce { acks: 0, .. } => return out.hang_up(ticket, true),
+                Request::Produce { acks: 0, .. } => return out.end_without_response(ticket, true),
                 Request::Produce { batches, .. } => {
                     Response::Produce(batches.iter().map(|(partition, _)| ProducedPartition::failed(partition.clone(), error)).collect())
                 }
@@ -32,10 +32,10 @@ impl Broker {
                 }
                 Request::Metadata { topics, .. } => {
                     let refused = |topic| TopicMetadata { error, topic, topic_id: TopicId::default(), partitions: Vec::new() };
-                    self.metadata_of(topics.iter().cloned().map(refused).collect())
+                    self.metadata_response(topics.iter().cloned().map(refused).collect())
                 }
                 Request::InitProducerId => Response::InitProducerId { error, producer_id: -1, epoch: -1 },
-                Request::Group(request) => Response::Group(Box::new(refusal(request, error))),
+                Request::Group(request) => Response::Group(Box::new(group_error_response(request, error))),
                 Request::Transaction(TransactionRequest::FindCoordinator { .. }) => {
                     Response::Transaction(TransactionResponse::FindCoordinator { error, broker: -1 })
                 }
@@ -54,17 +54,17 @@ impl Broker {
         if let Err(error) = session.update(fetch) {
             return Response::Error(error);
         }
-        let answer: Vec<_> = session.partitions().iter().map(|cached| failed(&cached.asked.partition, error)).collect();
-        session.note_answer(&answer);
+        let answer: Vec<_> = session.partitions().iter().map(|cached| partition_error(&cached.requested.partition, error)).collect();
+        session.record_response(&answer);
         self.fetch_sessions.insert(ticket.connection, session);
         Response::Fetch(answer)
     }
 
     /// Whether the request is an incremental fetch whose session includes the partition or topic called `name`.
-    pub fn goes_on_with(&self, ticket: Ticket, request: &Request, name: &str) -> bool {
+    pub fn fetch_session_includes(&self, ticket: Ticket, request: &Request, name: &str) -> bool {
         let Request::Fetch(fetch @ FetchRequest { session_epoch: 1.., .. }) = request else { return false };
         let session = self.fetch_sessions.get(&ticket.connection);
-        let mut partitions = session.into_iter().flat_map(|session| session.partitions()).map(|cached| &cached.asked.partition);
-        partitions.any(|partition| is_called(partition, name) && !fetch.forgotten.contains(partition))
+        let mut partitions = session.into_iter().flat_map(|session| session.partitions()).map(|cached| &cached.requested.partition);
+        partitions.any(|partition| partition_matches_name(partition, name) && !fetch.forgotten.contains(partition))
     }
 }

@@ -65,7 +65,7 @@ pub struct LeaderState {
 
 /// Whether a replica is the leader or a follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Role {
+pub enum ReplicaRole {
     Leader(LeaderState),
     /// `leader` is the id of the broker that this replica follows, or -1 if there is no leader.
     Follower {
@@ -74,7 +74,7 @@ pub enum Role {
 }
 
 /// Checks against the cluster metadata whether a follower may join the ISR.
-pub trait Eligibility {
+pub trait IsrEligibility {
     /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch; -1 matches any epoch
     /// (`Partition.isReplicaIsrEligible`).
     fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool;
@@ -93,7 +93,7 @@ pub struct Replica {
     pub leader_epoch: i32,
     /// The partition epoch, or -1 until the first metadata is applied.
     pub partition_epoch: i32,
-    pub role: Role,
+    pub role: ReplicaRole,
     /// The Produce requests that wait for the high watermark, oldest first.
     pub waiting_produces: Vec<Ticket>,
     /// The end of the fetch backoff after an error.
@@ -101,7 +101,7 @@ pub struct Replica {
     /// Whether fetching is stopped for this partition until the metadata changes.
     pub fetch_failed: bool,
     /// Whether the follower must ask the leader for the end offset of the follower's latest epoch before fetching (KIP-101, KIP-279).
-    pub asks_epoch_end: bool,
+    pub needs_epoch_end_offset: bool,
 }
 
 impl Replica {
@@ -116,26 +116,26 @@ impl Replica {
             replicas: Vec::new(),
             leader_epoch: -1,
             partition_epoch: -1,
-            role: Role::Follower { leader: -1 },
+            role: ReplicaRole::Follower { leader: -1 },
             waiting_produces: Vec::new(),
             fetch_not_before: 0,
             fetch_failed: false,
-            asks_epoch_end: false,
+            needs_epoch_end_offset: false,
         }
     }
 
     /// The leader's state if this replica leads.
     pub fn leader(&self) -> Option<&LeaderState> {
         match &self.role {
-            Role::Leader(state) => Some(state),
-            Role::Follower { .. } => None,
+            ReplicaRole::Leader(state) => Some(state),
+            ReplicaRole::Follower { .. } => None,
         }
     }
 
     pub fn leader_mut(&mut self) -> Option<&mut LeaderState> {
         match &mut self.role {
-            Role::Leader(state) => Some(state),
-            Role::Follower { .. } => None,
+            ReplicaRole::Leader(state) => Some(state),
+            ReplicaRole::Follower { .. } => None,
         }
     }
 
@@ -149,9 +149,9 @@ impl Replica {
     pub fn become_leader(&mut self, now: Micros, me: i32, replicas: &[i32], isr: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
         let end = self.log.end_offset();
-        let was = match std::mem::replace(&mut self.role, Role::Follower { leader: -1 }) {
-            Role::Leader(state) => Some(state),
-            Role::Follower { .. } => None,
+        let was = match std::mem::replace(&mut self.role, ReplicaRole::Follower { leader: -1 }) {
+            ReplicaRole::Leader(state) => Some(state),
+            ReplicaRole::Follower { .. } => None,
         };
         let is_new_leader = was.is_none();
         let mut state = match was {
@@ -178,19 +178,19 @@ impl Replica {
                 follower.last_fetch_leader_log_end_offset = 0;
             }
         }
-        self.role = Role::Leader(state);
+        self.role = ReplicaRole::Leader(state);
         self.replicas = replicas.to_vec();
         self.leader_epoch = leader_epoch;
         self.partition_epoch = partition_epoch;
         self.fetch_failed = false;
-        self.asks_epoch_end = false;
+        self.needs_epoch_end_offset = false;
         is_new_epoch
     }
 
     /// Makes this replica a follower (`Partition.makeFollower`). Returns whether the leader epoch is new.
     pub fn become_follower(&mut self, leader: i32, replicas: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
-        self.role = Role::Follower { leader };
+        self.role = ReplicaRole::Follower { leader };
         self.replicas = replicas.to_vec();
         self.leader_epoch = leader_epoch;
         self.partition_epoch = partition_epoch;
@@ -207,8 +207,8 @@ impl Replica {
     }
 
     /// The high watermark that the followers allow, if it is higher than the present one (Partition.maybeIncrementLeaderHW).
-    pub fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn Eligibility) -> Option<i64> {
-        let Role::Leader(state) = &self.role else { return None };
+    pub fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn IsrEligibility) -> Option<i64> {
+        let ReplicaRole::Leader(state) = &self.role else { return None };
         let end = self.log.end_offset();
         let mut candidate = end;
         for (id, follower) in &state.followers {
@@ -224,7 +224,7 @@ impl Replica {
 
     /// Updates a follower's state from its fetch (`Partition.updateFollowerFetchState`). Returns whether the follower is an assigned
     /// replica.
-    pub fn note_fetch(
+    pub fn update_follower_state(
         &mut self,
         now: Micros,
         follower: BrokerEpoch,
@@ -248,7 +248,7 @@ impl Replica {
     }
 
     /// Proposes to add a follower to the ISR once it has caught up (Partition.maybeExpandIsr).
-    pub fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn Eligibility) -> Option<PendingIsr> {
+    pub fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn IsrEligibility) -> Option<PendingIsr> {
         let high_watermark = self.high_watermark;
         let state = self.leader_mut()?;
         let f = state.followers.get(&follower)?;

@@ -2,12 +2,12 @@
 //! transaction (`AddPartitionsToTxnManager`), and sends markers (`TransactionMarkerChannelManager`).
 
 use super::Broker;
-use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC, WrittenFor};
-use super::produce::{DelayedProduce, Status};
+use super::coordinator::{AppendCallback, OFFSETS_TOPIC, TRANSACTION_TOPIC};
+use super::produce::{DelayedProduce, ProducePartitionStatus};
 use crate::effect::{CallId, Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
 use crate::group;
-use crate::group::coordinator::refusal;
+use crate::group::coordinator::group_error_response;
 use crate::group::effects::AppendId;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::group::GroupRequest;
@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The delay before unwritten markers are retried. Kafka retries without a delay, but a leader is rarely back sooner than this.
-const MARKER_PAUSE: Micros = 50 * MILLISECOND;
+const MARKER_BACKOFF: Micros = 50 * MILLISECOND;
 
 /// A request that waits for the transaction coordinator to verify or add its partitions.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -39,13 +39,13 @@ struct Verification {
 
 /// Verifications that wait for a transaction coordinator, and markers that wait to be sent to leaders.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Waiting {
-    asked: SortedMap<CallId, Verification>,
+pub(super) struct PendingTransactionWork {
+    in_flight: SortedMap<CallId, Verification>,
     /// Verifications to retry after CONCURRENT_TRANSACTIONS.
-    busy: Vec<Verification>,
+    to_retry: Vec<Verification>,
     markers: Vec<EndMarkers>,
-    markers_timer: bool,
-    looks_for_timeouts: bool,
+    markers_timer_set: bool,
+    abort_timer_set: bool,
 }
 
 impl Broker {
@@ -56,14 +56,14 @@ impl Broker {
                     Some(broker) => (ErrorCode::None, broker),
                     None => (ErrorCode::CoordinatorNotAvailable, -1),
                 };
-                out.answer(ticket, Response::Transaction(TransactionResponse::FindCoordinator { error, broker }));
+                out.respond(ticket, Response::Transaction(TransactionResponse::FindCoordinator { error, broker }));
             }
             TransactionRequest::WriteMarkers(markers) => self.write_markers(now, ticket, markers, out),
             _ => {
                 let mut effects = Default::default();
                 let ids = &mut self.producer_ids;
                 self.transactions.on_request(now, ticket, request, &mut || ids.next(), &mut effects);
-                self.apply_transactions(now, effects, out);
+                self.apply_transaction_effects(now, effects, out);
             }
         }
     }
@@ -96,25 +96,25 @@ impl Broker {
     ) {
         let mut effects = Default::default();
         self.transactions.load(partition, leader_epoch, records, &mut effects);
-        self.apply_transactions(now, effects, out);
-        if !std::mem::replace(&mut self.transactional.looks_for_timeouts, true) {
-            self.wake_for(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
+        self.apply_transaction_effects(now, effects, out);
+        if !std::mem::replace(&mut self.transactional.abort_timer_set, true) {
+            self.set_transaction_timer(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
         }
     }
 
     pub(super) fn resign_transactions(&mut self, now: Micros, partition: i32, out: &mut Effects) {
         let mut effects = Default::default();
         self.transactions.resign(partition, &mut effects);
-        self.apply_transactions(now, effects, out);
+        self.apply_transaction_effects(now, effects, out);
     }
 
-    pub(super) fn transaction_append_ended(&mut self, now: Micros, append: AppendId, result: Result<(), ErrorCode>, out: &mut Effects) {
+    pub(super) fn on_transaction_append_result(&mut self, now: Micros, append: AppendId, result: Result<(), ErrorCode>, out: &mut Effects) {
         let mut effects = Default::default();
         match result {
             Ok(()) => self.transactions.append_done(now, append, &mut effects),
             Err(error) => self.transactions.append_failed(append, error, &mut effects),
         }
-        self.apply_transactions(now, effects, out);
+        self.apply_transaction_effects(now, effects, out);
     }
 
     pub(super) fn on_transaction_timer(&mut self, now: Micros, timer: TransactionTimer, out: &mut Effects) {
@@ -122,35 +122,35 @@ impl Broker {
         match timer {
             TransactionTimer::AbortTimedOut => {
                 self.transactions.abort_timed_out(now, &mut effects);
-                self.wake_for(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
+                self.set_transaction_timer(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
             }
             TransactionTimer::Markers => {
-                self.transactional.markers_timer = false;
+                self.transactional.markers_timer_set = false;
                 self.transactions.complete_all(now, &mut effects);
                 effects.markers.append(&mut self.transactional.markers);
             }
             TransactionTimer::Verify => {
-                for verification in std::mem::take(&mut self.transactional.busy) {
-                    self.ask_coordinator(now, verification, out);
+                for verification in std::mem::take(&mut self.transactional.to_retry) {
+                    self.send_verification(now, verification, out);
                 }
             }
         }
-        self.apply_transactions(now, effects, out);
+        self.apply_transaction_effects(now, effects, out);
     }
 
-    fn wake_for(&self, at: Micros, timer: TransactionTimer, out: &mut Effects) {
-        self.wake(at, BrokerTimer::Transaction(timer), out);
+    fn set_transaction_timer(&self, at: Micros, timer: TransactionTimer, out: &mut Effects) {
+        self.set_timer(at, BrokerTimer::Transaction(timer), out);
     }
 
-    fn apply_transactions(&mut self, now: Micros, effects: crate::transaction::coordinator::TransactionEffects, out: &mut Effects) {
+    fn apply_transaction_effects(&mut self, now: Micros, effects: crate::transaction::coordinator::TransactionEffects, out: &mut Effects) {
         for fact in effects.facts {
             out.fact(fact);
         }
         for (ticket, response) in effects.answers {
-            out.answer(ticket, Response::Transaction(response));
+            out.respond(ticket, Response::Transaction(response));
         }
-        if effects.lacks_producer_id && self.wants_producer_id.is_empty() {
-            self.ask_producer_ids(out);
+        if effects.lacks_producer_id && self.pending_producer_id_requests.is_empty() {
+            self.request_producer_ids(out);
         }
         if effects.retry {
             self.retry_markers(now, None, out);
@@ -167,7 +167,7 @@ impl Broker {
 
     /// Sends markers to the leaders of their partitions. A partition without a leader gets its marker later.
     fn send_markers(&mut self, now: Micros, markers: EndMarkers, out: &mut Effects) {
-        if !self.transactions.wants(&markers) {
+        if !self.transactions.needs_markers(&markers) {
             return;
         }
         let image = self.image.clone();
@@ -192,21 +192,21 @@ impl Broker {
             }
         }
         if !deleted.is_empty() {
-            self.note_written(now, &markers, &deleted, out);
+            self.on_markers_written(now, &markers, &deleted, out);
         }
     }
 
     fn retry_markers(&mut self, now: Micros, markers: Option<EndMarkers>, out: &mut Effects) {
         self.transactional.markers.extend(markers);
-        if !std::mem::replace(&mut self.transactional.markers_timer, true) {
-            self.wake_for(now + MARKER_PAUSE, TransactionTimer::Markers, out);
+        if !std::mem::replace(&mut self.transactional.markers_timer_set, true) {
+            self.set_transaction_timer(now + MARKER_BACKOFF, TransactionTimer::Markers, out);
         }
     }
 
-    fn note_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut Effects) {
+    fn on_markers_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut Effects) {
         let mut effects = Default::default();
         self.transactions.markers_written(now, markers, partitions, &mut effects);
-        self.apply_transactions(now, effects, out);
+        self.apply_transaction_effects(now, effects, out);
     }
 
     pub(super) fn on_transaction_reply(&mut self, now: Micros, request: &TransactionRequest, reply: &Reply, out: &mut Effects) {
@@ -226,7 +226,7 @@ impl Broker {
                     self.retry_markers(now, Some(EndMarkers { partitions, ..markers.clone() }), out);
                 }
                 let written: Vec<TopicPartition> = written.into_iter().map(|(partition, _)| partition.clone()).collect();
-                self.note_written(now, markers, &written, out);
+                self.on_markers_written(now, markers, &written, out);
             }
             _ => {}
         }
@@ -244,7 +244,7 @@ impl Broker {
         let mut statuses = Vec::with_capacity(markers.partitions.len());
         for partition in &markers.partitions {
             let known = self.replicas.get(partition).filter(|replica| replica.leader().is_some());
-            let refused = known.and_then(|replica| replica.log.producers.refuses_marker(producer, coordinator_epoch, strict));
+            let refused = known.and_then(|replica| replica.log.producers.marker_error(producer, coordinator_epoch, strict));
             let done = match refused {
                 Some(error) => Err(error),
                 None => self.append(partition, &batch, true, None, out),
@@ -253,9 +253,9 @@ impl Broker {
                 && &*partition.topic == OFFSETS_TOPIC
             {
                 let append = self.groups.end_transaction(partition.partition, producer.id, commit);
-                self.await_append(WrittenFor::Append(append), partition, appended.last_offset + 1);
+                self.await_append(AppendCallback::Append(append), partition, appended.last_offset + 1);
             }
-            statuses.push(Status::new(partition, done, true));
+            statuses.push(ProducePartitionStatus::new(partition, done, true));
         }
         let delayed = DelayedProduce { statuses, deadline: now + self.settings.request_timeout, markers: true };
         self.await_produce(ticket, delayed, out);
@@ -273,7 +273,7 @@ impl Broker {
         let (id, producer, adds, wanted) = match &*incoming.request {
             Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
                 let first = batches.first().map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
-                let Some(producer) = first else { return out.hang_up(incoming.ticket, true) };
+                let Some(producer) = first else { return out.end_without_response(incoming.ticket, true) };
                 (id.clone(), producer, *adds_partitions, batches.iter().map(|(partition, _)| partition.clone()).collect())
             }
             Request::Group(GroupRequest::TxnOffsetCommit { id, producer, group, adds_partition, .. }) => {
@@ -285,7 +285,7 @@ impl Broker {
         let mut verification = Verification { incoming, id, producer, partitions, refused, verify_only: !adds, since: now };
         for partition in wanted {
             let Some(replica) = self.replicas.get(&partition) else {
-                verification.refused.push((partition.clone(), self.missing_error(&partition)));
+                verification.refused.push((partition.clone(), self.missing_replica_error(&partition)));
                 continue;
             };
             if replica.leader().is_none() {
@@ -296,10 +296,14 @@ impl Broker {
                 verification.partitions.push(partition);
             }
         }
-        if verification.partitions.is_empty() { self.go_on(now, verification, out) } else { self.ask_coordinator(now, verification, out) }
+        if verification.partitions.is_empty() {
+            self.finish_verification(now, verification, out)
+        } else {
+            self.send_verification(now, verification, out)
+        }
     }
 
-    fn ask_coordinator(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
+    fn send_verification(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
         let Some(coordinator) = self.find_transaction_coordinator(now, &verification.id, out) else {
             return self.refuse_all(now, verification, ErrorCode::CoordinatorNotAvailable, out);
         };
@@ -307,11 +311,11 @@ impl Broker {
         let (id, partitions) = (id.clone(), partitions.clone());
         let request = TransactionRequest::AddPartitions { id, producer: *producer, verify_only: *verify_only, partitions };
         let call = out.call(NodeId(coordinator), Channel::Verification, Request::Transaction(request), self.settings.request_timeout);
-        self.transactional.asked.insert(call, verification);
+        self.transactional.in_flight.insert(call, verification);
     }
 
     fn on_verified(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
-        let Some(mut verification) = self.transactional.asked.remove(&reply.call) else { return };
+        let Some(mut verification) = self.transactional.in_flight.remove(&reply.call) else { return };
         let config = &self.settings.transactions;
         let error = match &reply.result {
             Ok(Response::Transaction(TransactionResponse::AddPartitions { error, missing })) => {
@@ -323,13 +327,13 @@ impl Broker {
         };
         let may_wait = !verification.verify_only && matches!(&*verification.incoming.request, Request::Produce { .. });
         match error {
-            ErrorCode::None => self.go_on(now, verification, out),
+            ErrorCode::None => self.finish_verification(now, verification, out),
             // The previous transaction is still ending, which is brief, so retry.
             ErrorCode::ConcurrentTransactions if may_wait && now - verification.since < config.add_partitions_backoff_max => {
-                if self.transactional.busy.is_empty() {
-                    self.wake_for(now + config.add_partitions_backoff, TransactionTimer::Verify, out);
+                if self.transactional.to_retry.is_empty() {
+                    self.set_transaction_timer(now + config.add_partitions_backoff, TransactionTimer::Verify, out);
                 }
-                self.transactional.busy.push(verification);
+                self.transactional.to_retry.push(verification);
             }
             error => self.refuse_all(now, verification, error, out),
         }
@@ -338,11 +342,11 @@ impl Broker {
     fn refuse_all(&mut self, now: Micros, mut verification: Verification, error: ErrorCode, out: &mut Effects) {
         let partitions = std::mem::take(&mut verification.partitions);
         verification.refused.extend(partitions.into_iter().map(|partition| (partition, error)));
-        self.go_on(now, verification, out);
+        self.finish_verification(now, verification, out);
     }
 
     /// Processes a request after verification. Partitions that failed verification get an error.
-    fn go_on(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
+    fn finish_verification(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
         use ErrorCode as E;
         let Verification { incoming, mut refused, verify_only, .. } = verification;
         match &*incoming.request {
@@ -370,7 +374,7 @@ impl Broker {
                         E::UnknownTopicOrPartition => E::CoordinatorNotAvailable,
                         error => *error,
                     };
-                    out.answer(incoming.ticket, Response::Group(Box::new(refusal(request, error))));
+                    out.respond(incoming.ticket, Response::Group(Box::new(group_error_response(request, error))));
                 }
             },
             _ => {}

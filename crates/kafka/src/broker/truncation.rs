@@ -2,7 +2,7 @@
 //! flaws.
 
 use super::Broker;
-use super::replica::{Replica, Role};
+use super::replica::{Replica, ReplicaRole};
 use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -27,7 +27,7 @@ pub enum Truncation {
 
 impl Truncation {
     /// Whether fetches carry the current leader epoch, so that outdated ones are fenced.
-    pub fn fences(self) -> bool {
+    pub fn fences_stale_fetches(self) -> bool {
         self == Truncation::Kip320
     }
 }
@@ -40,16 +40,17 @@ impl Broker {
         match how {
             Truncation::HighWatermark if is_new_leader => truncate(r, r.high_watermark, out),
             Truncation::Kip101 | Truncation::Kip279 if r.log.latest_epoch() < 0 => truncate(r, r.high_watermark, out),
-            Truncation::Kip101 | Truncation::Kip279 => r.asks_epoch_end = true,
+            Truncation::Kip101 | Truncation::Kip279 => r.needs_epoch_end_offset = true,
             Truncation::HighWatermark | Truncation::Kip320 => {}
         }
     }
 
     /// Sends OffsetForLeaderEpoch to `leader` for the local replicas that need it. Returns `None` if none does.
-    pub(super) fn ask_epoch_ends(&mut self, now: Micros, leader: i32, out: &mut Effects) -> Option<crate::effect::CallId> {
+    pub(super) fn request_epoch_end_offsets(&mut self, now: Micros, leader: i32, out: &mut Effects) -> Option<crate::effect::CallId> {
         let mut partitions = Vec::new();
         for r in self.replicas.values() {
-            if r.asks_epoch_end && r.fetch_not_before <= now && matches!(r.role, Role::Follower { leader: l } if l == leader) {
+            if r.needs_epoch_end_offset && r.fetch_not_before <= now && matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader)
+            {
                 partitions.push((r.partition.clone(), -1, r.log.latest_epoch()));
             }
         }
@@ -61,7 +62,7 @@ impl Broker {
     }
 
     /// Truncates logs to the epoch end offsets in the leader's response (`AbstractFetcherThread.getOffsetTruncationState`).
-    pub(super) fn on_epoch_ends(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_epoch_end_offsets(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let (leader, how) = (reply.from.0, self.settings.truncation);
         let Request::OffsetForLeaderEpoch { partitions: asked } = &*reply.request else { return };
         let answer: &[_] = match &reply.result {
@@ -70,7 +71,9 @@ impl Broker {
         };
         for (at, (partition, _, epoch)) in asked.iter().enumerate() {
             let Some(r) = self.replicas.get_mut(partition) else { continue };
-            let same = r.asks_epoch_end && r.log.latest_epoch() == *epoch && matches!(r.role, Role::Follower { leader: l } if l == leader);
+            let same = r.needs_epoch_end_offset
+                && r.log.latest_epoch() == *epoch
+                && matches!(r.role, ReplicaRole::Follower { leader: l } if l == leader);
             if !same {
                 continue;
             }
@@ -78,14 +81,14 @@ impl Broker {
                 r.fetch_not_before = now + self.settings.replica_fetch_backoff;
                 continue;
             };
-            r.asks_epoch_end = false;
+            r.needs_epoch_end_offset = false;
             let own_end = r.log.end_offset();
             let to = match how {
                 _ if *end < 0 => r.high_watermark,
                 Truncation::Kip279 => {
                     let (own, _) = r.log.epochs.end_offset_for(*found, own_end);
                     // The leader doesn't know this epoch, so go back to an earlier one and ask again.
-                    r.asks_epoch_end = own >= 0 && own != *found;
+                    r.needs_epoch_end_offset = own >= 0 && own != *found;
                     truncation_offset(r, *found, *end)
                 }
                 _ => (*end).min(own_end),

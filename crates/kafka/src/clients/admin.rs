@@ -28,15 +28,15 @@ struct PendingCall {
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Admin {
     brokers: Vec<NodeId>,
-    next: u64,
-    turn: usize,
-    asked: SortedMap<u64, PendingCall>,
+    last_request_id: u64,
+    broker_index: usize,
+    pending: SortedMap<u64, PendingCall>,
     calls: SortedMap<CallId, u64>,
     /// In ZooKeeper mode, requests go to the controller that the metadata names.
-    asks_controller: bool,
+    sends_to_controller: bool,
     controller: Option<NodeId>,
     refreshed_at: Micros,
-    done: SortedMap<u64, Option<Exception>>,
+    results: SortedMap<u64, Option<Exception>>,
 }
 
 impl Admin {
@@ -45,24 +45,24 @@ impl Admin {
     }
 
     /// Routes requests to the controller, which is one of the brokers in ZooKeeper mode.
-    pub fn ask_controller(&mut self) {
-        self.asks_controller = true;
+    pub fn route_to_controller(&mut self) {
+        self.sends_to_controller = true;
     }
 
     /// Fetches the metadata again after a connection was lost (AdminMetadataManager).
     pub fn on_lost(&mut self, out: &mut Effects) {
-        if self.asks_controller && self.controller.is_some() {
-            self.turn += 1;
-            self.ask_metadata(0, Vec::new(), out);
+        if self.sends_to_controller && self.controller.is_some() {
+            self.broker_index += 1;
+            self.request_metadata(0, Vec::new(), out);
         }
     }
 
-    fn ask_metadata(&mut self, id: u64, topics: Vec<Topic>, out: &mut Effects) {
+    fn request_metadata(&mut self, id: u64, topics: Vec<Topic>, out: &mut Effects) {
         self.call_any(id, Request::Metadata { topics, allow_auto_topic_creation: false }, out);
     }
 
     fn call_any(&mut self, id: u64, request: Request, out: &mut Effects) {
-        if let Some(broker) = self.brokers.get(self.turn % self.brokers.len().max(1)) {
+        if let Some(broker) = self.brokers.get(self.broker_index % self.brokers.len().max(1)) {
             self.call(id, *broker, request, out);
         }
     }
@@ -74,38 +74,38 @@ impl Admin {
 
     /// Removes and returns the result of a request: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it
     /// failed.
-    pub fn take_done(&mut self, id: u64) -> Option<Option<Exception>> {
-        self.done.remove(&id)
+    pub fn take_result(&mut self, id: u64) -> Option<Option<Exception>> {
+        self.results.remove(&id)
     }
 
     /// Sends a request and returns its id, to be passed to `take_result`.
-    pub fn ask(&mut self, now: Micros, request: AdminRequest, out: &mut Effects) -> u64 {
-        self.next += 1;
-        let id = self.next;
-        self.asked.insert(id, PendingCall { request: Rc::new(request), attempts: 0 });
+    pub fn submit(&mut self, now: Micros, request: AdminRequest, out: &mut Effects) -> u64 {
+        self.last_request_id += 1;
+        let id = self.last_request_id;
+        self.pending.insert(id, PendingCall { request: Rc::new(request), attempts: 0 });
         if now - self.refreshed_at > METADATA_MAX_AGE {
             self.controller = None;
         }
-        out.wake(now + API_TIMEOUT, Timer::Admin(AdminTimer::Deadline(id)));
+        out.set_timer(now + API_TIMEOUT, Timer::Admin(AdminTimer::Deadline(id)));
         self.send(id, out);
         id
     }
 
     fn send(&mut self, id: u64, out: &mut Effects) {
-        let Some(asked) = self.asked.get_mut(&id) else { return };
+        let Some(asked) = self.pending.get_mut(&id) else { return };
         asked.attempts += 1;
         let request = asked.request.clone();
         match &*request {
-            AdminRequest::DeleteRecords { partition, .. } => return self.ask_metadata(id, vec![partition.topic.clone()], out),
+            AdminRequest::DeleteRecords { partition, .. } => return self.request_metadata(id, vec![partition.topic.clone()], out),
             AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => {
                 return self.call_any(id, Request::Group(GroupRequest::FindCoordinator { group: group.clone() }), out);
             }
             _ => {}
         }
         // Any broker can change configurations.
-        let asks_controller = self.asks_controller && !matches!(*request, AdminRequest::AlterConfigs { .. });
+        let asks_controller = self.sends_to_controller && !matches!(*request, AdminRequest::AlterConfigs { .. });
         if asks_controller && self.controller.is_none() {
-            self.ask_metadata(id, Vec::new(), out);
+            self.request_metadata(id, Vec::new(), out);
             return;
         }
         let request = Request::Admin((*request).clone());
@@ -116,8 +116,8 @@ impl Admin {
     }
 
     /// Sends the request to the broker that a lookup response named: the partition's leader or the group's coordinator.
-    fn send_to_named(&mut self, now: Micros, id: u64, answer: &Response, out: &mut Effects) {
-        let Some(request) = self.asked.get(&id).map(|asked| asked.request.clone()) else { return };
+    fn send_after_lookup(&mut self, now: Micros, id: u64, answer: &Response, out: &mut Effects) {
+        let Some(request) = self.pending.get(&id).map(|asked| asked.request.clone()) else { return };
         let (named, request) = match (&*request, answer) {
             (AdminRequest::DeleteRecords { partition, .. }, Response::Metadata(metadata)) => {
                 let topic = metadata.topics.iter().find(|topic| topic.topic == partition.topic);
@@ -160,7 +160,7 @@ impl Admin {
             self.send(id, out);
             return;
         }
-        if !self.asked.contains_key(&id) {
+        if !self.pending.contains_key(&id) {
             return;
         }
         if let Some(GroupResponse::OffsetCommit(results)) = reply.group() {
@@ -173,49 +173,49 @@ impl Admin {
             return;
         }
         match reply.result {
-            Ok(answer @ (Response::Metadata(_) | Response::Group(_))) => self.send_to_named(now, id, &answer, out),
+            Ok(answer @ (Response::Metadata(_) | Response::Group(_))) => self.send_after_lookup(now, id, &answer, out),
             Ok(Response::Admin | Response::Share(_)) => self.finish(id, None),
             Ok(Response::Error(error)) if error.is_retriable() && matches!(*reply.request, Request::Share(_)) => self.retry(now, id, out),
             Ok(Response::Error(error)) if error.is_invalid_metadata() && self.goes_to_leader(id) => self.retry(now, id, out),
             Ok(Response::Error(ErrorCode::RequestTimedOut)) => self.finish(id, Some(Exception::TimedOut)),
             // An election returns an error for each partition, which the client doesn't retry.
-            Ok(Response::Error(ErrorCode::NotController)) if !(self.asks_controller && self.is_election(id)) => {
+            Ok(Response::Error(ErrorCode::NotController)) if !(self.sends_to_controller && self.is_election(id)) => {
                 self.controller = None;
-                self.turn += usize::from(self.asks_controller);
+                self.broker_index += usize::from(self.sends_to_controller);
                 self.retry(now, id, out);
             }
             Ok(Response::Error(error)) => self.finish(id, Some(error.into())),
             Ok(Response::Refused(refused)) => self.finish(id, Some(refused.error.into())),
             _ => {
                 self.controller = None;
-                self.turn += 1;
+                self.broker_index += 1;
                 self.retry(now, id, out);
             }
         }
     }
 
     fn goes_to_leader(&self, id: u64) -> bool {
-        self.asked.get(&id).is_some_and(|a| matches!(*a.request, AdminRequest::DeleteRecords { .. }))
+        self.pending.get(&id).is_some_and(|a| matches!(*a.request, AdminRequest::DeleteRecords { .. }))
     }
 
     fn is_election(&self, id: u64) -> bool {
-        self.asked.get(&id).is_some_and(|a| matches!(*a.request, AdminRequest::ElectLeaders { .. }))
+        self.pending.get(&id).is_some_and(|a| matches!(*a.request, AdminRequest::ElectLeaders { .. }))
     }
 
     fn retry(&mut self, now: Micros, id: u64, out: &mut Effects) {
-        out.wake(now + RETRY_BACKOFF, Timer::Admin(AdminTimer::Retry(id)));
+        out.set_timer(now + RETRY_BACKOFF, Timer::Admin(AdminTimer::Retry(id)));
     }
 
     fn finish(&mut self, id: u64, error: Option<Exception>) {
-        self.asked.remove(&id);
-        self.done.insert(id, error);
+        self.pending.remove(&id);
+        self.results.insert(id, error);
     }
 
     pub fn on_timer(&mut self, _now: Micros, timer: AdminTimer, out: &mut Effects) {
         match timer {
             AdminTimer::Retry(id) => self.send(id, out),
             AdminTimer::Deadline(id) => {
-                if self.asked.contains_key(&id) {
+                if self.pending.contains_key(&id) {
                     self.finish(id, Some(Exception::TimedOut));
                 }
             }

@@ -11,13 +11,13 @@ use std::rc::Rc;
 
 /// The state of a client's FindCoordinator requests.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct CoordinatorSearch {
+pub(super) struct CoordinatorLookup {
     call: Option<CallId>,
     retry_at: Micros,
     attempts: u32,
 }
 
-impl CoordinatorSearch {
+impl CoordinatorLookup {
     /// Sends FindCoordinator to the least loaded broker, unless a request is in flight. Returns when to poll again.
     pub(super) fn poll(
         &mut self,

@@ -14,7 +14,7 @@ pub struct Library {
 impl Library {
     /// Returns the error name that the library logs when a connection breaks before the response arrives, in which case Kafka sends no
     /// error code. `None` if no such name is known.
-    pub fn broken_connection(&self) -> Option<&'static str> {
+    pub fn disconnect_error_name(&self) -> Option<&'static str> {
         match &*self.name {
             "apache-kafka-java" => Some("NETWORK_EXCEPTION"),
             // Clients built on librdkafka can be recognized by their name or version.

@@ -3,7 +3,7 @@
 use crate::config::{Config, Scope};
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
-use crate::protocol::{Broken, MetadataResponse, PartitionMetadata, Request, Response};
+use crate::protocol::{CallError, MetadataResponse, PartitionMetadata, Request, Response};
 use crate::record::{Topic, TopicId, TopicPartition, compare_topics};
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
@@ -59,7 +59,7 @@ pub fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micro
 
 /// A topic's entry in the client's metadata cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct TopicView {
+pub struct CachedTopic {
     pub id: TopicId,
     /// Sorted by partition number.
     pub partitions: Vec<PartitionMetadata>,
@@ -80,7 +80,7 @@ struct NodeState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MetadataEvent {
     /// The reply doesn't belong to a metadata request.
-    NotMine,
+    Unrelated,
     Updated,
     /// The request failed and will be retried.
     Failed,
@@ -93,18 +93,18 @@ pub struct ClientMetadata {
     bootstrap: Vec<NodeId>,
     brokers: Vec<NodeId>,
     racks: SortedMap<i32, Rc<str>>,
-    topics: SortedMap<Topic, TopicView>,
+    topics: SortedMap<Topic, CachedTopic>,
     errors: SortedMap<Topic, ErrorCode>,
-    wanted: BTreeSet<Topic>,
+    tracked_topics: BTreeSet<Topic>,
     epochs: SortedMap<TopicPartition, (TopicId, i32)>,
     nodes: SortedMap<NodeId, NodeState>,
     update_requested: bool,
-    wanted_changed: bool,
+    tracked_topics_changed: bool,
     last_refresh: Option<Micros>,
     last_success: Option<Micros>,
     attempt_started: Option<Micros>,
     attempts: u32,
-    equivalent: u32,
+    equivalent_responses: u32,
     retry_at: Micros,
     in_flight: Option<(CallId, NodeId)>,
     version: u64,
@@ -120,16 +120,16 @@ impl ClientMetadata {
             racks: SortedMap::new(),
             topics: SortedMap::new(),
             errors: SortedMap::new(),
-            wanted: BTreeSet::new(),
+            tracked_topics: BTreeSet::new(),
             epochs: SortedMap::new(),
             nodes: SortedMap::new(),
             update_requested: true,
-            wanted_changed: false,
+            tracked_topics_changed: false,
             last_refresh: None,
             last_success: None,
             attempt_started: None,
             attempts: 0,
-            equivalent: 0,
+            equivalent_responses: 0,
             retry_at: 0,
             in_flight: None,
             version: 0,
@@ -143,7 +143,7 @@ impl ClientMetadata {
         self.version
     }
 
-    pub fn topic(&self, topic: &Topic) -> Option<&TopicView> {
+    pub fn topic(&self, topic: &Topic) -> Option<&CachedTopic> {
         self.topics.get_by(|known| compare_topics(known, topic))
     }
 
@@ -184,8 +184,8 @@ impl ClientMetadata {
 
     /// Returns the cached topics that the client still tracks. Other topics may stay cached for a while and are ignored
     /// (ConsumerCoordinator.MetadataSnapshot).
-    pub fn topics(&self) -> impl Iterator<Item = (&Topic, &TopicView)> {
-        self.topics.iter().filter(|(topic, _)| self.wanted.contains(*topic))
+    pub fn topics(&self) -> impl Iterator<Item = (&Topic, &CachedTopic)> {
+        self.topics.iter().filter(|(topic, _)| self.tracked_topics.contains(*topic))
     }
 
     /// Whether the client believes that it is connected to this node.
@@ -206,16 +206,16 @@ impl ClientMetadata {
     // ---- tracked topics
 
     /// Adds a topic to the set whose metadata is fetched.
-    pub fn want(&mut self, topic: &Topic) {
-        if self.wanted.insert(topic.clone()) {
+    pub fn track_topic(&mut self, topic: &Topic) {
+        if self.tracked_topics.insert(topic.clone()) {
             self.request_now();
         }
     }
 
     /// Replaces the set of topics whose metadata is fetched.
-    pub fn want_only(&mut self, topics: BTreeSet<Topic>) {
-        let more = topics.iter().any(|topic| !self.wanted.contains(topic));
-        self.wanted = topics;
+    pub fn set_tracked_topics(&mut self, topics: BTreeSet<Topic>) {
+        let more = topics.iter().any(|topic| !self.tracked_topics.contains(topic));
+        self.tracked_topics = topics;
         if more {
             self.request_now();
         }
@@ -223,8 +223,8 @@ impl ClientMetadata {
 
     fn request_now(&mut self) {
         self.update_requested = true;
-        self.wanted_changed = true;
-        self.equivalent = 0;
+        self.tracked_topics_changed = true;
+        self.equivalent_responses = 0;
         self.retry_at = 0;
     }
 
@@ -242,13 +242,13 @@ impl ClientMetadata {
     }
 
     /// Sends a request that gets no response.
-    pub fn tell(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
+    pub fn send_one_way(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
         self.nodes.entry(to).or_default().in_flight += 1;
-        out.tell(to, Channel::Data, request)
+        out.send_one_way(to, Channel::Data, request)
     }
 
     /// Updates the connection state for the reply to a `call` or `send_one_way`. Must be called before any other handling of the reply.
-    pub fn note(&mut self, now: Micros, reply: &Reply) {
+    pub fn update_connection(&mut self, now: Micros, reply: &Reply) {
         let state = self.nodes.entry(reply.from).or_default();
         let broken = state.broken > 0 && (reply.result.is_err() || state.in_flight == 0);
         let count = if broken { &mut state.broken } else { &mut state.in_flight };
@@ -258,17 +258,17 @@ impl ClientMetadata {
                 state.connected = true;
                 state.failures = 0;
             }
-            Err(Broken::Unreachable) if state.connected => {}
-            Err(why) => self.note_lost(now, reply.from, why),
+            Err(CallError::Unreachable) if state.connected => {}
+            Err(why) => self.record_connection_failure(now, reply.from, why),
         }
     }
 
-    fn note_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
+    fn record_connection_failure(&mut self, now: Micros, node: NodeId, why: CallError) {
         let config = &self.config;
         let state = self.nodes.entry(node).or_default();
         // All calls on a connection fail together and count as one failure.
         if state.connected || state.retry_at <= now {
-            state.failures = if why == Broken::Unreachable { state.failures + 1 } else { 1 };
+            state.failures = if why == CallError::Unreachable { state.failures + 1 } else { 1 };
             let doubled = config.reconnect_backoff.saturating_mul(1 << (state.failures - 1).min(20));
             state.retry_at = now + doubled.min(config.reconnect_backoff_max);
             state.connected = false;
@@ -277,10 +277,10 @@ impl ClientMetadata {
     }
 
     /// Handles a lost connection. Stale metadata may be the cause, so this requests an update (NetworkClient.handleServerDisconnect).
-    pub fn on_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
+    pub fn on_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
         let state = self.nodes.entry(node).or_default();
         state.broken += std::mem::take(&mut state.in_flight);
-        self.note_lost(now, node, why);
+        self.record_connection_failure(now, node, why);
     }
 
     /// Closes the connection to a node; its calls get no reply.
@@ -346,9 +346,9 @@ impl ClientMetadata {
             let next = self.brokers.iter().map(|node| self.ready_at(*node)).min();
             return next.map(|at| at.max(now + MILLISECOND));
         };
-        let topics = self.wanted.iter().cloned().collect();
+        let topics = self.tracked_topics.iter().cloned().collect();
         let request = Request::Metadata { topics, allow_auto_topic_creation: self.config.allow_auto_create_topics };
-        self.wanted_changed = false;
+        self.tracked_topics_changed = false;
         self.in_flight = Some((self.call(out, to, request, self.config.request_timeout), to));
         None
     }
@@ -370,7 +370,7 @@ impl ClientMetadata {
 
     pub fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) -> MetadataEvent {
         if self.in_flight.is_none_or(|(call, _)| call != reply.call) {
-            return MetadataEvent::NotMine;
+            return MetadataEvent::Unrelated;
         }
         self.in_flight = None;
         self.last_refresh = Some(now);
@@ -379,13 +379,14 @@ impl ClientMetadata {
                 self.attempts = 0;
                 self.attempt_started = None;
                 self.last_success = Some(now);
-                self.update_requested = self.wanted_changed;
+                self.update_requested = self.tracked_topics_changed;
                 let before = (self.brokers.clone(), self.topics.clone());
                 self.apply(response);
                 let same = before.0 == self.brokers && before.1 == self.topics;
-                self.equivalent = if same { self.equivalent + 1 } else { 0 };
-                let wait = backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.equivalent.saturating_sub(1), out.rng);
-                self.retry_at = if self.wanted_changed { 0 } else { now + wait };
+                self.equivalent_responses = if same { self.equivalent_responses + 1 } else { 0 };
+                let wait =
+                    backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.equivalent_responses.saturating_sub(1), out.rng);
+                self.retry_at = if self.tracked_topics_changed { 0 } else { now + wait };
                 self.version += 1;
                 MetadataEvent::Updated
             }
@@ -428,7 +429,7 @@ impl ClientMetadata {
                 }
                 self.update_requested |= new.error.is_invalid_metadata();
             }
-            topics.insert(topic.topic.clone(), TopicView { id: topic.topic_id, partitions });
+            topics.insert(topic.topic.clone(), CachedTopic { id: topic.topic_id, partitions });
         }
         self.topics = topics;
     }
@@ -450,7 +451,7 @@ impl ClientMetadata {
     }
 
     /// Raises the last seen leader epoch, so that older metadata is ignored, and requests an update (Metadata.updateLastSeenEpochIfNewer).
-    pub fn see_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
+    pub fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(id) = self.topics.get(&partition.topic).map(|view| view.id) else { return };
         let known = self.epochs.entry(partition.clone()).or_insert((id, -1));
         if known.0 == id && leader_epoch > known.1 {

@@ -12,7 +12,7 @@ type Text = Cow<'static, str>;
 
 /// A constraint on a configuration's values in addition to their type (`ConfigDef.Validator`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Valid {
+pub enum ValidValues {
     /// Any value.
     Any,
     /// A value from `low` to `high`, or equal to `also`. The bounds are strings because some are decimals.
@@ -27,18 +27,18 @@ pub enum Valid {
     Throttled,
 }
 
-impl Valid {
+impl ValidValues {
     pub(super) fn read(text: &'static str) -> Self {
         match text.as_bytes().first() {
-            None => Valid::Any,
-            Some(b'=') => Valid::OneOf(text[1..].into()),
-            Some(b'~') => Valid::OneOfAnyCase(text[1..].into()),
-            Some(b'+') => Valid::NotEmpty,
-            Some(b'*') => Valid::Throttled,
+            None => ValidValues::Any,
+            Some(b'=') => ValidValues::OneOf(text[1..].into()),
+            Some(b'~') => ValidValues::OneOfAnyCase(text[1..].into()),
+            Some(b'+') => ValidValues::NotEmpty,
+            Some(b'*') => ValidValues::Throttled,
             _ => {
                 let (range, also) = text.split_once('/').map_or((text, None), |(range, also)| (range, Some(also.into())));
                 let (low, high) = range.split_once("..").unwrap_or((range, ""));
-                Valid::Range { low: low.into(), high: Some(high).filter(|high| !high.is_empty()).map(Text::from), also }
+                ValidValues::Range { low: low.into(), high: Some(high).filter(|high| !high.is_empty()).map(Text::from), also }
             }
         }
     }
@@ -50,15 +50,15 @@ impl Valid {
             _ => fits(value),
         };
         match self {
-            Valid::Any => true,
-            Valid::NotEmpty => !value.is_empty(),
-            Valid::OneOf(valid) => every(&|value| item(valid, value)),
-            Valid::OneOfAnyCase(valid) => every(&|value| item(valid, &value.to_ascii_lowercase())),
-            Valid::Throttled => {
+            ValidValues::Any => true,
+            ValidValues::NotEmpty => !value.is_empty(),
+            ValidValues::OneOf(valid) => every(&|value| item(valid, value)),
+            ValidValues::OneOfAnyCase(valid) => every(&|value| item(valid, &value.to_ascii_lowercase())),
+            ValidValues::Throttled => {
                 let pair = |pair: &str| pair.split_once(':').is_some_and(|(a, b)| a.parse::<u32>().is_ok() && b.parse::<u32>().is_ok());
                 value == "*" || every(&pair)
             }
-            Valid::Range { low, high, also } => {
+            ValidValues::Range { low, high, also } => {
                 let (value, bound) = (billionths(value), |bound: &str| billionths(bound).unwrap_or(0));
                 value.is_some_and(|value| {
                     let is_within = value >= bound(low) && high.as_deref().is_none_or(|high| value <= bound(high));
@@ -106,7 +106,7 @@ pub enum Expectation {
     /// A value of this type.
     Type(ConfigType),
     /// One of the valid values.
-    Valid(Valid),
+    Valid(ValidValues),
     /// A constraint that involves other configurations, in Kafka's wording.
     Rule(Text),
 }
@@ -199,15 +199,17 @@ impl fmt::Display for ConfigError {
             Expectation::Type(ConfigType::Double) => f.write_str("a decimal number"),
             Expectation::Type(ConfigType::Class) => f.write_str("a class name"),
             Expectation::Type(ConfigType::List) => f.write_str("comma-separated values"),
-            Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(Valid::Any) => f.write_str("a value"),
-            Expectation::Valid(Valid::NotEmpty) => f.write_str("a value that is not empty"),
-            Expectation::Valid(Valid::Range { low, high: None, .. }) => write!(f, "at least {low}"),
-            Expectation::Valid(Valid::Range { low, high: Some(high), also: None }) => write!(f, "a number from {low} to {high}"),
-            Expectation::Valid(Valid::Range { low, high: Some(high), also: Some(also) }) => {
+            Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(ValidValues::Any) => f.write_str("a value"),
+            Expectation::Valid(ValidValues::NotEmpty) => f.write_str("a value that is not empty"),
+            Expectation::Valid(ValidValues::Range { low, high: None, .. }) => write!(f, "at least {low}"),
+            Expectation::Valid(ValidValues::Range { low, high: Some(high), also: None }) => write!(f, "a number from {low} to {high}"),
+            Expectation::Valid(ValidValues::Range { low, high: Some(high), also: Some(also) }) => {
                 write!(f, "a number from {low} to {high}, or {also}")
             }
-            Expectation::Valid(Valid::OneOf(valid) | Valid::OneOfAnyCase(valid)) => write!(f, "one of \"{}\"", valid.replace(',', ", ")),
-            Expectation::Valid(Valid::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
+            Expectation::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
+                write!(f, "one of \"{}\"", valid.replace(',', ", "))
+            }
+            Expectation::Valid(ValidValues::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
             Expectation::Rule(rule) => f.write_str(rule),
         }?;
         match &self.expected {

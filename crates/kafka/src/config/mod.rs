@@ -18,7 +18,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
-pub use check::{ConfigError, Expectation, Valid, check};
+pub use check::{ConfigError, Expectation, ValidValues, check};
 pub use rules::{EffectiveProducer, check_broker, check_consumer, check_dynamic, check_group, check_producer, check_topic};
 
 /// (name, value) pairs of configurations, in the order in which they were given.
@@ -80,7 +80,7 @@ pub enum ConfigType {
 
 /// When a changed broker configuration takes effect (`DynamicBrokerConfig`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Update {
+pub enum UpdateMode {
     /// When the broker restarts.
     ReadOnly,
     /// Immediately; can be set for one broker.
@@ -91,7 +91,7 @@ pub enum Update {
 
 /// The Kafka versions that define a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Versions {
+pub enum KafkaVersions {
     All,
     Before40,
     Before42,
@@ -106,14 +106,14 @@ pub struct ConfigKey {
     pub default: Option<&'static str>,
     /// Whether a value must be given.
     pub required: bool,
-    pub valid: Valid,
+    pub valid: ValidValues,
     /// When a change takes effect. Only meaningful for broker configurations.
-    pub update: Update,
+    pub update: UpdateMode,
     /// Whether Kafka marks the configuration as internal (undocumented).
     pub internal: bool,
     /// Whether the simulator acts on the configuration.
     pub simulated: bool,
-    pub versions: Versions,
+    pub versions: KafkaVersions,
     /// The broker configuration that provides a topic's default.
     pub synonym: Option<&'static str>,
 }
@@ -132,7 +132,7 @@ static TABLE: LazyLock<SortedMap<Scope, SortedMap<&'static str, ConfigKey>>> = L
             "[group]" => scopes = &[Scope::Group],
             line => {
                 for scope in scopes {
-                    table.entry(*scope).or_default().extend(key(line).map(|key| (key.name, key)));
+                    table.entry(*scope).or_default().extend(parse_key(line).map(|key| (key.name, key)));
                 }
             }
         }
@@ -140,7 +140,7 @@ static TABLE: LazyLock<SortedMap<Scope, SortedMap<&'static str, ConfigKey>>> = L
     table
 });
 
-fn key(line: &'static str) -> Option<ConfigKey> {
+fn parse_key(line: &'static str) -> Option<ConfigKey> {
     let mut fields = line.split('|');
     let name = fields.next()?;
     let kind = match fields.next()? {
@@ -155,7 +155,7 @@ fn key(line: &'static str) -> Option<ConfigKey> {
         _ => ConfigType::String,
     };
     let default = fields.next().unwrap_or("");
-    let valid = Valid::read(fields.next().unwrap_or(""));
+    let valid = ValidValues::read(fields.next().unwrap_or(""));
     let flags = fields.next().unwrap_or("");
     Some(ConfigKey {
         name,
@@ -164,17 +164,17 @@ fn key(line: &'static str) -> Option<ConfigKey> {
         required: default == "!",
         valid,
         update: match flags {
-            flags if flags.contains('c') => Update::ClusterWide,
-            flags if flags.contains('p') => Update::PerBroker,
-            _ => Update::ReadOnly,
+            flags if flags.contains('c') => UpdateMode::ClusterWide,
+            flags if flags.contains('p') => UpdateMode::PerBroker,
+            _ => UpdateMode::ReadOnly,
         },
         internal: flags.contains('i'),
         simulated: flags.contains('s'),
         versions: match flags {
-            flags if flags.contains('z') => Versions::Before40,
-            flags if flags.contains('o') => Versions::Before42,
-            flags if flags.contains('n') => Versions::Since42,
-            _ => Versions::All,
+            flags if flags.contains('z') => KafkaVersions::Before40,
+            flags if flags.contains('o') => KafkaVersions::Before42,
+            flags if flags.contains('n') => KafkaVersions::Since42,
+            _ => KafkaVersions::All,
         },
         synonym: fields.next().filter(|synonym| !synonym.is_empty()),
     })
@@ -315,7 +315,7 @@ impl Config {
 }
 
 /// Parses a valid ISO 8601 duration such as `P1DT2H3M4.5S`, rounded down to microseconds.
-pub fn duration(text: &str) -> crate::sim::Micros {
+pub fn parse_duration(text: &str) -> crate::sim::Micros {
     let mut total: crate::sim::Micros = 0;
     let (mut whole, mut fraction, mut scale) = (0i64, 0, 0);
     for c in text.chars() {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use super::{Config, ConfigError, Expectation, Update, lookup};
+use super::{Config, ConfigError, Expectation, UpdateMode, lookup};
 
 /// A producer's configuration once `ProducerConfig` has reconciled its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct EffectiveProducer {
     pub delivery_timeout_ms: i32,
 }
 
-fn broken(config: &Config, name: &str, rule: &'static str) -> ConfigError {
+fn rule_error(config: &Config, name: &str, rule: &'static str) -> ConfigError {
     ConfigError { name: Rc::from(name), found: Rc::from(config.text(name)), expected: Expectation::Rule(rule.into()) }
 }
 
@@ -33,29 +33,29 @@ pub fn check_producer(config: &Config) -> Result<EffectiveProducer, ConfigError>
     let mut idempotent = config.bool("enable.idempotence");
     if idempotent {
         if retries == 0 && asked {
-            return Err(broken(config, "retries", "retries to be non-zero when using the idempotent producer"));
+            return Err(rule_error(config, "retries", "retries to be non-zero when using the idempotent producer"));
         }
         if acks != -1 && asked {
-            return Err(broken(config, "acks", "acks=all in order to use the idempotent producer"));
+            return Err(rule_error(config, "acks", "acks=all in order to use the idempotent producer"));
         }
         if max_in_flight > 5 {
             let rule = "at most 5 with the idempotent producer";
-            return Err(broken(config, "max.in.flight.requests.per.connection", rule));
+            return Err(rule_error(config, "max.in.flight.requests.per.connection", rule));
         }
         idempotent = retries != 0 && acks == -1;
     }
     if !idempotent && config.is_set("transactional.id") {
-        return Err(broken(config, "transactional.id", "idempotence to be enabled with a transactional.id"));
+        return Err(rule_error(config, "transactional.id", "idempotence to be enabled with a transactional.id"));
     }
     if config.bool("transaction.two.phase.commit.enable") && config.is_set("transaction.timeout.ms") {
         let rule = "no transaction.timeout.ms when transaction.two.phase.commit.enable is true";
-        return Err(broken(config, "transaction.timeout.ms", rule));
+        return Err(rule_error(config, "transaction.timeout.ms", rule));
     }
     let shortest = config.long("linger.ms").saturating_add(config.long("request.timeout.ms")).min(i32::MAX.into()) as i32;
     let mut delivery_timeout_ms = config.int("delivery.timeout.ms");
     if delivery_timeout_ms < shortest {
         if config.is_set("delivery.timeout.ms") {
-            return Err(broken(config, "delivery.timeout.ms", "at least linger.ms + request.timeout.ms"));
+            return Err(rule_error(config, "delivery.timeout.ms", "at least linger.ms + request.timeout.ms"));
         }
         delivery_timeout_ms = shortest;
     }
@@ -67,23 +67,23 @@ pub fn check_consumer(config: &Config) -> Result<(), ConfigError> {
     if config.text("group.protocol").eq_ignore_ascii_case("consumer") {
         for name in ["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"] {
             if config.is_set(name) {
-                return Err(broken(config, name, "not to be set with group.protocol=consumer"));
+                return Err(rule_error(config, name, "not to be set with group.protocol=consumer"));
             }
         }
     } else {
         if config.is_set("group.remote.assignor") {
-            return Err(broken(config, "group.remote.assignor", "not to be set with group.protocol=classic"));
+            return Err(rule_error(config, "group.remote.assignor", "not to be set with group.protocol=classic"));
         }
         if config.is_set("group.id") && config.int("heartbeat.interval.ms") >= config.int("session.timeout.ms") {
-            return Err(broken(config, "heartbeat.interval.ms", "less than session.timeout.ms"));
+            return Err(rule_error(config, "heartbeat.interval.ms", "less than session.timeout.ms"));
         }
     }
     if !config.is_set("group.id") && config.is_set("enable.auto.commit") && config.bool("enable.auto.commit") {
-        return Err(broken(config, "enable.auto.commit", "false without a group.id"));
+        return Err(rule_error(config, "enable.auto.commit", "false without a group.id"));
     }
     let id_fits = |id: &str| id.len() < 250 && id.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b));
     if config.get("group.instance.id").is_some_and(|id| !id_fits(id)) {
-        return Err(broken(config, "group.instance.id", "ASCII letters, digits, . _ and - only"));
+        return Err(rule_error(config, "group.instance.id", "ASCII letters, digits, . _ and - only"));
     }
     Ok(())
 }
@@ -91,7 +91,7 @@ pub fn check_consumer(config: &Config) -> Result<(), ConfigError> {
 /// Checks a topic's configuration (`LogConfig.validateValues`).
 pub fn check_topic(config: &Config) -> Result<(), ConfigError> {
     if config.long("min.compaction.lag.ms") > config.long("max.compaction.lag.ms") {
-        return Err(broken(config, "min.compaction.lag.ms", "at most max.compaction.lag.ms"));
+        return Err(rule_error(config, "min.compaction.lag.ms", "at most max.compaction.lag.ms"));
     }
     Ok(())
 }
@@ -100,8 +100,8 @@ pub fn check_topic(config: &Config) -> Result<(), ConfigError> {
 pub fn check_dynamic(config: &Config, one_broker: bool) -> Result<(), ConfigError> {
     for name in config.set.keys() {
         match lookup(config.scope, name).map(|key| key.update) {
-            Some(Update::ReadOnly) => return Err(broken(config, name, "not to be changed while brokers run")),
-            Some(Update::PerBroker) if !one_broker => return Err(broken(config, name, "to be changed for one broker at a time")),
+            Some(UpdateMode::ReadOnly) => return Err(rule_error(config, name, "not to be changed while brokers run")),
+            Some(UpdateMode::PerBroker) if !one_broker => return Err(rule_error(config, name, "to be changed for one broker at a time")),
             _ => {}
         }
     }
@@ -118,14 +118,14 @@ pub fn check_group(config: &Config, server: &Config) -> Result<(), ConfigError> 
         };
         let value = config.long(name);
         if limit("min").is_some_and(|min| value < min) || limit("max").is_some_and(|max| value > max) {
-            return Err(broken(config, name, "within the limits of the brokers"));
+            return Err(rule_error(config, name, "within the limits of the brokers"));
         }
     }
     for protocol in ["consumer", "share", "streams"] {
         let (session, heartbeat) = (format!("{protocol}.session.timeout.ms"), format!("{protocol}.heartbeat.interval.ms"));
         let value = |name: &str| if config.is_set(name) { config.long(name) } else { server.long(&format!("group.{name}")) };
         if (config.is_set(&session) || config.is_set(&heartbeat)) && value(&session) <= value(&heartbeat) {
-            return Err(broken(config, &session, "greater than the heartbeat interval"));
+            return Err(rule_error(config, &session, "greater than the heartbeat interval"));
         }
     }
     Ok(())
@@ -157,16 +157,16 @@ pub fn check_broker(config: &Config) -> Result<(), ConfigError> {
     ];
     for (name, least, rule) in AT_LEAST {
         if config.long(name) < config.long(least) {
-            return Err(broken(config, name, rule));
+            return Err(rule_error(config, name, rule));
         }
     }
     for name in ["log.retention.ms", "log.retention.minutes", "log.retention.hours"] {
         if config.is_set(name) && config.number(name).is_some_and(|value| value == 0 || value < -1) {
-            return Err(broken(config, name, "-1 (unlimited) or at least 1"));
+            return Err(rule_error(config, name, "-1 (unlimited) or at least 1"));
         }
     }
     if config.is_set("log.dirs") && config.list("log.dirs").is_empty() {
-        return Err(broken(config, "log.dirs", "at least one log directory"));
+        return Err(rule_error(config, "log.dirs", "at least one log directory"));
     }
     Ok(())
 }

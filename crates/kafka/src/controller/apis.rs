@@ -1,11 +1,11 @@
 //! Routes the requests of brokers and administrators to their handlers (`ControllerApis`).
 
-use super::{Controller, Deferred};
+use super::{Controller, DeferredOutput};
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataRecord;
-use crate::protocol::{AdminRequest, Refused, Request, Response};
+use crate::protocol::{AdminError, AdminRequest, Request, Response};
 use crate::sim::Micros;
 
 /// How many producer ids a broker gets at a time (ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE).
@@ -14,12 +14,12 @@ const PRODUCER_ID_BLOCK_SIZE: i32 = 1000;
 impl Controller {
     /// Handles a request. The response is sent once all records written so far are committed.
     pub(super) fn on_controller_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
-        let answer = if self.is_active { self.decide(now, &incoming.request, out) } else { Err(ErrorCode::NotController) };
-        let answer = Deferred::Answer(incoming.ticket, answer.unwrap_or_else(Response::Error));
+        let answer = if self.is_active { self.handle_request(now, &incoming.request, out) } else { Err(ErrorCode::NotController) };
+        let answer = DeferredOutput::Response(incoming.ticket, answer.unwrap_or_else(Response::Error));
         self.deferred.push((self.image.end_offset, answer));
     }
 
-    fn decide(&mut self, now: Micros, request: &Request, out: &mut Effects) -> Result<Response, ErrorCode> {
+    fn handle_request(&mut self, now: Micros, request: &Request, out: &mut Effects) -> Result<Response, ErrorCode> {
         match request {
             Request::BrokerRegistration(request) => self.register_broker(now, request),
             Request::BrokerHeartbeat { broker, metadata_offset, want_fence, want_shut_down, offline_directories } => {
@@ -40,12 +40,12 @@ impl Controller {
     }
 
     fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Response {
-        let Err(refused) = self.carry_out(request, out) else { return Response::Admin };
-        self.say(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config.clone() });
+        let Err(refused) = self.apply_admin_request(request, out) else { return Response::Admin };
+        self.defer_fact(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config.clone() });
         Response::Refused(refused.into())
     }
 
-    fn carry_out(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), Refused> {
+    fn apply_admin_request(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), AdminError> {
         match request {
             AdminRequest::CreateTopics(topics) => topics.iter().try_for_each(|t| self.create_topic(t, out)),
             AdminRequest::CreatePartitions { topic, count, replicas } => self.create_partitions(topic, *count, replicas.as_deref(), out),
@@ -56,7 +56,7 @@ impl Controller {
             AdminRequest::UnregisterBroker { broker } => self.unregister_broker(*broker),
             AdminRequest::Validate(request) => {
                 let (image, written, said) = (self.image.clone(), self.batch.len(), self.deferred.len());
-                let done = self.carry_out(request, out);
+                let done = self.apply_admin_request(request, out);
                 self.image = image;
                 self.batch.truncate(written);
                 self.deferred.truncate(said);

@@ -1,18 +1,18 @@
 //! The brokers of the cluster: registration, heartbeats, fencing and controlled shutdown (ClusterControlManager, BrokerHeartbeatManager).
 
-use super::{Contact, Controller, partition_change};
+use super::{BrokerContact, Controller, partition_change};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::java;
 use crate::metadata::MetadataRecord;
 use crate::metadata::registration::NO_LEADER;
-use crate::protocol::{BrokerEpoch, BrokerRegistrationRequest, Refused, Response};
+use crate::protocol::{AdminError, BrokerEpoch, BrokerRegistrationRequest, Response};
 use crate::sim::{MILLISECOND, Micros};
 use crate::timer::ControllerTimer;
 
 /// The delay between fencing one stale broker and checking for the next.
-const FENCE_AGAIN: Micros = 10 * MILLISECOND;
+const FENCE_RECHECK_DELAY: Micros = 10 * MILLISECOND;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ControlState {
@@ -33,8 +33,8 @@ impl Controller {
     }
 
     pub(super) fn schedule_fence_check(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
-        self.fence_check += 1;
-        self.wake(now + pause, ControllerTimer::FenceStaleBroker(self.fence_check), out);
+        self.fence_timer_id += 1;
+        self.set_timer(now + pause, ControllerTimer::FenceStaleBroker(self.fence_timer_id), out);
     }
 
     pub(super) fn register_broker(&mut self, now: Micros, request: &BrokerRegistrationRequest) -> Result<Response, ErrorCode> {
@@ -45,7 +45,7 @@ impl Controller {
             Some((known, stored)) if known == incarnation => epoch = stored,
             Some((_, stored)) if self.has_valid_session(now, broker, stored) => {
                 let error = ErrorCode::DuplicateBrokerRegistration;
-                self.say(Fact::RegistrationRefused { broker, error });
+                self.defer_fact(Fact::RegistrationRefused { broker, error });
                 return Err(error);
             }
             // An unregistered broker may still be in an ELR, but its epoch is gone, so nothing proves that its shutdown was clean.
@@ -60,20 +60,20 @@ impl Controller {
         }
         let (rack, directories) = (request.rack.clone(), request.directories.clone());
         self.write(MetadataRecord::RegisterBroker { broker, incarnation, rack, epoch, directories });
-        let contact = Contact { epoch, last_at: now, metadata_offset: -1, controlled_shutdown_offset: None };
+        let contact = BrokerContact { epoch, last_at: now, metadata_offset: -1, controlled_shutdown_offset: None };
         self.contacts.insert(broker, contact);
-        self.say(Fact::BrokerRegistered { broker, epoch });
+        self.defer_fact(Fact::BrokerRegistered { broker, epoch });
         Ok(Response::BrokerRegistration { epoch })
     }
 
-    pub(super) fn unregister_broker(&mut self, broker: i32) -> Result<(), Refused> {
+    pub(super) fn unregister_broker(&mut self, broker: i32) -> Result<(), AdminError> {
         if !self.image.brokers.contains_key(&broker) {
             return Err(ErrorCode::BrokerIdNotRegistered.into());
         }
         self.change_partitions(|p, rules, active| partition_change::broker_unregistered(p, broker, rules, active));
         self.write(MetadataRecord::UnregisterBroker { broker });
         self.contacts.remove(&broker);
-        self.say(Fact::BrokerUnregistered { broker });
+        self.defer_fact(Fact::BrokerUnregistered { broker });
         Ok(())
     }
 
@@ -104,10 +104,10 @@ impl Controller {
             ControlState::Unfenced if want_fence => ControlState::Fenced,
             ControlState::Unfenced if want_shut_down && leads() => ControlState::ControlledShutdown,
             ControlState::Unfenced if want_shut_down => ControlState::ShutdownNow,
-            ControlState::ControlledShutdown if !leads() && self.all_have_read(broker.id) => ControlState::ShutdownNow,
+            ControlState::ControlledShutdown if !leads() && self.all_brokers_saw_shutdown(broker.id) => ControlState::ShutdownNow,
             same => same,
         };
-        let contact = self.contacts.entry(broker.id).or_insert(Contact {
+        let contact = self.contacts.entry(broker.id).or_insert(BrokerContact {
             epoch: broker.epoch,
             last_at: now,
             metadata_offset,
@@ -132,7 +132,7 @@ impl Controller {
     }
 
     /// Whether every active broker has read the metadata that moved the leaders away from a broker that wants to stop.
-    fn all_have_read(&self, stopping: i32) -> bool {
+    fn all_brokers_saw_shutdown(&self, stopping: i32) -> bool {
         let Some(offset) = self.contacts.get(&stopping).and_then(|c| c.controlled_shutdown_offset) else { return true };
         self.image
             .brokers
@@ -149,19 +149,19 @@ impl Controller {
         }
         self.change_partitions(|p, rules, active| partition_change::broker_fenced(p, broker, rules, active));
         self.write(MetadataRecord::BrokerRegistrationChange { broker, fenced: true, in_controlled_shutdown: stopping });
-        self.say(Fact::BrokerFenced { broker, silent: expired.then_some(self.settings.session_timeout) });
+        self.defer_fact(Fact::BrokerFenced { broker, silent: expired.then_some(self.settings.session_timeout) });
     }
 
     fn unfence(&mut self, broker: i32) {
         self.write(MetadataRecord::BrokerRegistrationChange { broker, fenced: false, in_controlled_shutdown: false });
-        self.say(Fact::BrokerUnfenced { broker });
+        self.defer_fact(Fact::BrokerUnfenced { broker });
         // The image already shows the broker as unfenced, so it needs no exception as an acceptable leader.
         self.change_partitions(|p, rules, active| partition_change::broker_unfenced(p, NO_LEADER, rules, active));
     }
 
     fn begin_shutdown(&mut self, broker: i32) {
         self.write(MetadataRecord::BrokerRegistrationChange { broker, fenced: false, in_controlled_shutdown: true });
-        self.say(Fact::ShutdownStarted { broker });
+        self.defer_fact(Fact::ShutdownStarted { broker });
         self.change_partitions(|p, rules, active| partition_change::broker_fenced(p, broker, rules, active));
         let offset = self.image.end_offset - 1;
         if let Some(contact) = self.contacts.get_mut(&broker) {
@@ -185,7 +185,7 @@ impl Controller {
         match first {
             Some((broker, _)) => {
                 self.fence_broker(*broker, true);
-                self.schedule_fence_check(now, FENCE_AGAIN, out);
+                self.schedule_fence_check(now, FENCE_RECHECK_DELAY, out);
             }
             None => self.schedule_fence_check(now, self.fence_interval(), out),
         }

@@ -6,7 +6,7 @@ use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
-use crate::protocol::{AlterConfigOp, Refused};
+use crate::protocol::{AdminError, AlterConfigOp};
 use crate::sim::SortedMap;
 use std::rc::Rc;
 
@@ -16,7 +16,7 @@ impl Controller {
         resource: &ConfigResource,
         ops: &[(Rc<str>, AlterConfigOp)],
         out: &mut Effects,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), AdminError> {
         let mut min_isr_changed = false;
         for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
             // An unchanged value needs no record, and so doesn't clear the ELR.
@@ -25,7 +25,7 @@ impl Controller {
             }
             min_isr_changed |= &*name == "min.insync.replicas";
             self.write(MetadataRecord::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
-            self.say(Fact::ConfigChanged { resource: name_of(resource), name, value });
+            self.defer_fact(Fact::ConfigChanged { resource: name_of(resource), name, value });
         }
         if self.settings.elr_enabled && min_isr_changed {
             let topic = match resource {
@@ -57,7 +57,7 @@ pub(crate) fn new_values(
     ops: &[(Rc<str>, AlterConfigOp)],
     server: &Config,
     out: &mut Effects,
-) -> Result<Vec<NewValue>, Refused> {
+) -> Result<Vec<NewValue>, AdminError> {
     if let ConfigResource::Topic(topic) = resource
         && !image.topics.contains_key(topic)
     {
@@ -79,12 +79,12 @@ pub(crate) fn new_values(
         values.push((name.clone(), value));
     }
     check_configs(resource, Some(&present), &set, server)?;
-    say_not_simulated(scope_of(resource), &set, out);
+    report_not_simulated(scope_of(resource), &set, out);
     Ok(values)
 }
 
 /// Adds items to a list value or removes them, starting from the default if the resource has no value.
-fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, Refused> {
+fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, AdminError> {
     let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or(ErrorCode::InvalidConfig)?;
     let present = present.map(|value| &**value).or(key.default).unwrap_or_default();
     let mut list: Vec<&str> = present.split(',').filter(|item| !item.is_empty()).collect();
@@ -106,7 +106,7 @@ fn scope_of(resource: &ConfigResource) -> Scope {
 }
 
 /// Reports the configurations that Kafka accepts but the simulation ignores, so that the user doesn't expect an effect.
-pub fn say_not_simulated(scope: config::Scope, configs: &Configs, out: &mut Effects) {
+pub fn report_not_simulated(scope: config::Scope, configs: &Configs, out: &mut Effects) {
     for (name, value) in configs {
         if config::lookup(scope, name).is_some_and(|key| !key.simulated) {
             out.fact(Fact::ConfigNotSimulated { name: name.clone(), value: value.clone() });
@@ -121,9 +121,9 @@ pub(crate) fn check_configs(
     present: Option<&SortedMap<Rc<str>, Rc<str>>>,
     configs: &Configs,
     server: &Config,
-) -> Result<(), Refused> {
+) -> Result<(), AdminError> {
     let error = if matches!(resource, ConfigResource::Broker(_)) { ErrorCode::InvalidRequest } else { ErrorCode::InvalidConfig };
-    let refused = |wrong| Refused { error, message: None, config: Some(Rc::new(wrong)) };
+    let refused = |wrong| AdminError { error, message: None, config: Some(Rc::new(wrong)) };
     let mut all = Config { scope: scope_of(resource), set: present.cloned().unwrap_or_default() };
     for (name, value) in configs {
         all.set(name, value).map_err(refused)?;

@@ -29,7 +29,7 @@ impl Controller {
             return;
         }
         let directories: Rc<[DirectoryId]> = registration.directories.iter().copied().filter(|d| !offline.contains(d)).collect();
-        self.say(Fact::DirectoriesOffline { broker, directories: failed.len() as i32 });
+        self.defer_fact(Fact::DirectoriesOffline { broker, directories: failed.len() as i32 });
         self.change_partitions(|p, rules, active| {
             let there = p.replicas.contains(&broker) && failed.contains(&p.directory(broker));
             there.then(|| partition_change::directory_failed(p, broker, rules, active)).flatten()

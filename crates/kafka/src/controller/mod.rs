@@ -52,7 +52,7 @@ pub struct ControllerSettings {
 
 /// The heartbeat state that the active controller keeps for a broker (`BrokerHeartbeatManager`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Contact {
+pub struct BrokerContact {
     /// The broker epoch in the broker's last request.
     pub epoch: i64,
     pub last_at: Micros,
@@ -64,16 +64,16 @@ pub struct Contact {
 
 /// A fetch of the metadata log that waits for new records.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct DelayedFetch {
+struct DelayedMetadataFetch {
     ticket: Ticket,
     fetch: FetchMetadata,
 }
 
 /// A fact or response that is held back until all records written before it are committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-enum Deferred {
+enum DeferredOutput {
     Fact(Fact),
-    Answer(Ticket, Response),
+    Response(Ticket, Response),
 }
 
 /// A KRaft controller node (`QuorumController`).
@@ -85,7 +85,7 @@ pub struct Controller {
     /// The cluster metadata: up to the log end on the active controller, and up to the known high watermark on the others.
     pub image: Rc<MetadataImage>,
     /// The heartbeat state of each broker. Only the active controller has it, and only in memory.
-    pub contacts: SortedMap<i32, Contact>,
+    pub contacts: SortedMap<i32, BrokerContact>,
     pub quorum: Quorum,
     /// Whether this is the active controller: it leads the quorum, and all records from earlier epochs are committed.
     pub is_active: bool,
@@ -93,9 +93,9 @@ pub struct Controller {
     /// The committed metadata. Set only while this controller leads a quorum with other voters, when `image` may be ahead of it.
     committed: Option<Rc<MetadataImage>>,
     batch: Vec<MetadataRecord>,
-    delayed_fetches: Vec<DelayedFetch>,
-    deferred: Vec<(i64, Deferred)>,
-    fence_check: u32,
+    delayed_fetches: Vec<DelayedMetadataFetch>,
+    deferred: Vec<(i64, DeferredOutput)>,
+    fence_timer_id: u32,
 }
 
 impl Controller {
@@ -116,7 +116,7 @@ impl Controller {
             batch: Vec::new(),
             delayed_fetches: Vec::new(),
             deferred: Vec::new(),
-            fence_check: 0,
+            fence_timer_id: 0,
         };
         let record =
             MetadataRecord::Config { resource: ConfigResource::Broker(None), name: "min.insync.replicas".into(), value: Some(min_isr) };
@@ -145,20 +145,20 @@ impl Controller {
     fn activate(&mut self, now: Micros, out: &mut Effects) {
         self.is_active = true;
         let epoch = self.quorum.epoch;
-        if !self.quorum.is_alone() {
+        if !self.quorum.is_single_voter() {
             out.fact(Fact::ControllerActivated { epoch });
         }
         for (id, broker) in &self.image.brokers {
             if !broker.fenced {
-                let contact = Contact { epoch: broker.epoch, last_at: now, metadata_offset: -1, controlled_shutdown_offset: None };
+                let contact = BrokerContact { epoch: broker.epoch, last_at: now, metadata_offset: -1, controlled_shutdown_offset: None };
                 self.contacts.insert(*id, contact);
             }
         }
         self.schedule_fence_check(now, self.fence_interval(), out);
         if self.settings.auto_leader_rebalance_enable {
-            self.wake(now + self.settings.leader_imbalance_check_interval, ControllerTimer::ElectPreferred(epoch), out);
+            self.set_timer(now + self.settings.leader_imbalance_check_interval, ControllerTimer::ElectPreferred(epoch), out);
         }
-        self.wake(now + self.settings.unclean_leader_election_interval, ControllerTimer::ElectUnclean(epoch), out);
+        self.set_timer(now + self.settings.unclean_leader_election_interval, ControllerTimer::ElectUnclean(epoch), out);
     }
 
     /// Stops leading the quorum. Uncommitted changes are reverted, and pending requests get NOT_CONTROLLER (`QuorumController.renounce`).
@@ -170,15 +170,15 @@ impl Controller {
             out.fact(Fact::ControllerRenounced { epoch: self.quorum.epoch });
         }
         self.is_active = false;
-        self.fence_check += 1;
+        self.fence_timer_id += 1;
         self.contacts.clear();
         self.batch.clear();
         if let Some(committed) = self.committed.take() {
             self.image = committed;
         }
         for (_, deferred) in std::mem::take(&mut self.deferred) {
-            if let Deferred::Answer(ticket, _) = deferred {
-                out.answer(ticket, Response::Error(ErrorCode::NotController));
+            if let DeferredOutput::Response(ticket, _) = deferred {
+                out.respond(ticket, Response::Error(ErrorCode::NotController));
             }
         }
         for delayed in std::mem::take(&mut self.delayed_fetches) {
@@ -190,7 +190,7 @@ impl Controller {
     pub fn crash(&mut self) {
         self.running = false;
         self.is_active = false;
-        self.fence_check += 1;
+        self.fence_timer_id += 1;
         if let Some(committed) = self.committed.take() {
             self.image = committed;
         }
@@ -221,20 +221,20 @@ impl Controller {
         }
         match timer {
             ControllerTimer::FenceStaleBroker(number) => {
-                if number == self.fence_check {
+                if number == self.fence_timer_id {
                     self.fence_stale_broker(now, out);
                 }
             }
             ControllerTimer::ElectPreferred(epoch) => {
                 if self.is_active && epoch == self.quorum.epoch {
                     self.elect_preferred_leaders();
-                    self.wake(now + self.settings.leader_imbalance_check_interval, timer, out);
+                    self.set_timer(now + self.settings.leader_imbalance_check_interval, timer, out);
                 }
             }
             ControllerTimer::ElectUnclean(epoch) => {
                 if self.is_active && epoch == self.quorum.epoch {
                     self.elect_unclean_leaders();
-                    self.wake(now + self.settings.unclean_leader_election_interval, timer, out);
+                    self.set_timer(now + self.settings.unclean_leader_election_interval, timer, out);
                 }
             }
             ControllerTimer::FetchDue(ticket) => self.on_fetch_due(ticket, out),
@@ -246,13 +246,13 @@ impl Controller {
         self.commit(now, out);
     }
 
-    fn wake(&self, at: Micros, timer: ControllerTimer, out: &mut Effects) {
-        out.wake(at, Timer::Controller(timer));
+    fn set_timer(&self, at: Micros, timer: ControllerTimer, out: &mut Effects) {
+        out.set_timer(at, Timer::Controller(timer));
     }
 
     /// Reports a fact once all records written so far are committed.
-    fn say(&mut self, fact: Fact) {
-        self.deferred.push((self.image.end_offset, Deferred::Fact(fact)));
+    fn defer_fact(&mut self, fact: Fact) {
+        self.deferred.push((self.image.end_offset, DeferredOutput::Fact(fact)));
     }
 
     /// Writes a record. This controller's image changes immediately; other nodes apply the record when they fetch it.
@@ -265,7 +265,7 @@ impl Controller {
         if let (Some(before), MetadataRecord::PartitionChange { partition, .. }) = (before, &record)
             && let Some(after) = self.image.partition(partition).cloned()
         {
-            self.say_changes(partition, &before, &after);
+            self.report_partition_changes(partition, &before, &after);
         }
         self.batch.push(record);
     }
@@ -279,9 +279,9 @@ impl Controller {
             self.log.append(self.quorum.epoch, batch);
             self.advance_high_watermark(now, out);
         }
-        self.say_deferred(out);
+        self.release_deferred(out);
         if wrote {
-            self.answer_delayed_fetches(out);
+            self.complete_delayed_fetches(out);
         }
     }
 
@@ -295,8 +295,8 @@ impl Controller {
             if !self.is_active {
                 self.activate(now, out);
             }
-            self.say_deferred(out);
-            self.answer_delayed_fetches(out);
+            self.release_deferred(out);
+            self.complete_delayed_fetches(out);
         }
     }
 
@@ -315,7 +315,7 @@ impl Controller {
         }
     }
 
-    fn say_deferred(&mut self, out: &mut Effects) {
+    fn release_deferred(&mut self, out: &mut Effects) {
         let committed = self.quorum.high_watermark;
         // A voter that is not the leader hasn't written anything, so its responses needn't wait.
         let ready = if self.quorum.role == QuorumRole::Leader {
@@ -325,16 +325,16 @@ impl Controller {
         };
         for (_, deferred) in self.deferred.drain(..ready) {
             match deferred {
-                Deferred::Fact(fact) => out.fact(fact),
-                Deferred::Answer(ticket, response) => out.answer(ticket, response),
+                DeferredOutput::Fact(fact) => out.fact(fact),
+                DeferredOutput::Response(ticket, response) => out.respond(ticket, response),
             }
         }
     }
 
-    fn say_changes(&mut self, partition: &TopicPartition, before: &PartitionRegistration, after: &PartitionRegistration) {
+    fn report_partition_changes(&mut self, partition: &TopicPartition, before: &PartitionRegistration, after: &PartitionRegistration) {
         if before.leader_epoch != after.leader_epoch {
             let unclean = after.leader_recovery_state == Recovering && before.leader_recovery_state != Recovering;
-            self.say(Fact::LeaderElected {
+            self.defer_fact(Fact::LeaderElected {
                 partition: partition.clone(),
                 from: before.leader,
                 to: after.leader,
@@ -350,7 +350,7 @@ impl Controller {
         };
         let (from, to) = (in_order(&before.isr), in_order(&after.isr));
         if from != to {
-            self.say(Fact::IsrChanged { partition: partition.clone(), from, to });
+            self.defer_fact(Fact::IsrChanged { partition: partition.clone(), from, to });
         }
     }
 

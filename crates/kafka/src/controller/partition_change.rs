@@ -104,7 +104,7 @@ impl<'a> PartitionChangeBuilder<'a> {
             self.target_adding.clear();
         }
 
-        let (mut elr, mut last_known_elr) = self.eligible();
+        let (mut elr, mut last_known_elr) = self.target_elr();
 
         let elected = self.elect(&elr);
         if elected.leader != was.leader {
@@ -166,7 +166,7 @@ impl<'a> PartitionChangeBuilder<'a> {
     }
 
     /// The target ELR and last known ELR: while the ISR is smaller than the min ISR, replicas that leave it stay eligible.
-    fn eligible(&self) -> (Vec<i32>, Vec<i32>) {
+    fn target_elr(&self) -> (Vec<i32>, Vec<i32>) {
         let was = self.partition;
         if !self.elr_enabled {
             return (was.elr.clone(), was.last_known_elr.clone());
@@ -214,9 +214,9 @@ impl<'a> PartitionChangeBuilder<'a> {
     }
 
     fn last_known_leader(&self, elr: &[i32]) -> Option<i32> {
-        let nobody_else = self.elr_enabled && self.use_last_known_leader && self.target_isr.is_empty() && elr.is_empty();
+        let no_other_candidate = self.elr_enabled && self.use_last_known_leader && self.target_isr.is_empty() && elr.is_empty();
         match self.partition.last_known_elr[..] {
-            [only] if nobody_else && (self.acceptable_leader)(only) => Some(only),
+            [only] if no_other_candidate && (self.acceptable_leader)(only) => Some(only),
             _ => None,
         }
     }

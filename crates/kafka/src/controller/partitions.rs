@@ -6,7 +6,7 @@ use super::{Controller, placement, reassignment};
 use crate::errors::ErrorCode;
 use crate::metadata::MetadataRecord;
 use crate::metadata::registration::{NO_LEADER, PartitionChange, PartitionRegistration};
-use crate::protocol::{AlterPartitionItem, AlteredPartition, BrokerEpoch, ElectionType, Refused, Response};
+use crate::protocol::{AdminError, AlterPartitionItem, AlteredPartition, BrokerEpoch, ElectionType, Response};
 use crate::record::{Topic, TopicPartition};
 use std::rc::Rc;
 
@@ -95,7 +95,7 @@ impl Controller {
         Ok(())
     }
 
-    pub(super) fn elect_leaders(&mut self, election: ElectionType, partition: &TopicPartition) -> Result<(), Refused> {
+    pub(super) fn elect_leaders(&mut self, election: ElectionType, partition: &TopicPartition) -> Result<(), AdminError> {
         let image = self.image.clone();
         let unknown = || (ErrorCode::UnknownTopicOrPartition, format!("No such partition as {partition}"));
         let registration = image.partition(partition).ok_or_else(unknown)?;
@@ -142,7 +142,7 @@ impl Controller {
         }
     }
 
-    pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), Refused> {
+    pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), AdminError> {
         let image = self.image.clone();
         let registration = image.partition(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let rules = self.rules(&partition.topic);

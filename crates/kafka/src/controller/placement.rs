@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// A source of random numbers.
-pub trait Chance {
+pub trait RandomSource {
     /// A number in `0..n`, or 0 if `n` is 0.
     fn below(&mut self, n: u32) -> u32;
 }
 
-impl Chance for Rng {
+impl RandomSource for Rng {
     fn below(&mut self, n: u32) -> u32 {
         Rng::below(self, u64::from(n)) as u32
     }
@@ -41,10 +41,10 @@ struct BrokerList {
 }
 
 impl BrokerList {
-    fn initialize(&mut self, chance: &mut dyn Chance) {
+    fn initialize(&mut self, rng: &mut dyn RandomSource) {
         if !self.brokers.is_empty() {
             self.brokers.sort();
-            self.offset = chance.below(self.brokers.len() as u32) as usize;
+            self.offset = rng.below(self.brokers.len() as u32) as usize;
         }
     }
 
@@ -79,9 +79,9 @@ impl Rack {
     }
 }
 
-fn shuffle<T>(items: &mut [T], chance: &mut dyn Chance) {
+fn shuffle<T>(items: &mut [T], rng: &mut dyn RandomSource) {
     for i in (2..=items.len()).rev() {
-        let j = chance.below(i as u32) as usize;
+        let j = rng.below(i as u32) as usize;
         items.swap(i - 1, j.min(i - 1));
     }
 }
@@ -101,7 +101,7 @@ pub struct StripedReplicaPlacer {
 
 impl StripedReplicaPlacer {
     /// Draws a random start offset for each rack's non-empty lists of fenced and unfenced brokers, then draws the first rack.
-    pub fn new(brokers: &[UsableBroker], chance: &mut dyn Chance) -> Self {
+    pub fn new(brokers: &[UsableBroker], rng: &mut dyn RandomSource) -> Self {
         let mut by_name: SortedMap<Option<Rc<str>>, Rack> = SortedMap::new();
         for broker in brokers {
             let rack = by_name.entry(broker.rack.clone()).or_default();
@@ -111,12 +111,12 @@ impl StripedReplicaPlacer {
         let names = Self::draw_order(by_name.keys().cloned());
         let mut racks: Vec<Rack> = names.iter().filter_map(|name| by_name.remove(name)).collect();
         for rack in &mut racks {
-            rack.fenced.initialize(chance);
-            rack.unfenced.initialize(chance);
+            rack.fenced.initialize(rng);
+            rack.unfenced.initialize(rng);
         }
         let mut stripes: Vec<usize> = (0..racks.len()).collect();
         stripes.sort_by(|a, b| names[*a].cmp(&names[*b]));
-        let offset = if racks.is_empty() { 0 } else { chance.below(racks.len() as u32) as usize };
+        let offset = if racks.is_empty() { 0 } else { rng.below(racks.len() as u32) as usize };
         let unfenced = brokers.iter().filter(|broker| !broker.fenced).count();
         StripedReplicaPlacer { racks, stripes, brokers: brokers.len(), unfenced, epoch: 0, offset }
     }
@@ -128,7 +128,7 @@ impl StripedReplicaPlacer {
     }
 
     /// The replicas of the next partition, with the preferred leader first.
-    pub fn place(&mut self, replication_factor: i32, chance: &mut dyn Chance) -> Result<Vec<i32>, ApiError> {
+    pub fn place(&mut self, replication_factor: i32, rng: &mut dyn RandomSource) -> Result<Vec<i32>, ApiError> {
         let refuse = |found: String| Err((ErrorCode::InvalidReplicationFactor, found));
         let wanted = match usize::try_from(replication_factor) {
             Ok(wanted) if wanted > 0 => wanted,
@@ -144,7 +144,7 @@ impl StripedReplicaPlacer {
             return refuse("All brokers are currently fenced.".to_string());
         }
         if self.unfenced > 1 && self.epoch as usize == self.unfenced {
-            self.shuffle(chance);
+            self.shuffle(rng);
         }
         if self.offset >= self.racks.len() {
             self.offset = 0;
@@ -152,11 +152,11 @@ impl StripedReplicaPlacer {
         Ok(self.stripe(wanted))
     }
 
-    fn shuffle(&mut self, chance: &mut dyn Chance) {
-        shuffle(&mut self.stripes, chance);
+    fn shuffle(&mut self, rng: &mut dyn RandomSource) {
+        shuffle(&mut self.stripes, rng);
         for rack in &mut self.racks {
-            shuffle(&mut rack.fenced.brokers, chance);
-            shuffle(&mut rack.unfenced.brokers, chance);
+            shuffle(&mut rack.fenced.brokers, rng);
+            shuffle(&mut rack.unfenced.brokers, rng);
         }
         self.epoch = 0;
     }
@@ -254,9 +254,9 @@ pub struct LegacyStart {
 }
 
 impl LegacyStart {
-    pub fn draw(brokers: usize, chance: &mut dyn Chance) -> Self {
+    pub fn draw(brokers: usize, rng: &mut dyn RandomSource) -> Self {
         let brokers = brokers as u32;
-        LegacyStart { index: chance.below(brokers), shift: chance.below(brokers), partition: 0 }
+        LegacyStart { index: rng.below(brokers), shift: rng.below(brokers), partition: 0 }
     }
 }
 

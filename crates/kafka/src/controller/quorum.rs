@@ -112,7 +112,7 @@ impl Quorum {
     }
 
     /// Whether the quorum has only this voter.
-    pub fn is_alone(&self) -> bool {
+    pub fn is_single_voter(&self) -> bool {
         self.voters.len() < 2
     }
 
@@ -162,7 +162,7 @@ impl Quorum {
 
     /// Records a voter's fetch (`LeaderState.updateReplicaState`). Returns true if a majority has fetched since the last time this returned
     /// true.
-    pub(super) fn note_fetch(&mut self, now: Micros, voter: i32, offset: i64) -> bool {
+    pub(super) fn record_fetch(&mut self, now: Micros, voter: i32, offset: i64) -> bool {
         let Some(other) = self.others.iter_mut().find(|o| o.id == voter) else { return false };
         other.end_offset = other.end_offset.max(offset);
         other.last_fetch_at = now;

@@ -1,7 +1,7 @@
 //! The Raft protocol: voters elect a leader and replicate its log (`KafkaRaftClient`).
 
 use super::quorum::{Quorum, QuorumRole};
-use super::{Controller, DelayedFetch};
+use super::{Controller, DelayedMetadataFetch};
 use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -15,14 +15,14 @@ use std::rc::Rc;
 /// How long the leader may delay a fetch (KafkaRaftClient.MAX_FETCH_WAIT_MS).
 const FETCH_MAX_WAIT: Micros = 500 * MILLISECOND;
 /// How long a leader that shuts down waits for the other voters to learn of its resignation (`KafkaRaftManager.shutdown`).
-const SHUTDOWN_LIMIT: Micros = 5 * SECOND;
+const SHUTDOWN_TIMEOUT: Micros = 5 * SECOND;
 
 impl Controller {
     // ---- start and stop
 
     /// Resumes from the persistent quorum state (`QuorumState.initialize`).
     pub(super) fn initialize_quorum(&mut self, now: Micros, out: &mut Effects) {
-        if self.quorum.is_alone() {
+        if self.quorum.is_single_voter() {
             self.quorum.epoch += 1;
             self.become_leader(now, out);
             return;
@@ -42,11 +42,11 @@ impl Controller {
         if !self.running {
             return;
         }
-        if self.quorum.role == QuorumRole::Leader && !self.quorum.is_alone() {
+        if self.quorum.role == QuorumRole::Leader && !self.quorum.is_single_voter() {
             self.quorum.stopping = true;
             self.renounce(out);
             self.become_resigned(now, out);
-            self.wake(now + SHUTDOWN_LIMIT, ControllerTimer::Exit, out);
+            self.set_timer(now + SHUTDOWN_TIMEOUT, ControllerTimer::Exit, out);
         } else {
             out.exit();
         }
@@ -69,7 +69,7 @@ impl Controller {
         let deadline = self.quorum.deadline;
         if self.quorum.timer_at.is_none_or(|at| deadline < at) {
             self.quorum.timer_at = Some(deadline);
-            self.wake(deadline, ControllerTimer::Quorum(deadline), out);
+            self.set_timer(deadline, ControllerTimer::Quorum(deadline), out);
         }
     }
 
@@ -104,12 +104,12 @@ impl Controller {
         let period = self.settings.quorum.fetch_timeout / 2;
         let silent: Vec<i32> = self.quorum.others.iter().filter(|o| now - o.last_fetch_at > period).map(|o| o.id).collect();
         for id in silent {
-            self.ask(id, Request::BeginQuorumEpoch { epoch, leader: self.id }, out);
+            self.send_to_voter(id, Request::BeginQuorumEpoch { epoch, leader: self.id }, out);
         }
-        self.wake(now + period, ControllerTimer::BeginQuorumEpoch(epoch), out);
+        self.set_timer(now + period, ControllerTimer::BeginQuorumEpoch(epoch), out);
     }
 
-    fn ask(&self, voter: i32, request: Request, out: &mut Effects) {
+    fn send_to_voter(&self, voter: i32, request: Request, out: &mut Effects) {
         out.call(NodeId(voter), Channel::Control, request, self.settings.quorum.request_timeout);
     }
 
@@ -135,7 +135,7 @@ impl Controller {
         self.reset_election_timeout(now, out);
         let (epoch, last_epoch, end_offset) = (self.quorum.epoch, self.log.last_epoch(), self.log.end_offset());
         for id in self.quorum.peers() {
-            self.ask(id, Request::Vote { epoch, candidate: self.id, last_epoch, end_offset, pre_vote }, out);
+            self.send_to_voter(id, Request::Vote { epoch, candidate: self.id, last_epoch, end_offset, pre_vote }, out);
         }
     }
 
@@ -156,7 +156,7 @@ impl Controller {
     fn become_leader(&mut self, now: Micros, out: &mut Effects) {
         let epoch = self.quorum.epoch;
         self.quorum.lead(self.log.end_offset());
-        if self.quorum.is_alone() {
+        if self.quorum.is_single_voter() {
             self.quorum.voted = Some(self.id);
         } else {
             self.committed = Some(self.image.clone());
@@ -168,7 +168,7 @@ impl Controller {
                 image.apply(record);
             }
         }
-        if self.quorum.is_alone() {
+        if self.quorum.is_single_voter() {
             // A single voter needn't wait for replication.
             self.quorum.high_watermark = self.log.end_offset();
             self.activate(now, out);
@@ -177,9 +177,9 @@ impl Controller {
             self.commit(now, out);
             self.reset_deadline(now, self.settings.quorum.fetch_timeout * 3 / 2, out);
             for id in self.quorum.peers() {
-                self.ask(id, Request::BeginQuorumEpoch { epoch, leader: self.id }, out);
+                self.send_to_voter(id, Request::BeginQuorumEpoch { epoch, leader: self.id }, out);
             }
-            self.wake(now + self.settings.quorum.fetch_timeout / 2, ControllerTimer::BeginQuorumEpoch(epoch), out);
+            self.set_timer(now + self.settings.quorum.fetch_timeout / 2, ControllerTimer::BeginQuorumEpoch(epoch), out);
         }
     }
 
@@ -192,7 +192,7 @@ impl Controller {
         self.reset_election_timeout(now, out);
         for id in self.quorum.peers() {
             let successors = others.iter().map(|o| o.id).collect();
-            self.ask(id, Request::EndQuorumEpoch { epoch, leader: self.id, successors }, out);
+            self.send_to_voter(id, Request::EndQuorumEpoch { epoch, leader: self.id, successors }, out);
         }
     }
 
@@ -240,7 +240,7 @@ impl Controller {
         match request {
             Request::FetchMetadata(fetch) => self.on_fetch(now, ticket, fetch, out),
             Request::Vote { epoch, candidate, last_epoch, end_offset, pre_vote } => {
-                let error = self.fence(*epoch);
+                let error = self.validate_epoch(*epoch);
                 let mut granted = false;
                 if error.is_none() {
                     self.maybe_transition(now, QuorumLeader { epoch: *epoch, leader: None }, out);
@@ -251,17 +251,17 @@ impl Controller {
                         self.reset_election_timeout(now, out);
                     }
                 }
-                out.answer(ticket, Response::Vote { error, quorum: self.quorum.known_leader(), granted });
+                out.respond(ticket, Response::Vote { error, quorum: self.quorum.known_leader(), granted });
             }
             Request::BeginQuorumEpoch { epoch, leader } => {
-                let error = self.fence(*epoch);
+                let error = self.validate_epoch(*epoch);
                 if error.is_none() {
                     self.maybe_transition(now, QuorumLeader { epoch: *epoch, leader: Some(*leader) }, out);
                 }
-                out.answer(ticket, Response::BeginQuorumEpoch { error, quorum: self.quorum.known_leader() });
+                out.respond(ticket, Response::BeginQuorumEpoch { error, quorum: self.quorum.known_leader() });
             }
             Request::EndQuorumEpoch { epoch, leader, successors } => {
-                let error = self.fence(*epoch);
+                let error = self.validate_epoch(*epoch);
                 if error.is_none() {
                     self.maybe_transition(now, QuorumLeader { epoch: *epoch, leader: Some(*leader) }, out);
                     if self.quorum.role == QuorumRole::Follower && self.quorum.leader == Some(*leader) {
@@ -270,7 +270,7 @@ impl Controller {
                         self.reset_deadline(now, backoff, out);
                     }
                 }
-                out.answer(ticket, Response::EndQuorumEpoch { error, quorum: self.quorum.known_leader() });
+                out.respond(ticket, Response::EndQuorumEpoch { error, quorum: self.quorum.known_leader() });
             }
             _ => return false,
         }
@@ -290,7 +290,7 @@ impl Controller {
     }
 
     /// The error for a request from an earlier epoch or during shutdown; otherwise `ErrorCode::None`.
-    fn fence(&self, epoch: i32) -> ErrorCode {
+    fn validate_epoch(&self, epoch: i32) -> ErrorCode {
         if epoch < self.quorum.epoch {
             ErrorCode::FencedLeaderEpoch
         } else if self.quorum.stopping {
@@ -317,23 +317,23 @@ impl Controller {
             if epoch != fetch.last_fetched_epoch || end < fetch.offset {
                 diverging = Some((epoch, end));
             } else {
-                if self.quorum.note_fetch(now, fetch.replica, fetch.offset) {
+                if self.quorum.record_fetch(now, fetch.replica, fetch.offset) {
                     self.reset_deadline(now, self.settings.quorum.fetch_timeout * 3 / 2, out);
                 }
                 self.advance_high_watermark(now, out);
             }
         }
-        let delayed = DelayedFetch { fetch: *fetch, ticket };
-        if diverging.is_some() || self.can_answer(fetch) {
-            self.answer_fetch(&delayed, diverging, out);
+        let delayed = DelayedMetadataFetch { fetch: *fetch, ticket };
+        if diverging.is_some() || self.can_complete_fetch(fetch) {
+            self.complete_fetch(&delayed, diverging, out);
         } else {
             self.delayed_fetches.push(delayed);
-            self.wake(now + fetch.max_wait, ControllerTimer::FetchDue(ticket), out);
+            self.set_timer(now + fetch.max_wait, ControllerTimer::FetchDue(ticket), out);
         }
     }
 
     /// Whether a fetch needn't wait: there are new records, or a newer high watermark (KIP-1166).
-    fn can_answer(&self, fetch: &FetchMetadata) -> bool {
+    fn can_complete_fetch(&self, fetch: &FetchMetadata) -> bool {
         if self.quorum.voters.contains(&fetch.replica) {
             self.log.end_offset() > fetch.offset || self.quorum.high_watermark > fetch.high_watermark
         } else {
@@ -341,12 +341,12 @@ impl Controller {
         }
     }
 
-    pub(super) fn answer_delayed_fetches(&mut self, out: &mut Effects) {
+    pub(super) fn complete_delayed_fetches(&mut self, out: &mut Effects) {
         let mut waiting = std::mem::take(&mut self.delayed_fetches);
         waiting.retain(|delayed| {
-            let can_answer = self.can_answer(&delayed.fetch);
+            let can_answer = self.can_complete_fetch(&delayed.fetch);
             if can_answer {
-                self.answer_fetch(delayed, None, out);
+                self.complete_fetch(delayed, None, out);
             }
             !can_answer
         });
@@ -356,12 +356,12 @@ impl Controller {
     pub(super) fn on_fetch_due(&mut self, ticket: Ticket, out: &mut Effects) {
         if let Some(at) = self.delayed_fetches.iter().position(|p| p.ticket == ticket) {
             let delayed = self.delayed_fetches.remove(at);
-            self.answer_fetch(&delayed, None, out);
+            self.complete_fetch(&delayed, None, out);
         }
     }
 
     /// Responds to a fetch. Voters get records up to the log end; brokers get only committed records, since they can't apply others.
-    fn answer_fetch(&self, delayed: &DelayedFetch, diverging: Option<(i32, i64)>, out: &mut Effects) {
+    fn complete_fetch(&self, delayed: &DelayedMetadataFetch, diverging: Option<(i32, i64)>, out: &mut Effects) {
         let fetch = &delayed.fetch;
         let is_voter = self.quorum.voters.contains(&fetch.replica);
         let to = if is_voter { self.log.end_offset() } else { self.quorum.high_watermark };
@@ -373,13 +373,13 @@ impl Controller {
             diverging,
             batches,
         };
-        out.answer(delayed.ticket, Response::FetchMetadata(Box::new(fetched)));
+        out.respond(delayed.ticket, Response::FetchMetadata(Box::new(fetched)));
     }
 
     pub(super) fn refuse_fetch(&self, ticket: Ticket, error: ErrorCode, out: &mut Effects) {
         let fetched =
             FetchedMetadata { error, quorum: self.quorum.known_leader(), high_watermark: -1, diverging: None, batches: Vec::new() };
-        out.answer(ticket, Response::FetchMetadata(Box::new(fetched)));
+        out.respond(ticket, Response::FetchMetadata(Box::new(fetched)));
     }
 
     // ---- responses
@@ -457,7 +457,7 @@ impl Controller {
     }
 
     fn fetch_later(&mut self, now: Micros, out: &mut Effects) {
-        self.wake(now + self.settings.quorum.retry_backoff, ControllerTimer::Fetch(self.quorum.epoch), out);
+        self.set_timer(now + self.settings.quorum.retry_backoff, ControllerTimer::Fetch(self.quorum.epoch), out);
     }
 
     pub(super) fn on_fetch_timer(&mut self, epoch: i32, out: &mut Effects) {

@@ -1,7 +1,7 @@
 //! Creates, extends, configures and deletes topics.
 
 use super::Controller;
-use super::configs::{check_configs, say_not_simulated};
+use super::configs::{check_configs, report_not_simulated};
 use super::placement::{self, StripedReplicaPlacer, UsableBroker};
 use crate::config;
 use crate::effect::Effects;
@@ -9,7 +9,7 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::metadata::{ConfigResource, MetadataRecord};
-use crate::protocol::{CreatableTopic, Placement, Refused};
+use crate::protocol::{AdminError, CreatableTopic, Placement};
 use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
 use crate::sim::SortedMap;
 use std::rc::Rc;
@@ -25,7 +25,7 @@ fn collision<'a>(new: &Topic, mut topics: impl Iterator<Item = &'a Topic>) -> Op
 }
 
 /// Builds the error for an invalid topic name (`Topic.detectInvalidTopic`).
-fn invalid_name(name: &str) -> Refused {
+fn invalid_name(name: &str) -> AdminError {
     let reason = match name {
         "" => "the empty string is not allowed".to_owned(),
         "." | ".." => format!("'{name}' is not allowed"),
@@ -36,7 +36,7 @@ fn invalid_name(name: &str) -> Refused {
 }
 
 impl Controller {
-    pub(super) fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), Refused> {
+    pub(super) fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), AdminError> {
         if !is_valid_topic_name(&topic.topic) {
             return Err(invalid_name(&topic.topic));
         }
@@ -87,13 +87,13 @@ impl Controller {
         self.write(MetadataRecord::Topic { topic: topic.topic.clone(), id });
         // The user did not choose an internal topic's configuration, so don't warn about it.
         if !is_internal(&topic.topic) {
-            say_not_simulated(config::Scope::Topic, &topic.configs, out);
+            report_not_simulated(config::Scope::Topic, &topic.configs, out);
         }
         for (name, value) in &topic.configs {
             let resource = ConfigResource::Topic(topic.topic.clone());
             self.write(MetadataRecord::Config { resource, name: name.clone(), value: Some(value.clone()) });
         }
-        self.say(Fact::TopicCreated { topic: topic.topic.clone(), partitions: registrations.len() as i32, replication_factor });
+        self.defer_fact(Fact::TopicCreated { topic: topic.topic.clone(), partitions: registrations.len() as i32, replication_factor });
         self.add(&topic.topic, 0, registrations);
         Ok(())
     }
@@ -106,7 +106,7 @@ impl Controller {
     }
 
     /// Chooses the replicas of new partitions.
-    fn place(&self, partitions: i32, replication_factor: i32, out: &mut Effects) -> Result<Vec<Vec<i32>>, Refused> {
+    fn place(&self, partitions: i32, replication_factor: i32, out: &mut Effects) -> Result<Vec<Vec<i32>>, AdminError> {
         // A broker in controlled shutdown becomes usable again once it is fenced (`BrokerHeartbeatManager.touch`).
         let usable = self.image.brokers.iter().filter(|(_, b)| b.fenced || !b.in_controlled_shutdown);
         let brokers: Vec<_> = usable.map(|(id, b)| UsableBroker { id: *id, rack: b.rack.clone(), fenced: b.fenced }).collect();
@@ -116,11 +116,11 @@ impl Controller {
     }
 
     /// The initial state of new partitions: all active replicas are in sync, and the first of them is the leader.
-    fn registrations(&self, assignments: &[Vec<i32>], manual: bool) -> Result<Vec<PartitionRegistration>, Refused> {
-        let nobody = if manual { ErrorCode::InvalidReplicaAssignment } else { ErrorCode::InvalidReplicationFactor };
+    fn registrations(&self, assignments: &[Vec<i32>], manual: bool) -> Result<Vec<PartitionRegistration>, AdminError> {
+        let no_active_replica = if manual { ErrorCode::InvalidReplicaAssignment } else { ErrorCode::InvalidReplicationFactor };
         let registration = |replicas: &Vec<i32>| {
             let isr: Vec<i32> = replicas.iter().copied().filter(|id| self.image.is_active(*id)).collect();
-            let leader = *isr.first().ok_or(nobody)?;
+            let leader = *isr.first().ok_or(no_active_replica)?;
             let directories = self.directories(replicas, &PartitionRegistration::default());
             Ok(PartitionRegistration { replicas: replicas.clone(), directories, isr, leader, ..PartitionRegistration::default() })
         };
@@ -133,7 +133,7 @@ impl Controller {
         count: i32,
         replicas: Option<&[Vec<i32>]>,
         out: &mut Effects,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), AdminError> {
         let image = self.image.clone();
         let t = image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let from = t.partitions.len() as i32;
@@ -155,15 +155,15 @@ impl Controller {
                 self.registrations(assignments, true)?
             }
         };
-        self.say(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
+        self.defer_fact(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
         self.add(topic, from, registrations);
         Ok(())
     }
 
-    pub(super) fn delete_topic(&mut self, topic: &Topic) -> Result<(), Refused> {
+    pub(super) fn delete_topic(&mut self, topic: &Topic) -> Result<(), AdminError> {
         let id = self.image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?.id;
         self.write(MetadataRecord::RemoveTopic { topic: topic.clone(), id });
-        self.say(Fact::TopicDeleted { topic: topic.clone() });
+        self.defer_fact(Fact::TopicDeleted { topic: topic.clone() });
         Ok(())
     }
 }

@@ -1,14 +1,14 @@
 //! The members and state of a group that uses the classic protocol (ClassicGroup).
 
-use super::effects::{Context, Purpose};
-use super::state::{GroupState, MemberDescription, RebalanceProgress, Session};
+use super::effects::{AppendPurpose, GroupContext};
+use super::state::{GroupState, MemberDescription, MemberSession, RebalanceProgress};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::java;
 use crate::protocol::group::JoinedMember;
-use crate::protocol::subscription::{CONSUMER, Subscription, decode_assignment};
+use crate::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, Subscription, decode_assignment};
 use crate::record::Topic;
-use crate::record::coordinator::{CoordinatorRecord, GroupMetadata, Opaque, StoredMember};
+use crate::record::coordinator::{CoordinatorRecord, GroupMetadata, OpaqueBytes, StoredMember};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
 use crate::timer::GroupTimer;
@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 /// A member of a classic group.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Member {
+pub struct ClassicGroupMember {
     pub(super) handle: u32,
     pub client_id: Rc<str>,
     /// The `group.instance.id` of a static member.
@@ -26,10 +26,10 @@ pub struct Member {
     pub(super) session_timeout_ms: i32,
     pub(super) rebalance_timeout_ms: i32,
     /// The supported assignors in order of preference, each with the member's encoded subscription.
-    pub(super) protocols: Vec<(Rc<str>, Opaque)>,
+    pub(super) protocols: Vec<(Rc<str>, OpaqueBytes)>,
     /// The member's encoded assignment, as computed by the group leader.
-    pub assignment: Opaque,
-    pub(super) session: Session,
+    pub assignment: OpaqueBytes,
+    pub(super) session: MemberSession,
     /// Whether the member is still waiting for the response to its first JoinGroup.
     pub(super) is_new: bool,
     /// The member's JoinGroup request, while its response is delayed.
@@ -38,9 +38,9 @@ pub struct Member {
     pub(super) awaiting_sync: Option<Ticket>,
 }
 
-impl Member {
+impl ClassicGroupMember {
     /// Returns the encoded subscription that the member sent for this assignor.
-    pub fn subscription(&self, protocol: &str) -> Option<&Opaque> {
+    pub fn subscription(&self, protocol: &str) -> Option<&OpaqueBytes> {
         self.protocols.iter().find(|(name, _)| **name == *protocol).map(|(_, subscription)| subscription)
     }
 }
@@ -61,11 +61,11 @@ pub struct ClassicGroup {
     /// The name of the selected assignor.
     pub(super) protocol: Option<Rc<str>>,
     pub(super) leader: Option<Rc<str>>,
-    pub(super) members: SortedMap<Rc<str>, Member>,
+    pub(super) members: SortedMap<Rc<str>, ClassicGroupMember>,
     /// The member ids by instance id.
     pub(super) static_members: SortedMap<Rc<str>, Rc<str>>,
     /// Member ids handed out with MEMBER_ID_REQUIRED, each with its handle.
-    pub(super) pending_members: SortedMap<Rc<str>, (u32, Session)>,
+    pub(super) pending_members: SortedMap<Rc<str>, (u32, MemberSession)>,
     pub(super) pending_sync: BTreeSet<Rc<str>>,
     /// Whether a member joined during the current initial rebalance delay.
     pub(super) new_member_added: bool,
@@ -113,18 +113,18 @@ impl ClassicGroup {
     }
 
     /// The members by id.
-    pub fn members(&self) -> &SortedMap<Rc<str>, Member> {
+    pub fn members(&self) -> &SortedMap<Rc<str>, ClassicGroupMember> {
         &self.members
     }
 
     pub(super) fn is_consumer_group(&self) -> bool {
-        self.protocol_type.as_deref() == Some(CONSUMER)
+        self.protocol_type.as_deref() == Some(CONSUMER_PROTOCOL_TYPE)
     }
 
     /// Returns the topics that the members subscribe to, or `None` if the coordinator cannot decode the subscriptions
     /// (ClassicGroup.computeSubscribedTopics).
     pub(super) fn subscribed_topics(&self) -> Option<BTreeSet<Topic>> {
-        let topics = |member: &Member| {
+        let topics = |member: &ClassicGroupMember| {
             let subscription = member.subscription(self.protocol.as_deref()?)?;
             Some(Subscription::decode(subscription, &[])?.0.topics)
         };
@@ -134,7 +134,7 @@ impl ClassicGroup {
 
     /// The members as DescribeGroups shows them.
     pub(super) fn describe_members(&self) -> Vec<MemberDescription> {
-        let describe = |(id, member): (&Rc<str>, &Member)| {
+        let describe = |(id, member): (&Rc<str>, &ClassicGroupMember)| {
             let assignment = decode_assignment(&member.assignment, &[]).filter(|_| self.is_consumer_group());
             let mut assignment = assignment.map(|(assignment, _)| assignment).unwrap_or_default();
             assignment.sort();
@@ -200,7 +200,7 @@ impl ClassicGroup {
     }
 
     /// Whether a member with these assignors can join: every other member must support one of them (ClassicGroup.supportsProtocols).
-    pub(super) fn supports(&self, protocol_type: &str, protocols: &[(Rc<str>, Opaque)]) -> bool {
+    pub(super) fn supports(&self, protocol_type: &str, protocols: &[(Rc<str>, OpaqueBytes)]) -> bool {
         if self.state == GroupState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
@@ -240,7 +240,7 @@ impl ClassicGroup {
     }
 
     /// Adds a member; the first one becomes the leader.
-    pub(super) fn add(&mut self, id: &Rc<str>, member: Member, cx: &mut Context) {
+    pub(super) fn add(&mut self, id: &Rc<str>, member: ClassicGroupMember, cx: &mut GroupContext) {
         self.leader.get_or_insert_with(|| id.clone());
         self.pending_members.remove(id);
         if let Some(instance) = &member.instance_id {
@@ -251,7 +251,7 @@ impl ClassicGroup {
     }
 
     /// Removes a member or a pending id. The first of the remaining members replaces a leader that left.
-    pub(super) fn remove(&mut self, id: &str, expired: bool, cx: &mut Context) -> Option<Member> {
+    pub(super) fn remove(&mut self, id: &str, expired: bool, cx: &mut GroupContext) -> Option<ClassicGroupMember> {
         self.pending_members.remove(id);
         self.pending_sync.remove(id);
         let member = self.members.remove(id)?;
@@ -284,7 +284,7 @@ impl ClassicGroup {
         }
     }
 
-    pub(super) fn restart_session(&mut self, id: &str, cx: &mut Context) {
+    pub(super) fn restart_session(&mut self, id: &str, cx: &mut GroupContext) {
         let Some(member) = self.members.get_mut(id) else { return };
         let deadline = cx.now + i64::from(member.session_timeout_ms.max(0)) * MILLISECOND;
         let timer = GroupTimer::Session { group: self.handle, member: member.handle };
@@ -292,9 +292,9 @@ impl ClassicGroup {
     }
 
     /// The group as it is stored, with each member's assignment from `assignment`.
-    pub(super) fn to_metadata(&self, assignment: impl Fn(&Rc<str>, &Member) -> Opaque) -> GroupMetadata {
-        let subscription = |member: &Member| self.protocol.as_ref().and_then(|protocol| member.subscription(protocol)).cloned();
-        let store = |(id, member): (&Rc<str>, &Member)| {
+    pub(super) fn to_metadata(&self, assignment: impl Fn(&Rc<str>, &ClassicGroupMember) -> OpaqueBytes) -> GroupMetadata {
+        let subscription = |member: &ClassicGroupMember| self.protocol.as_ref().and_then(|protocol| member.subscription(protocol)).cloned();
+        let store = |(id, member): (&Rc<str>, &ClassicGroupMember)| {
             let stored = StoredMember {
                 client_id: member.client_id.clone(),
                 instance_id: member.instance_id.clone(),
@@ -315,13 +315,13 @@ impl ClassicGroup {
     }
 
     /// Writes the group's state to `__consumer_offsets`.
-    pub(super) fn store(&self, metadata: GroupMetadata, purpose: Purpose, cx: &mut Context) {
+    pub(super) fn store(&self, metadata: GroupMetadata, purpose: AppendPurpose, cx: &mut GroupContext) {
         let record = CoordinatorRecord::Group { group: self.id.clone(), metadata: Some(metadata) };
         cx.append(self.partition, &self.id, vec![record], purpose);
     }
 
     /// Restores the group from `__consumer_offsets`, which keeps only the subscriptions for the chosen assignor.
-    pub(super) fn restore(&mut self, metadata: &GroupMetadata, timestamp_ms: i64, cx: &mut Context) {
+    pub(super) fn restore(&mut self, metadata: &GroupMetadata, timestamp_ms: i64, cx: &mut GroupContext) {
         self.generation = metadata.generation;
         self.protocol_type = metadata.protocol_type.clone();
         self.protocol = metadata.protocol.clone();
@@ -329,15 +329,15 @@ impl ClassicGroup {
         self.members.clear();
         self.static_members.clear();
         for (id, stored) in &metadata.members {
-            let member = Member {
-                handle: cx.handle(),
+            let member = ClassicGroupMember {
+                handle: cx.allocate_handle(),
                 client_id: stored.client_id.clone(),
                 instance_id: stored.instance_id.clone(),
                 session_timeout_ms: stored.session_timeout_ms,
                 rebalance_timeout_ms: stored.rebalance_timeout_ms,
                 protocols: metadata.protocol.iter().map(|name| (name.clone(), stored.subscription.clone())).collect(),
                 assignment: stored.assignment.clone(),
-                session: Session::default(),
+                session: MemberSession::default(),
                 is_new: false,
                 awaiting_join: None,
                 awaiting_sync: None,

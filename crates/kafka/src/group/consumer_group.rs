@@ -3,18 +3,20 @@
 //! Every change is a record. The coordinator applies each record as it writes it, and a new coordinator replays them from the log.
 
 use super::assignor::{GroupSpec, MemberSpec, ServerAssignor, SubscribedTopic};
-use super::effects::Context;
-use super::state::{GroupState, MemberDescription, RebalanceProgress, Session};
+use super::effects::GroupContext;
+use super::state::{GroupState, MemberDescription, MemberSession, RebalanceProgress};
 use crate::java;
 use crate::metadata::MetadataImage;
-use crate::record::coordinator::{ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, MemberState, Opaque};
+use crate::record::coordinator::{
+    ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, OpaqueBytes, ReconciliationState,
+};
 use crate::record::{Topic, TopicPartition};
 use crate::sim::{Micros, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The member epoch of a static member that has left temporarily.
-pub(super) const AWAY: i32 = -2;
+pub(super) const LEAVE_GROUP_STATIC_MEMBER_EPOCH: i32 = -2;
 
 /// A member of a consumer protocol group. During a migration it may itself still use the classic protocol.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -22,9 +24,9 @@ pub struct ConsumerMember {
     pub(super) handle: u32,
     pub(super) metadata: Rc<MemberMetadata>,
     pub(super) current: CurrentAssignment,
-    pub(super) session: Session,
+    pub(super) session: MemberSession,
     /// The deadline for revoking partitions or, for a classic member, for its next JoinGroup or SyncGroup.
-    pub(super) rebalance_by: Option<Micros>,
+    pub(super) rebalance_deadline: Option<Micros>,
 }
 
 impl ConsumerMember {
@@ -37,12 +39,12 @@ impl ConsumerMember {
     }
 
     /// Returns the encoded subscription for the member's preferred assignor, if the member still uses the classic protocol.
-    pub(super) fn subscription(&self) -> Option<&Opaque> {
+    pub(super) fn subscription(&self) -> Option<&OpaqueBytes> {
         self.metadata.classic.as_ref()?.protocols.first().map(|(_, subscription)| subscription)
     }
 
     pub(super) fn is_reconciled_to(&self, epoch: i32) -> bool {
-        self.current.state == MemberState::Stable && self.current.epoch == epoch
+        self.current.state == ReconciliationState::Stable && self.current.epoch == epoch
     }
 }
 
@@ -110,7 +112,7 @@ impl ConsumerGroup {
         }
     }
 
-    pub(super) fn apply(&mut self, record: &ConsumerGroupRecord, cx: &mut Context) {
+    pub(super) fn apply(&mut self, record: &ConsumerGroupRecord, cx: &mut GroupContext) {
         match record {
             ConsumerGroupRecord::Epoch(Some((epoch, topics))) => (self.epoch, self.topics) = (*epoch, topics.clone()),
             ConsumerGroupRecord::TargetEpoch(Some((epoch, at_ms))) => (self.target_epoch, self.assigned_at_ms) = (*epoch, *at_ms),
@@ -125,11 +127,11 @@ impl ConsumerGroup {
                 Some(member) => member.metadata = metadata.clone(),
                 None => {
                     let member = ConsumerMember {
-                        handle: cx.handle(),
+                        handle: cx.allocate_handle(),
                         metadata: metadata.clone(),
                         current: CurrentAssignment { previous_epoch: -1, ..CurrentAssignment::default() },
-                        session: Session::default(),
-                        rebalance_by: None,
+                        session: MemberSession::default(),
+                        rebalance_deadline: None,
                     };
                     self.members.insert(id.clone(), member);
                 }
@@ -177,7 +179,7 @@ impl ConsumerGroup {
     }
 
     /// Whether any member owns this partition or has yet to revoke it.
-    pub(super) fn is_taken(&self, partition: &TopicPartition) -> bool {
+    pub(super) fn is_owned(&self, partition: &TopicPartition) -> bool {
         self.members.values().any(|m| m.current.assigned.contains_key(partition) || m.current.revoking.contains_key(partition))
     }
 
@@ -227,13 +229,14 @@ impl ConsumerGroup {
 
     pub(super) fn progress(&self) -> Option<RebalanceProgress> {
         let state = self.state();
-        let revoking = || self.members.iter().filter(|(_, m)| !m.current.revoking.is_empty() || m.current.epoch == AWAY);
+        let revoking =
+            || self.members.iter().filter(|(_, m)| !m.current.revoking.is_empty() || m.current.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH);
         matches!(state, GroupState::Assigning | GroupState::Reconciling).then(|| RebalanceProgress {
             state,
             initial_delay: false,
             missing: revoking().map(|(id, _)| id.clone()).collect(),
             pending: Vec::new(),
-            deadline: revoking().filter_map(|(_, member)| member.rebalance_by).max(),
+            deadline: revoking().filter_map(|(_, member)| member.rebalance_deadline).max(),
         })
     }
 

@@ -4,9 +4,9 @@
 use super::assignor::ServerAssignor;
 use super::classic_group::ClassicGroup;
 use super::config::ConsumerGroupConfig;
-use super::consumer_group::{AWAY, ConsumerGroup, ConsumerMember};
-use super::effects::{Context, Purpose};
-use super::kind::Kind;
+use super::consumer_group::{ConsumerGroup, ConsumerMember, LEAVE_GROUP_STATIC_MEMBER_EPOCH};
+use super::effects::{AppendPurpose, GroupContext};
+use super::kind::GroupKind;
 use super::reconciliation::Reconciliation;
 use super::state::GroupState;
 use crate::errors::ErrorCode;
@@ -14,16 +14,18 @@ use crate::fact::Fact;
 use crate::metadata::{ConfigResource, MetadataImage};
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse};
 use crate::record::TopicPartition;
-use crate::record::coordinator::{ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, MemberState, Owned};
+use crate::record::coordinator::{
+    ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, OwnedPartitions, ReconciliationState,
+};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
 use crate::timer::GroupTimer;
 use std::rc::Rc;
 
 /// The member epoch of a member that joins.
-pub(super) const JOINING: i32 = 0;
+pub(super) const JOIN_GROUP_MEMBER_EPOCH: i32 = 0;
 /// The member epoch of a member that leaves.
-const LEAVING: i32 = -1;
+const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
 
 /// The response to a failed heartbeat.
 pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
@@ -31,28 +33,28 @@ pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
 }
 
 /// The records that one request writes for a group, and the group's state before the request.
-pub(super) struct Change {
+pub(super) struct GroupChange {
     pub(super) records: Vec<CoordinatorRecord>,
     /// The previous group, which is restored if the records can't be written.
-    former: Option<Box<Kind>>,
+    former: Option<Box<GroupKind>>,
     state: GroupState,
     target_epoch: i32,
 }
 
-impl Change {
-    pub(super) fn new(state: GroupState, target_epoch: i32) -> Change {
-        Change { records: Vec::new(), former: None, state, target_epoch }
+impl GroupChange {
+    pub(super) fn new(state: GroupState, target_epoch: i32) -> GroupChange {
+        GroupChange { records: Vec::new(), former: None, state, target_epoch }
     }
 
     /// Saves a copy of the group for rollback, unless one is already saved.
-    pub(super) fn keep(&mut self, group: impl FnOnce() -> Kind) {
+    pub(super) fn save_for_rollback(&mut self, group: impl FnOnce() -> GroupKind) {
         self.former.get_or_insert_with(|| Box::new(group()));
     }
 
     /// Appends the records and responds once they are committed. Responds immediately if there are no records.
-    pub(super) fn write(self, partition: i32, group: &Rc<str>, answer: Answer, cx: &mut Context) {
+    pub(super) fn write(self, partition: i32, group: &Rc<str>, answer: DeferredResponse, cx: &mut GroupContext) {
         if !self.records.is_empty() {
-            cx.append(partition, group, self.records, Purpose::ConsumerGroup { answer, former: self.former });
+            cx.append(partition, group, self.records, AppendPurpose::ConsumerGroup { answer, former: self.former });
         } else if let Some((ticket, response)) = answer {
             cx.answer(ticket, response);
         }
@@ -60,27 +62,27 @@ impl Change {
 }
 
 /// The response to send when a change is committed, if a request is waiting for it.
-pub(super) type Answer = Option<(Ticket, GroupResponse)>;
+pub(super) type DeferredResponse = Option<(Ticket, GroupResponse)>;
 
 impl ConsumerGroup {
-    pub(super) fn begin_change(&self) -> Change {
-        Change::new(self.state(), self.target_epoch)
+    pub(super) fn begin_change(&self) -> GroupChange {
+        GroupChange::new(self.state(), self.target_epoch)
     }
 
     /// Applies a record to the group and adds it to `change`, for [`ConsumerGroup::end_change`] to write.
-    pub(super) fn change(&mut self, record: ConsumerGroupRecord, change: &mut Change, cx: &mut Context) {
-        change.keep(|| Kind::Consumer(self.clone()));
+    pub(super) fn stage_record(&mut self, record: ConsumerGroupRecord, change: &mut GroupChange, cx: &mut GroupContext) {
+        change.save_for_rollback(|| GroupKind::Consumer(self.clone()));
         self.apply(&record, cx);
         change.records.push(CoordinatorRecord::ConsumerGroup { group: self.id.clone(), record });
     }
 
     /// Emits the facts for a change, appends its records, and responds once they are committed.
-    pub(super) fn end_change(&mut self, change: Change, answer: Answer, cx: &mut Context) {
-        self.report(&change, cx);
+    pub(super) fn end_change(&mut self, change: GroupChange, answer: DeferredResponse, cx: &mut GroupContext) {
+        self.emit_state_facts(&change, cx);
         change.write(self.partition, &self.id, answer, cx);
     }
 
-    fn report(&self, change: &Change, cx: &mut Context) {
+    fn emit_state_facts(&self, change: &GroupChange, cx: &mut GroupContext) {
         let (group, state) = (self.id.clone(), self.state());
         let is_new = (state, self.target_epoch) != (change.state, change.target_epoch);
         match state {
@@ -103,12 +105,12 @@ impl ConsumerGroup {
         &mut self,
         ticket: Ticket,
         heartbeat: &ConsumerGroupHeartbeat,
-        mut change: Change,
+        mut change: GroupChange,
         config: ConsumerGroupConfig,
         image: &MetadataImage,
-        cx: &mut Context,
+        cx: &mut GroupContext,
     ) {
-        let config = of_group(config, &self.id, image);
+        let config = with_group_overrides(config, &self.id, image);
         let id = &heartbeat.member_id;
         if let Err(error) = self.admit(heartbeat, &config, &mut change, cx) {
             return cx.answer(ticket, heartbeat_error(error));
@@ -129,7 +131,7 @@ impl ConsumerGroup {
         self.restart_session(id, &config, cx);
         let Some(member) = self.members.get(id) else { return };
         let is_full = heartbeat.rebalance_timeout_ms.is_some() && heartbeat.topics.is_some() && heartbeat.owned.is_some();
-        let wants_all = heartbeat.epoch == JOINING || is_full || member.current.assigned != former;
+        let wants_all = heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH || is_full || member.current.assigned != former;
         let response = GroupResponse::ConsumerGroupHeartbeat {
             error: ErrorCode::None,
             epoch: member.current.epoch,
@@ -144,8 +146,8 @@ impl ConsumerGroup {
         &mut self,
         heartbeat: &ConsumerGroupHeartbeat,
         config: &ConsumerGroupConfig,
-        change: &mut Change,
-        cx: &mut Context,
+        change: &mut GroupChange,
+        cx: &mut GroupContext,
     ) -> Result<(), ErrorCode> {
         let id = &heartbeat.member_id;
         let is_full = self.members.len() >= usize::try_from(config.max_size).unwrap_or(0);
@@ -155,15 +157,15 @@ impl ConsumerGroup {
         let Some(instance) = &heartbeat.instance_id else {
             return match self.members.get(id) {
                 Some(member) => check_epoch(&member.current, heartbeat),
-                None if heartbeat.epoch == JOINING => Ok(()),
+                None if heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH => Ok(()),
                 None => Err(ErrorCode::UnknownMemberId),
             };
         };
         match self.static_member(instance).map(|(id, member)| (id.clone(), member)) {
-            None if heartbeat.epoch == JOINING => Ok(()),
+            None if heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH => Ok(()),
             None => Err(ErrorCode::UnknownMemberId),
-            Some((_, member)) if heartbeat.epoch == JOINING => {
-                if member.metadata.classic.is_none() && member.current.epoch != AWAY {
+            Some((_, member)) if heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH => {
+                if member.metadata.classic.is_none() && member.current.epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH {
                     return Err(ErrorCode::UnreleasedInstanceId);
                 }
                 self.replace_member(instance, id, change, cx);
@@ -175,7 +177,7 @@ impl ConsumerGroup {
     }
 
     /// Moves a static member's metadata and assignments to its new member id (GroupMetadataManager.replaceMember).
-    pub(super) fn replace_member(&mut self, instance: &str, new: &Rc<str>, change: &mut Change, cx: &mut Context) {
+    pub(super) fn replace_member(&mut self, instance: &str, new: &Rc<str>, change: &mut GroupChange, cx: &mut GroupContext) {
         let Some((old, member)) = self.static_member(instance) else { return };
         let (old, metadata) = (old.clone(), member.metadata.clone());
         cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
@@ -188,7 +190,7 @@ impl ConsumerGroup {
             ConsumerGroupRecord::Current(new.clone(), Some(current)),
         ]);
         for record in records {
-            self.change(record, change, cx);
+            self.stage_record(record, change, cx);
         }
     }
 
@@ -201,8 +203,8 @@ impl ConsumerGroup {
         owned: Option<&[TopicPartition]>,
         config: &ConsumerGroupConfig,
         image: &MetadataImage,
-        change: &mut Change,
-        cx: &mut Context,
+        change: &mut GroupChange,
+        cx: &mut GroupContext,
     ) {
         let known = self.members.get(id).map(|member| member.metadata.clone());
         let subscription_changed = known.as_ref().map(|known| &known.topics) != Some(&metadata.topics);
@@ -210,19 +212,19 @@ impl ConsumerGroup {
             cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
         }
         if known.as_deref() != Some(&metadata) {
-            self.change(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))), change, cx);
+            self.stage_record(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))), change, cx);
         }
         let topics = self.subscribed_topics(image);
         if subscription_changed || topics != self.topics {
             let epoch = self.epoch + 1;
-            self.change(ConsumerGroupRecord::Epoch(Some((epoch, topics))), change, cx);
+            self.stage_record(ConsumerGroupRecord::Epoch(Some((epoch, topics))), change, cx);
         }
         self.assign_if_due(config, change, cx);
         self.reconcile(id, owned, subscription_changed, change, cx);
     }
 
     /// Computes a new target assignment if the group has a new epoch, but not more often than the assignment interval allows (KIP-1263).
-    fn assign_if_due(&mut self, config: &ConsumerGroupConfig, change: &mut Change, cx: &mut Context) {
+    fn assign_if_due(&mut self, config: &ConsumerGroupConfig, change: &mut GroupChange, cx: &mut GroupContext) {
         let interval = config.assignment_interval_ms;
         let is_early = self.assigned_at_ms != 0 && interval != 0 && cx.now_ms() < self.assigned_at_ms + interval;
         if self.target_epoch >= self.epoch || is_early {
@@ -237,9 +239,9 @@ impl ConsumerGroup {
         };
         let records: Vec<_> = self.members.keys().filter_map(new_target).collect();
         for record in records {
-            self.change(record, change, cx);
+            self.stage_record(record, change, cx);
         }
-        self.change(ConsumerGroupRecord::TargetEpoch(Some((epoch, cx.now_ms()))), change, cx);
+        self.stage_record(ConsumerGroupRecord::TargetEpoch(Some((epoch, cx.now_ms()))), change, cx);
         cx.fact(Fact::TargetAssigned { group: self.id.clone(), epoch, assignor: assignor.name().into() });
     }
 
@@ -248,8 +250,8 @@ impl ConsumerGroup {
         id: &Rc<str>,
         owned: Option<&[TopicPartition]>,
         subscription_changed: bool,
-        change: &mut Change,
-        cx: &mut Context,
+        change: &mut GroupChange,
+        cx: &mut GroupContext,
     ) {
         let Some(member) = self.members.get(id) else { return };
         if !subscription_changed && member.is_reconciled_to(self.target_epoch) {
@@ -261,31 +263,31 @@ impl ConsumerGroup {
             subscribes: &|topic| member.metadata.topics.contains(topic) && self.topics.contains_key(topic),
             subscription_changed,
             owned,
-            is_taken: &|partition| self.is_taken(partition),
+            is_owned: &|partition| self.is_owned(partition),
         };
         let Ok(next) = step.step(&member.current) else { return };
         if next == member.current {
             return;
         }
-        let must_revoke = next.state == MemberState::UnrevokedPartitions && member.metadata.classic.is_none();
+        let must_revoke = next.state == ReconciliationState::UnrevokedPartitions && member.metadata.classic.is_none();
         let (handle, timeout, is_classic) = (member.handle, member.metadata.rebalance_timeout_ms, member.metadata.classic.is_some());
-        self.change(ConsumerGroupRecord::Current(id.clone(), Some(next)), change, cx);
+        self.stage_record(ConsumerGroupRecord::Current(id.clone(), Some(next)), change, cx);
         if !is_classic {
             let by = must_revoke.then(|| cx.now + i64::from(timeout.max(0)) * MILLISECOND);
             self.set_rebalance_deadline(id, handle, by, cx);
         }
     }
 
-    pub(super) fn set_rebalance_deadline(&mut self, id: &str, handle: u32, by: Option<Micros>, cx: &mut Context) {
+    pub(super) fn set_rebalance_deadline(&mut self, id: &str, handle: u32, by: Option<Micros>, cx: &mut GroupContext) {
         if let Some(member) = self.members.get_mut(id) {
-            member.rebalance_by = by;
+            member.rebalance_deadline = by;
             if let Some(by) = by {
                 cx.wake(by, GroupTimer::Rebalance { group: self.handle, member: handle });
             }
         }
     }
 
-    pub(super) fn restart_session(&mut self, id: &str, config: &ConsumerGroupConfig, cx: &mut Context) {
+    pub(super) fn restart_session(&mut self, id: &str, config: &ConsumerGroupConfig, cx: &mut GroupContext) {
         let group = self.handle;
         if let Some(member) = self.members.get_mut(id) {
             let classic = member.metadata.classic.as_ref().map(|classic| classic.session_timeout_ms);
@@ -297,7 +299,7 @@ impl ConsumerGroup {
 
     /// Handles a heartbeat with which a member leaves permanently or, if static, temporarily (GroupMetadataManager.consumerGroupLeave).
     /// Returns the classic group if the group was downgraded.
-    pub(super) fn leave(&mut self, ticket: Ticket, heartbeat: &ConsumerGroupHeartbeat, cx: &mut Context) -> Option<ClassicGroup> {
+    pub(super) fn leave(&mut self, ticket: Ticket, heartbeat: &ConsumerGroupHeartbeat, cx: &mut GroupContext) -> Option<ClassicGroup> {
         let id = &heartbeat.member_id;
         let found = match &heartbeat.instance_id {
             None => self.members.get(id).map(|member| (id, member)),
@@ -313,50 +315,62 @@ impl ConsumerGroup {
             return None;
         };
         let response = GroupResponse::ConsumerGroupHeartbeat { error, epoch: heartbeat.epoch, heartbeat_interval_ms: 0, assignment: None };
-        if heartbeat.epoch == LEAVING {
+        if heartbeat.epoch == LEAVE_GROUP_MEMBER_EPOCH {
             return self.remove_members(std::slice::from_ref(id), false, Some((ticket, response)), cx);
         }
         // The static member's partitions stay reserved until it returns or its session expires.
-        let assigned: Owned = member.current.assigned.keys().map(|partition| (partition.clone(), 0)).collect();
+        let assigned: OwnedPartitions = member.current.assigned.keys().map(|partition| (partition.clone(), 0)).collect();
         let previous_epoch = member.current.epoch;
-        let away = CurrentAssignment { epoch: AWAY, previous_epoch, state: member.current.state, assigned, revoking: Owned::new() };
+        let away = CurrentAssignment {
+            epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
+            previous_epoch,
+            state: member.current.state,
+            assigned,
+            revoking: OwnedPartitions::new(),
+        };
         cx.fact(Fact::MemberAway { group: self.id.clone(), member: member.metadata.client_id.clone() });
         let mut change = self.begin_change();
-        self.change(ConsumerGroupRecord::Current(id.clone(), Some(away)), &mut change, cx);
+        self.stage_record(ConsumerGroupRecord::Current(id.clone(), Some(away)), &mut change, cx);
         self.end_change(change, Some((ticket, response)), cx);
         None
     }
 
     /// Removes members. Their partitions are reassigned on the next heartbeat from any member
     /// (GroupMetadataManager.consumerGroupFenceMembers). If only classic members remain, returns the downgraded classic group.
-    pub(super) fn remove_members(&mut self, ids: &[Rc<str>], expired: bool, answer: Answer, cx: &mut Context) -> Option<ClassicGroup> {
+    pub(super) fn remove_members(
+        &mut self,
+        ids: &[Rc<str>],
+        expired: bool,
+        answer: DeferredResponse,
+        cx: &mut GroupContext,
+    ) -> Option<ClassicGroup> {
         let mut change = self.begin_change();
         for member in ids.iter().filter_map(|id| self.members.get(id)) {
             cx.fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired });
         }
-        if self.is_classic_without(ids, cx) {
+        if self.should_downgrade(ids, cx) {
             let group = self.downgrade(ids, &mut change, cx);
             change.write(self.partition, &self.id, answer, cx);
             return Some(group);
         }
         for record in ids.iter().flat_map(ConsumerGroup::member_tombstones) {
-            self.change(record, &mut change, cx);
+            self.stage_record(record, &mut change, cx);
         }
         let is_subscribed = |topic: &Rc<str>| self.members.values().any(|member| member.metadata.topics.contains(topic));
         let topics = self.topics.iter().filter(|(topic, _)| is_subscribed(topic)).map(|(topic, count)| (topic.clone(), *count)).collect();
         let epoch = self.epoch + 1;
-        self.change(ConsumerGroupRecord::Epoch(Some((epoch, topics))), &mut change, cx);
+        self.stage_record(ConsumerGroupRecord::Epoch(Some((epoch, topics))), &mut change, cx);
         self.end_change(change, answer, cx);
         None
     }
 
     /// Removes a member whose session or rebalance timeout has expired. Returns the classic group if that downgrades the group.
-    pub(super) fn on_timer(&mut self, timer: GroupTimer, cx: &mut Context) -> Option<ClassicGroup> {
+    pub(super) fn on_timer(&mut self, timer: GroupTimer, cx: &mut GroupContext) -> Option<ClassicGroup> {
         let (GroupTimer::Session { member: handle, .. } | GroupTimer::Rebalance { member: handle, .. }) = timer else { return None };
         let (id, member) = self.members.iter_mut().find(|(_, member)| member.handle == handle)?;
         let is_over = match timer {
-            GroupTimer::Session { .. } => member.session.is_over(timer, cx),
-            _ => member.rebalance_by.is_some_and(|by| by <= cx.now),
+            GroupTimer::Session { .. } => member.session.check_expired(timer, cx),
+            _ => member.rebalance_deadline.is_some_and(|by| by <= cx.now),
         };
         if !is_over {
             return None;
@@ -376,7 +390,7 @@ impl ConsumerGroup {
         member_id: &str,
         transactional: bool,
         partitions: &[&TopicPartition],
-        cx: &Context,
+        cx: &GroupContext,
     ) -> ErrorCode {
         // A transactional commit may omit the member id.
         let is_anonymous = transactional && member_id.is_empty();
@@ -393,7 +407,7 @@ impl ConsumerGroup {
         if epoch == current.epoch || epoch < current.epoch && counts && partitions.iter().all(had) {
             ErrorCode::None
         } else {
-            member.stale_epoch()
+            member.stale_epoch_error()
         }
     }
 
@@ -402,19 +416,19 @@ impl ConsumerGroup {
         let Some((id, epoch)) = member else { return ErrorCode::None };
         match self.members.get(id) {
             None => ErrorCode::UnknownMemberId,
-            Some(member) if member.current.epoch != *epoch => member.stale_epoch(),
+            Some(member) if member.current.epoch != *epoch => member.stale_epoch_error(),
             Some(_) => ErrorCode::None,
         }
     }
 
     /// Restarts all session and rebalance timeouts after a new coordinator has loaded the group.
-    pub(super) fn restart_sessions(&mut self, cx: &mut Context) {
+    pub(super) fn restart_sessions(&mut self, cx: &mut GroupContext) {
         let Some(config) = cx.config.consumer.clone() else { return };
         let ids: Vec<Rc<str>> = self.members.keys().cloned().collect();
         for id in ids {
             self.restart_session(&id, &config, cx);
             if let Some(member) = self.members.get(&id)
-                && member.current.state == MemberState::UnrevokedPartitions
+                && member.current.state == ReconciliationState::UnrevokedPartitions
             {
                 let (handle, timeout) = (member.handle, i64::from(member.metadata.rebalance_timeout_ms.max(0)));
                 self.set_rebalance_deadline(&id, handle, Some(cx.now + timeout * MILLISECOND), cx);
@@ -424,7 +438,7 @@ impl ConsumerGroup {
 }
 
 impl ConsumerMember {
-    fn stale_epoch(&self) -> ErrorCode {
+    fn stale_epoch_error(&self) -> ErrorCode {
         if self.metadata.classic.is_some() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch }
     }
 }
@@ -433,11 +447,15 @@ impl ConsumerMember {
 fn check_epoch(current: &CurrentAssignment, heartbeat: &ConsumerGroupHeartbeat) -> Result<(), ErrorCode> {
     let is_subset = || heartbeat.owned.as_ref().is_some_and(|owned| owned.iter().all(|partition| current.assigned.contains_key(partition)));
     let is_late = heartbeat.epoch < current.epoch && heartbeat.epoch == current.previous_epoch && is_subset();
-    if heartbeat.epoch == JOINING || heartbeat.epoch == current.epoch || is_late { Ok(()) } else { Err(ErrorCode::FencedMemberEpoch) }
+    if heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH || heartbeat.epoch == current.epoch || is_late {
+        Ok(())
+    } else {
+        Err(ErrorCode::FencedMemberEpoch)
+    }
 }
 
 /// Applies the group's own configuration overrides to `config`.
-pub(super) fn of_group(mut config: ConsumerGroupConfig, group: &Rc<str>, image: &MetadataImage) -> ConsumerGroupConfig {
+pub(super) fn with_group_overrides(mut config: ConsumerGroupConfig, group: &Rc<str>, image: &MetadataImage) -> ConsumerGroupConfig {
     let Some(own) = image.configs.get(&ConfigResource::Group(group.clone())) else { return config };
     let number = |name: &str| own.get(name).and_then(|value| value.trim().parse::<i32>().ok());
     config.session_timeout_ms = number("consumer.session.timeout.ms").unwrap_or(config.session_timeout_ms);

@@ -5,20 +5,20 @@
 
 use super::classic_group::ClassicGroup;
 use super::config::GroupConfig;
-use super::consumer_group::{AWAY, ConsumerGroup};
-use super::consumer_heartbeat::{JOINING, heartbeat_error};
-use super::effects::{AppendId, CommitAnswer, Context, CoordinatorEffects, Pending, Purpose};
+use super::consumer_group::{ConsumerGroup, LEAVE_GROUP_STATIC_MEMBER_EPOCH};
+use super::consumer_heartbeat::{JOIN_GROUP_MEMBER_EPOCH, heartbeat_error};
+use super::effects::{AppendId, AppendPurpose, CoordinatorEffects, GroupContext, PendingAppend, PendingCommitResponse};
 use super::join::join_error;
-use super::kind::{Group, Kind};
+use super::kind::{Group, GroupKind};
 use super::migration;
 use super::state::{GroupDescription, GroupState};
-use super::sync::synced;
+use super::sync::sync_response;
 use super::transactions::PendingOffsets;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupRequest, GroupResponse, OffsetAndMetadata};
-use crate::record::coordinator::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, Opaque};
+use crate::record::coordinator::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, OpaqueBytes};
 use crate::record::{Record, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
@@ -29,7 +29,7 @@ use std::rc::Rc;
 
 /// The load state of a `__consumer_offsets` partition that this broker leads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-enum Led {
+enum LoadState {
     Loading,
     Active,
 }
@@ -40,11 +40,11 @@ type Groups = SortedMap<Rc<str>, Group>;
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct GroupCoordinator {
     config: GroupConfig,
-    led: SortedMap<i32, Led>,
+    led_partitions: SortedMap<i32, LoadState>,
     groups: Groups,
     next_handle: u32,
     pub(super) next_append: u64,
-    pub(super) pending: SortedMap<AppendId, Pending>,
+    pub(super) pending: SortedMap<AppendId, PendingAppend>,
     transactions: PendingOffsets,
     retention_at: Option<Micros>,
 }
@@ -53,7 +53,7 @@ impl GroupCoordinator {
     pub fn new(config: GroupConfig) -> Self {
         GroupCoordinator {
             config,
-            led: SortedMap::new(),
+            led_partitions: SortedMap::new(),
             groups: SortedMap::new(),
             next_handle: 0,
             next_append: 0,
@@ -75,10 +75,10 @@ impl GroupCoordinator {
     ///
     /// Returns NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS.
     pub fn coordinates(&self, group: &str) -> Result<(), ErrorCode> {
-        match self.led.get(&self.partition_for(group)) {
+        match self.led_partitions.get(&self.partition_for(group)) {
             None => Err(ErrorCode::NotCoordinator),
-            Some(Led::Loading) => Err(ErrorCode::CoordinatorLoadInProgress),
-            Some(Led::Active) => Ok(()),
+            Some(LoadState::Loading) => Err(ErrorCode::CoordinatorLoadInProgress),
+            Some(LoadState::Active) => Ok(()),
         }
     }
 
@@ -97,8 +97,8 @@ impl GroupCoordinator {
         self.group(group).map(|group| group.describe(default))
     }
 
-    fn split<'a>(&'a mut self, now: Micros, out: &'a mut CoordinatorEffects) -> (&'a mut Groups, Context<'a>) {
-        let cx = Context {
+    fn groups_and_context<'a>(&'a mut self, now: Micros, out: &'a mut CoordinatorEffects) -> (&'a mut Groups, GroupContext<'a>) {
+        let cx = GroupContext {
             now,
             config: &self.config,
             next_handle: &mut self.next_handle,
@@ -113,35 +113,37 @@ impl GroupCoordinator {
     /// Marks `partition` as loading after this broker became its leader. Requests get COORDINATOR_LOAD_IN_PROGRESS until
     /// [`GroupCoordinator::load`].
     pub fn begin_load(&mut self, partition: i32) {
-        self.led.insert(partition, Led::Loading);
+        self.led_partitions.insert(partition, LoadState::Loading);
     }
 
     /// Loads the groups of a partition from the records in its log, and restarts every member's session.
     pub fn load<'r>(&mut self, now: Micros, partition: i32, records: impl Iterator<Item = &'r Record>, out: &mut CoordinatorEffects) {
         self.groups.retain(|_, group| group.partition != partition);
         self.transactions.unload(partition);
-        self.led.insert(partition, Led::Active);
+        self.led_partitions.insert(partition, LoadState::Active);
         if self.retention_at.is_none() {
             self.schedule_retention(now, out);
         }
-        let (groups, mut cx) = self.split(now, out);
+        let (groups, mut cx) = self.groups_and_context(now, out);
         for record in records {
             match record.coordinator.as_deref() {
                 Some(CoordinatorRecord::Offset { group, partition: of, committed }) => {
                     apply_offset(groups, group, partition, of, committed.clone(), &mut cx);
                 }
                 Some(CoordinatorRecord::Group { group, metadata: Some(metadata) }) => {
-                    if let Kind::Classic(group) = &mut open(groups, group, partition, &mut cx).kind {
+                    if let GroupKind::Classic(group) = &mut get_or_create_group(groups, group, partition, &mut cx).kind {
                         group.restore(metadata, record.timestamp_ms, &mut cx);
                     }
                 }
-                Some(CoordinatorRecord::Group { group, metadata: None }) => forget(groups, group),
-                Some(CoordinatorRecord::ConsumerGroup { group, record: ConsumerGroupRecord::Epoch(None) }) => forget(groups, group),
+                Some(CoordinatorRecord::Group { group, metadata: None }) => replay_group_tombstone(groups, group),
+                Some(CoordinatorRecord::ConsumerGroup { group, record: ConsumerGroupRecord::Epoch(None) }) => {
+                    replay_group_tombstone(groups, group)
+                }
                 Some(CoordinatorRecord::ConsumerGroup { group, record }) => {
-                    open(groups, group, partition, &mut cx).replay(record, &mut cx);
+                    get_or_create_group(groups, group, partition, &mut cx).replay(record, &mut cx);
                 }
                 Some(CoordinatorRecord::PendingOffset { group, partition: of, committed, producer }) => {
-                    open(groups, group, partition, &mut cx);
+                    get_or_create_group(groups, group, partition, &mut cx);
                     cx.transactions.add(partition, producer.id, group, of, committed.clone());
                 }
                 Some(CoordinatorRecord::EndMarker { producer_id, commit, .. }) => {
@@ -154,8 +156,8 @@ impl GroupCoordinator {
         }
         for (_, group) in groups.iter_mut().filter(|(_, group)| group.partition == partition) {
             let group = match &mut group.kind {
-                Kind::Classic(group) => group,
-                Kind::Consumer(group) => {
+                GroupKind::Classic(group) => group,
+                GroupKind::Consumer(group) => {
                     group.restart_sessions(&mut cx);
                     continue;
                 }
@@ -172,26 +174,26 @@ impl GroupCoordinator {
 
     /// Unloads the groups of a partition that this broker no longer leads. Waiting requests get NOT_COORDINATOR.
     pub fn resign(&mut self, partition: i32, out: &mut CoordinatorEffects) {
-        self.led.remove(&partition);
+        self.led_partitions.remove(&partition);
         self.transactions.unload(partition);
         let error = ErrorCode::NotCoordinator;
         let mut kept = SortedMap::new();
         for (id, pending) in std::mem::take(&mut self.pending) {
             if pending.partition == partition {
-                answer_failed(&pending.purpose, error, out);
+                respond_with_error(&pending.purpose, error, out);
             } else {
                 kept.insert(id, pending);
             }
         }
         self.pending = kept;
         for (_, group) in self.groups.iter_mut().filter(|(_, group)| group.partition == partition) {
-            let Kind::Classic(group) = &mut group.kind else { continue };
+            let GroupKind::Classic(group) = &mut group.kind else { continue };
             for (id, member) in &mut group.members {
                 if let Some(ticket) = member.awaiting_join.take() {
                     out.answers.push((ticket, join_error(error, id)));
                 }
                 if let Some(ticket) = member.awaiting_sync.take() {
-                    out.answers.push((ticket, synced(error, Opaque::default())));
+                    out.answers.push((ticket, sync_response(error, OpaqueBytes::default())));
                 }
             }
         }
@@ -209,7 +211,7 @@ impl GroupCoordinator {
         out: &mut CoordinatorEffects,
     ) {
         let Some(id) = request.group() else {
-            return out.answers.push((ticket, refusal(request, ErrorCode::InvalidRequest)));
+            return out.answers.push((ticket, group_error_response(request, ErrorCode::InvalidRequest)));
         };
         let partition = self.partition_for(id);
         let error = match self.coordinates(id) {
@@ -217,17 +219,17 @@ impl GroupCoordinator {
             Err(error) => error,
         };
         if !error.is_none() {
-            return out.answers.push((ticket, refusal(request, error)));
+            return out.answers.push((ticket, group_error_response(request, error)));
         }
-        let (groups, mut cx) = self.split(now, out);
+        let (groups, mut cx) = self.groups_and_context(now, out);
         let cx = &mut cx;
         match request {
             GroupRequest::FindCoordinator { .. } => {}
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => {
                 let group = match groups.get_mut(id) {
                     Some(group) => group,
-                    None if heartbeat.epoch == 0 => open(groups, id, partition, cx),
-                    None => return cx.answer(ticket, refusal(request, ErrorCode::GroupIdNotFound)),
+                    None if heartbeat.epoch == 0 => get_or_create_group(groups, id, partition, cx),
+                    None => return cx.answer(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
                 };
                 group.on_consumer_heartbeat(ticket, heartbeat, image, cx);
             }
@@ -236,41 +238,41 @@ impl GroupCoordinator {
                 if is_new && !join.member_id.is_empty() {
                     return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &join.member_id));
                 }
-                let group = open(groups, id, partition, cx);
-                group.forget_empty_consumer_group(cx);
+                let group = get_or_create_group(groups, id, partition, cx);
+                group.delete_empty_consumer_group(cx);
                 match &mut group.kind {
-                    Kind::Consumer(group) => group.join(ticket, join, image, rng, cx),
-                    Kind::Classic(group) => {
+                    GroupKind::Consumer(group) => group.join(ticket, join, image, rng, cx),
+                    GroupKind::Classic(group) => {
                         group.join(ticket, join, rng, cx);
                         if is_new {
-                            let metadata = ClassicGroup::new(id, 0, partition).to_metadata(|_, _| Opaque::default());
-                            group.store(metadata, Purpose::NewGroup, cx);
+                            let metadata = ClassicGroup::new(id, 0, partition).to_metadata(|_, _| OpaqueBytes::default());
+                            group.store(metadata, AppendPurpose::NewGroup, cx);
                         }
                     }
                 }
             }
             GroupRequest::SyncGroup { .. } => match groups.get_mut(id).map(|group| &mut group.kind) {
-                Some(Kind::Consumer(group)) => {
+                Some(GroupKind::Consumer(group)) => {
                     let response = match group.sync(request, cx) {
-                        Ok(assignment) => synced(ErrorCode::None, assignment),
-                        Err(error) => synced(error, Opaque::default()),
+                        Ok(assignment) => sync_response(ErrorCode::None, assignment),
+                        Err(error) => sync_response(error, OpaqueBytes::default()),
                     };
                     cx.answer(ticket, response);
                 }
-                Some(Kind::Classic(group)) => group.sync(ticket, request, cx),
-                None => cx.answer(ticket, refusal(request, ErrorCode::UnknownMemberId)),
+                Some(GroupKind::Classic(group)) => group.sync(ticket, request, cx),
+                None => cx.answer(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
             },
             GroupRequest::Heartbeat { generation, member_id, instance_id, .. } => {
                 let error = match groups.get_mut(id).map(|group| &mut group.kind) {
-                    Some(Kind::Consumer(group)) => group.classic_heartbeat(*generation, member_id, instance_id.as_deref(), cx),
-                    Some(Kind::Classic(group)) => group.heartbeat(*generation, member_id, instance_id.as_deref(), cx),
+                    Some(GroupKind::Consumer(group)) => group.classic_heartbeat(*generation, member_id, instance_id.as_deref(), cx),
+                    Some(GroupKind::Classic(group)) => group.heartbeat(*generation, member_id, instance_id.as_deref(), cx),
                     None => ErrorCode::UnknownMemberId,
                 };
                 cx.answer(ticket, GroupResponse::Heartbeat { error });
             }
             GroupRequest::LeaveGroup { members, .. } => match groups.get_mut(id) {
                 Some(group) => group.leave(ticket, members, cx),
-                None => cx.answer(ticket, refusal(request, ErrorCode::UnknownMemberId)),
+                None => cx.answer(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
             },
             GroupRequest::OffsetCommit { .. } | GroupRequest::TxnOffsetCommit { .. } => {
                 commit(groups, ticket, id, partition, request, image, cx)
@@ -279,12 +281,12 @@ impl GroupCoordinator {
                 let group = groups.get(id);
                 let error = group.and_then(Group::consumer).map_or(ErrorCode::None, |group| group.validate_offset_fetch(member.as_ref()));
                 if !error.is_none() {
-                    return cx.answer(ticket, refusal(request, error));
+                    return cx.answer(ticket, group_error_response(request, error));
                 }
                 let known = group.map(|group| &group.offsets);
                 let committed = |partition: &TopicPartition| {
                     // Consumers wait for offsets that an open transaction may still change (KIP-447).
-                    let is_unstable = *require_stable && cx.transactions.concern(id, Some(partition));
+                    let is_unstable = *require_stable && cx.transactions.has_pending(id, Some(partition));
                     let committed = known.and_then(|offsets| offsets.get(partition)).cloned();
                     (partition.clone(), if is_unstable { Err(ErrorCode::UnstableOffsetCommit) } else { Ok(committed) })
                 };
@@ -296,9 +298,9 @@ impl GroupCoordinator {
             }
             GroupRequest::OffsetDelete { partitions, .. } => delete_offsets(groups, ticket, id, partitions, cx),
             GroupRequest::DeleteGroup { .. } => match groups.get(id).map(Group::state) {
-                None => cx.answer(ticket, refusal(request, ErrorCode::GroupIdNotFound)),
+                None => cx.answer(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
                 Some(GroupState::Empty) => delete_group(groups, ticket, id, cx),
-                Some(_) => cx.answer(ticket, refusal(request, ErrorCode::NonEmptyGroup)),
+                Some(_) => cx.answer(ticket, group_error_response(request, ErrorCode::NonEmptyGroup)),
             },
         }
     }
@@ -309,7 +311,7 @@ impl GroupCoordinator {
             GroupRequest::OffsetCommit { .. } | GroupRequest::OffsetFetch { .. } => ErrorCode::None,
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => match &self.config.consumer {
                 None => ErrorCode::UnsupportedVersion,
-                Some(_) if !is_complete(heartbeat) => ErrorCode::InvalidRequest,
+                Some(_) if !has_required_fields(heartbeat) => ErrorCode::InvalidRequest,
                 Some(config) => {
                     let is_known = |name: &Rc<str>| config.assignors.iter().any(|assignor| assignor.name() == &**name);
                     if heartbeat.assignor.as_ref().is_none_or(is_known) { ErrorCode::None } else { ErrorCode::UnsupportedAssignor }
@@ -327,44 +329,44 @@ impl GroupCoordinator {
 
     /// Completes a write that the high watermark has passed: applies it and responds to the waiting requests.
     pub fn append_done(&mut self, now: Micros, id: AppendId, out: &mut CoordinatorEffects) {
-        let Some(Pending { partition, group: name, purpose }) = self.pending.remove(&id) else { return };
-        let (groups, mut cx) = self.split(now, out);
+        let Some(PendingAppend { partition, group: name, purpose }) = self.pending.remove(&id) else { return };
+        let (groups, mut cx) = self.groups_and_context(now, out);
         match purpose {
-            Purpose::NewGroup | Purpose::Emptied | Purpose::Deleted(None) => {}
-            Purpose::Deleted(Some((ticket, _))) => cx.answer(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
-            Purpose::DeletedOffsets { ticket, response, offsets } => {
+            AppendPurpose::NewGroup | AppendPurpose::Emptied | AppendPurpose::Deleted(None) => {}
+            AppendPurpose::Deleted(Some((ticket, _))) => cx.answer(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
+            AppendPurpose::DeletedOffsets { ticket, response, offsets } => {
                 for of in &offsets {
                     apply_offset(groups, &name, partition, of, None, &mut cx);
                 }
                 cx.answer(ticket, response);
             }
-            Purpose::ConsumerGroup { answer, .. } => {
+            AppendPurpose::ConsumerGroup { answer, .. } => {
                 if let Some((ticket, response)) = answer {
                     cx.answer(ticket, response);
                 }
             }
-            Purpose::Assignment { generation, by_member } => {
-                if let Some(Kind::Classic(group)) = groups.get_mut(&name).map(|group| &mut group.kind) {
-                    group.assigned(generation, &by_member, &mut cx);
+            AppendPurpose::Assignment { generation, by_member } => {
+                if let Some(GroupKind::Classic(group)) = groups.get_mut(&name).map(|group| &mut group.kind) {
+                    group.on_assignment_written(generation, &by_member, &mut cx);
                 }
             }
-            Purpose::StaticRejoin { ticket, old, new, can_skip, .. } => match groups.get_mut(&name).map(|group| &mut group.kind) {
-                Some(Kind::Classic(group)) => group.static_rejoined(ticket, &old, &new, can_skip, &mut cx),
+            AppendPurpose::StaticRejoin { ticket, old, new, can_skip, .. } => match groups.get_mut(&name).map(|group| &mut group.kind) {
+                Some(GroupKind::Classic(group)) => group.static_rejoined(ticket, &old, &new, can_skip, &mut cx),
                 _ => cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &new)),
             },
-            Purpose::PendingOffsets { answer, producer, offsets } => {
-                open(groups, &name, partition, &mut cx);
+            AppendPurpose::PendingOffsets { answer, producer, offsets } => {
+                get_or_create_group(groups, &name, partition, &mut cx);
                 for (of, committed) in &offsets {
                     cx.transactions.add(partition, producer.id, &name, of, committed.clone());
                 }
                 cx.answer(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
             }
-            Purpose::EndTransaction { producer_id, commit } => {
+            AppendPurpose::EndTransaction { producer_id, commit } => {
                 for (group, offsets) in end_transaction(groups, partition, producer_id, commit, &mut cx) {
                     cx.fact(Fact::OffsetsCommitted { group, offsets });
                 }
             }
-            Purpose::Offsets { answer, offsets } => {
+            AppendPurpose::Offsets { answer, offsets } => {
                 for (of, committed) in &offsets {
                     apply_offset(groups, &name, partition, of, committed.clone(), &mut cx);
                 }
@@ -384,27 +386,31 @@ impl GroupCoordinator {
     pub fn append_failed(&mut self, now: Micros, id: AppendId, error: ErrorCode, out: &mut CoordinatorEffects) {
         let Some(pending) = self.pending.remove(&id) else { return };
         let answer = coordinator_error(error);
-        answer_failed(&pending.purpose, answer, out);
+        respond_with_error(&pending.purpose, answer, out);
         let timed_out = error == ErrorCode::RequestTimedOut;
-        let Pending { partition, group: name, purpose } = pending;
-        if timed_out && let Purpose::Offsets { offsets, .. } = purpose {
-            let purpose = Purpose::Offsets { answer: None, offsets };
-            self.pending.insert(id, Pending { partition, group: name, purpose });
+        let PendingAppend { partition, group: name, purpose } = pending;
+        if timed_out && let AppendPurpose::Offsets { offsets, .. } = purpose {
+            let purpose = AppendPurpose::Offsets { answer: None, offsets };
+            self.pending.insert(id, PendingAppend { partition, group: name, purpose });
             return;
         }
-        let (groups, mut cx) = self.split(now, out);
-        if let Purpose::Deleted(Some((_, former))) = purpose {
+        let (groups, mut cx) = self.groups_and_context(now, out);
+        if let AppendPurpose::Deleted(Some((_, former))) = purpose {
             groups.entry(name).or_insert(*former);
             return;
         }
         let Some(group) = groups.get_mut(&name) else { return };
         match (purpose, &mut group.kind) {
-            (Purpose::ConsumerGroup { former: Some(former), .. }, kind) if !timed_out => *kind = *former,
-            (Purpose::Assignment { generation, .. }, Kind::Classic(group)) => group.assignment_failed(generation, answer, &mut cx),
-            (Purpose::StaticRejoin { instance, old, new, former, .. }, Kind::Classic(group)) => {
+            (AppendPurpose::ConsumerGroup { former: Some(former), .. }, kind) if !timed_out => *kind = *former,
+            (AppendPurpose::Assignment { generation, .. }, GroupKind::Classic(group)) => {
+                group.assignment_failed(generation, answer, &mut cx)
+            }
+            (AppendPurpose::StaticRejoin { instance, old, new, former, .. }, GroupKind::Classic(group)) => {
                 group.static_rejoin_failed(&instance, &old, &new, &former, &mut cx);
             }
-            (Purpose::NewGroup, Kind::Classic(classic)) if !timed_out && classic.members.is_empty() && group.offsets.is_empty() => {
+            (AppendPurpose::NewGroup, GroupKind::Classic(classic))
+                if !timed_out && classic.members.is_empty() && group.offsets.is_empty() =>
+            {
                 groups.remove(&name);
             }
             _ => {}
@@ -419,7 +425,7 @@ impl GroupCoordinator {
             }
             return;
         }
-        let (groups, mut cx) = self.split(now, out);
+        let (groups, mut cx) = self.groups_and_context(now, out);
         let handle = migration::group_of(timer);
         let Some((_, group)) = groups.iter_mut().find(|(_, group)| Some(group.handle) == handle) else { return };
         group.on_timer(timer, &mut cx);
@@ -427,7 +433,7 @@ impl GroupCoordinator {
 
     /// Removes the offsets that were committed for a deleted topic (OffsetMetadataManager.onPartitionsDeleted).
     pub fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
-        let (groups, mut cx) = self.split(now, out);
+        let (groups, mut cx) = self.groups_and_context(now, out);
         for (name, group) in groups.iter() {
             let gone: Vec<_> = group.offsets.keys().filter(|of| *of.topic == *topic).map(|of| (of.clone(), None)).collect();
             append_offsets(name, group.partition, gone, None, &mut cx);
@@ -443,23 +449,23 @@ impl GroupCoordinator {
     /// Removes offsets that have been unused for `offsets.retention.minutes`, and then groups that have neither members nor offsets
     /// (OffsetMetadataManager.cleanupExpiredOffsets).
     fn expire_offsets(&mut self, now: Micros, out: &mut CoordinatorEffects) {
-        let (groups, mut cx) = self.split(now, out);
+        let (groups, mut cx) = self.groups_and_context(now, out);
         let (now_ms, retention_ms) = (cx.now_ms(), cx.config.offsets_retention_minutes.max(0).saturating_mul(60_000));
         let mut deleted = Vec::new();
         for (name, group) in groups.iter() {
             let is_over = |of: &TopicPartition, committed| {
-                group.has_expired(of, committed, now_ms, retention_ms) && !cx.transactions.concern(name, Some(of))
+                group.has_expired(of, committed, now_ms, retention_ms) && !cx.transactions.has_pending(name, Some(of))
             };
             let expired: Vec<_> = group.offsets.iter().filter(|(of, c)| is_over(of, c)).map(|(of, _)| of.clone()).collect();
             let all = expired.len() == group.offsets.len();
-            if all && group.state() == GroupState::Empty && !cx.transactions.concern(name, None) {
+            if all && group.state() == GroupState::Empty && !cx.transactions.has_pending(name, None) {
                 deleted.push(name.clone());
             }
             append_offsets(name, group.partition, expired.into_iter().map(|of| (of, None)).collect(), None, &mut cx);
         }
         for name in deleted {
             if let Some(group) = groups.remove(&name) {
-                delete(&name, Vec::new(), &group, None, &mut cx);
+                append_group_tombstones(&name, Vec::new(), &group, None, &mut cx);
             }
         }
     }
@@ -473,7 +479,7 @@ impl ClassicGroup {
         member_id: &str,
         instance_id: Option<&str>,
         transactional: bool,
-        cx: &mut Context,
+        cx: &mut GroupContext,
     ) -> ErrorCode {
         if self.state == GroupState::Dead {
             return ErrorCode::CoordinatorNotAvailable;
@@ -502,18 +508,18 @@ impl ClassicGroup {
     }
 }
 
-fn open<'a>(groups: &'a mut Groups, id: &Rc<str>, partition: i32, cx: &mut Context) -> &'a mut Group {
-    groups.entry(id.clone()).or_insert_with(|| Group::new(id, cx.handle(), partition))
+fn get_or_create_group<'a>(groups: &'a mut Groups, id: &Rc<str>, partition: i32, cx: &mut GroupContext) -> &'a mut Group {
+    groups.entry(id.clone()).or_insert_with(|| Group::new(id, cx.allocate_handle(), partition))
 }
 
 /// Replays a group tombstone, written on deletion or on a protocol change. Committed offsets are kept, because they have their own
 /// tombstones.
-fn forget(groups: &mut Groups, id: &Rc<str>) {
+fn replay_group_tombstone(groups: &mut Groups, id: &Rc<str>) {
     let Some(group) = groups.get_mut(id) else { return };
     if group.offsets.is_empty() {
         groups.remove(id);
     } else {
-        group.kind = Kind::Classic(ClassicGroup::new(id, group.handle, group.partition));
+        group.kind = GroupKind::Classic(ClassicGroup::new(id, group.handle, group.partition));
     }
 }
 
@@ -523,12 +529,12 @@ fn apply_offset(
     partition: i32,
     of: &TopicPartition,
     committed: Option<CommittedOffset>,
-    cx: &mut Context,
+    cx: &mut GroupContext,
 ) {
-    cx.transactions.note_commit(group, of, committed.is_none());
+    cx.transactions.on_offset_written(group, of, committed.is_none());
     match committed {
         Some(committed) => {
-            open(groups, group, partition, cx).offsets.insert(of.clone(), committed);
+            get_or_create_group(groups, group, partition, cx).offsets.insert(of.clone(), committed);
         }
         None => {
             if let Some(group) = groups.get_mut(group) {
@@ -546,7 +552,7 @@ fn commit(
     partition: i32,
     request: &GroupRequest,
     image: &MetadataImage,
-    cx: &mut Context,
+    cx: &mut GroupContext,
 ) {
     let (generation, member_id, instance_id, offsets, producer, retention_ms) = match request {
         GroupRequest::OffsetCommit { generation, member_id, instance_id, offsets, retention_ms, .. } => {
@@ -559,11 +565,11 @@ fn commit(
     };
     let is_known = |of: &TopicPartition| image.partition(of).is_some();
     let error = match groups.get_mut(id).map(|group| &mut group.kind) {
-        Some(Kind::Consumer(group)) => {
+        Some(GroupKind::Consumer(group)) => {
             let partitions: Vec<_> = offsets.iter().map(|(of, _)| of).filter(|of| is_known(of)).collect();
             group.validate_commit(generation, member_id, producer.is_some(), &partitions, cx)
         }
-        Some(Kind::Classic(group)) => group.validate_commit(generation, member_id, instance_id.as_deref(), producer.is_some(), cx),
+        Some(GroupKind::Classic(group)) => group.validate_commit(generation, member_id, instance_id.as_deref(), producer.is_some(), cx),
         // The commit comes from a consumer with manually assigned partitions, or from an admin client.
         None if generation < 0 => ErrorCode::None,
         None => ErrorCode::IllegalGeneration,
@@ -584,7 +590,7 @@ fn commit(
             committed.push((of.clone(), offset));
         }
     }
-    let answer = CommitAnswer { ticket, refused };
+    let answer = PendingCommitResponse { ticket, rejected: refused };
     if committed.is_empty() {
         return cx.answer(ticket, answer.response(std::iter::empty(), ErrorCode::None));
     }
@@ -604,29 +610,29 @@ fn commit(
         producer,
     };
     let records = committed.iter().map(record).collect();
-    cx.append(partition, id, records, Purpose::PendingOffsets { answer, producer, offsets: committed });
+    cx.append(partition, id, records, AppendPurpose::PendingOffsets { answer, producer, offsets: committed });
 }
 
 /// Handles OffsetDelete. Offsets of topics that members subscribe to are not deleted (OffsetMetadataManager.deleteOffsets).
-fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions: &[TopicPartition], cx: &mut Context) {
-    let refuse = |error, cx: &mut Context| cx.answer(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
+fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions: &[TopicPartition], cx: &mut GroupContext) {
+    let refuse = |error, cx: &mut GroupContext| cx.answer(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
     let Some(group) = groups.get(id) else { return refuse(ErrorCode::GroupIdNotFound, cx) };
     if group.classic().is_some_and(|classic| classic.state != GroupState::Empty && !classic.is_consumer_group()) {
         return refuse(ErrorCode::NonEmptyGroup, cx);
     }
     let result = |of: &TopicPartition| {
-        let error = if group.reads(&of.topic) { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None };
+        let error = if group.is_subscribed_to(&of.topic) { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None };
         (of.clone(), error)
     };
     let results: Vec<_> = partitions.iter().map(result).collect();
-    let is_there = |of: &TopicPartition| group.offsets.contains_key(of) || cx.transactions.concern(id, Some(of));
+    let is_there = |of: &TopicPartition| group.offsets.contains_key(of) || cx.transactions.has_pending(id, Some(of));
     let offsets: Vec<_> = results.iter().filter(|(of, error)| error.is_none() && is_there(of)).map(|(of, _)| of.clone()).collect();
     let response = GroupResponse::OffsetDelete { error: ErrorCode::None, partitions: results };
     if offsets.is_empty() {
         return cx.answer(ticket, response);
     }
     let records = offsets.iter().map(|of| tombstone(id, of)).collect();
-    cx.append(group.partition, id, records, Purpose::DeletedOffsets { ticket, response, offsets });
+    cx.append(group.partition, id, records, AppendPurpose::DeletedOffsets { ticket, response, offsets });
 }
 
 fn tombstone(group: &Rc<str>, of: &TopicPartition) -> CoordinatorRecord {
@@ -634,31 +640,37 @@ fn tombstone(group: &Rc<str>, of: &TopicPartition) -> CoordinatorRecord {
 }
 
 /// Handles DeleteGroups for a group without members.
-fn delete_group(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, cx: &mut Context) {
+fn delete_group(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, cx: &mut GroupContext) {
     let Some(group) = groups.remove(id) else { return };
-    let mut offsets = cx.transactions.forget(id);
+    let mut offsets = cx.transactions.remove_group(id);
     offsets.extend(group.offsets.keys().cloned());
     let records = offsets.iter().map(|of| tombstone(id, of)).collect();
-    delete(id, records, &group, Some((ticket, Box::new(group.clone()))), cx);
+    append_group_tombstones(id, records, &group, Some((ticket, Box::new(group.clone()))), cx);
 }
 
 /// Appends the group's tombstones after `records`, the tombstones of its offsets. `asked` holds the DeleteGroups request to respond to, if
 /// any.
-fn delete(name: &Rc<str>, mut records: Vec<CoordinatorRecord>, group: &Group, asked: Option<(Ticket, Box<Group>)>, cx: &mut Context) {
+fn append_group_tombstones(
+    name: &Rc<str>,
+    mut records: Vec<CoordinatorRecord>,
+    group: &Group,
+    asked: Option<(Ticket, Box<Group>)>,
+    cx: &mut GroupContext,
+) {
     records.extend(group.consumer().map(ConsumerGroup::tombstones).unwrap_or_default());
     records.push(CoordinatorRecord::Group { group: name.clone(), metadata: None });
-    cx.append(group.partition, name, records, Purpose::Deleted(asked));
+    cx.append(group.partition, name, records, AppendPurpose::Deleted(asked));
 }
 
 type OffsetsByGroup = SortedMap<Rc<str>, Vec<(TopicPartition, i64)>>;
 
 /// Applies the pending offsets of a committed transaction, or discards those of an aborted one. Returns the applied offsets.
-fn end_transaction(groups: &mut Groups, partition: i32, producer_id: i64, commit: bool, cx: &mut Context) -> OffsetsByGroup {
+fn end_transaction(groups: &mut Groups, partition: i32, producer_id: i64, commit: bool, cx: &mut GroupContext) -> OffsetsByGroup {
     let mut by_group = OffsetsByGroup::new();
     for pending in cx.transactions.end(partition, producer_id) {
         if commit {
             by_group.entry(pending.group.clone()).or_default().push((pending.partition.clone(), pending.committed.offset));
-            open(groups, &pending.group, partition, cx).offsets.insert(pending.partition, pending.committed);
+            get_or_create_group(groups, &pending.group, partition, cx).offsets.insert(pending.partition, pending.committed);
         }
     }
     by_group
@@ -668,8 +680,8 @@ fn append_offsets(
     group: &Rc<str>,
     partition: i32,
     offsets: Vec<(TopicPartition, Option<CommittedOffset>)>,
-    answer: Option<CommitAnswer>,
-    cx: &mut Context,
+    answer: Option<PendingCommitResponse>,
+    cx: &mut GroupContext,
 ) {
     if offsets.is_empty() {
         return;
@@ -680,23 +692,23 @@ fn append_offsets(
         committed: committed.clone(),
     };
     let records = offsets.iter().map(record).collect();
-    cx.append(partition, group, records, Purpose::Offsets { answer, offsets });
+    cx.append(partition, group, records, AppendPurpose::Offsets { answer, offsets });
 }
 
-fn answer_failed(purpose: &Purpose, error: ErrorCode, out: &mut CoordinatorEffects) {
+fn respond_with_error(purpose: &AppendPurpose, error: ErrorCode, out: &mut CoordinatorEffects) {
     match purpose {
         // The response has an empty member id, so the member repeats its original request.
-        Purpose::StaticRejoin { ticket, .. } => out.answers.push((*ticket, join_error(error, &"".into()))),
-        Purpose::Offsets { answer: Some(answer), offsets } => {
+        AppendPurpose::StaticRejoin { ticket, .. } => out.answers.push((*ticket, join_error(error, &"".into()))),
+        AppendPurpose::Offsets { answer: Some(answer), offsets } => {
             out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
         }
-        Purpose::PendingOffsets { answer, offsets, .. } => {
+        AppendPurpose::PendingOffsets { answer, offsets, .. } => {
             out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
         }
-        Purpose::ConsumerGroup { answer: Some((ticket, response)), .. } | Purpose::DeletedOffsets { ticket, response, .. } => {
+        AppendPurpose::ConsumerGroup { answer: Some((ticket, response)), .. } | AppendPurpose::DeletedOffsets { ticket, response, .. } => {
             out.answers.push((*ticket, response.with_error(error)));
         }
-        Purpose::Deleted(Some((ticket, _))) => out.answers.push((*ticket, GroupResponse::DeleteGroup { error })),
+        AppendPurpose::Deleted(Some((ticket, _))) => out.answers.push((*ticket, GroupResponse::DeleteGroup { error })),
         _ => {}
     }
 }
@@ -716,26 +728,26 @@ fn coordinator_error(error: ErrorCode) -> ErrorCode {
 
 /// Whether a heartbeat has all fields that its member epoch requires
 /// (GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid).
-fn is_complete(heartbeat: &ConsumerGroupHeartbeat) -> bool {
+fn has_required_fields(heartbeat: &ConsumerGroupHeartbeat) -> bool {
     let is_named = !heartbeat.group.is_empty() && !heartbeat.member_id.is_empty() && heartbeat.instance_id.as_deref() != Some("");
     is_named
         && match heartbeat.epoch {
-            JOINING => {
+            JOIN_GROUP_MEMBER_EPOCH => {
                 heartbeat.rebalance_timeout_ms.is_some()
                     && heartbeat.topics.is_some()
                     && heartbeat.owned.as_ref().is_some_and(|owned| owned.is_empty())
             }
-            AWAY => heartbeat.instance_id.is_some(),
-            epoch => epoch > AWAY,
+            LEAVE_GROUP_STATIC_MEMBER_EPOCH => heartbeat.instance_id.is_some(),
+            epoch => epoch > LEAVE_GROUP_STATIC_MEMBER_EPOCH,
         }
 }
 
 /// Builds the error response for a request.
-pub fn refusal(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
+pub fn group_error_response(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
     match request {
         GroupRequest::FindCoordinator { .. } => GroupResponse::FindCoordinator { error, broker: -1 },
         GroupRequest::JoinGroup(join) => join_error(error, &join.member_id),
-        GroupRequest::SyncGroup { .. } => synced(error, Opaque::default()),
+        GroupRequest::SyncGroup { .. } => sync_response(error, OpaqueBytes::default()),
         GroupRequest::Heartbeat { .. } => GroupResponse::Heartbeat { error },
         GroupRequest::ConsumerGroupHeartbeat(_) => heartbeat_error(error),
         GroupRequest::LeaveGroup { .. } => GroupResponse::LeaveGroup { error, members: Vec::new() },

@@ -1,15 +1,15 @@
 //! The effects that the group coordinator's handlers produce, and the state of its pending writes.
 
 use super::assignor::ServerAssignor;
-use super::classic_group::Member;
+use super::classic_group::ClassicGroupMember;
 use super::config::GroupConfig;
-use super::kind::{Group, Kind};
+use super::kind::{Group, GroupKind};
 use super::transactions::PendingOffsets;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::protocol::group::GroupResponse;
 use crate::record::coordinator::{
-    CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, Opaque, ProducerIdAndEpoch,
+    CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, OpaqueBytes, ProducerIdAndEpoch,
 };
 use crate::record::{Record, TopicPartition};
 use crate::sim::network::Ticket;
@@ -25,7 +25,7 @@ pub struct AppendId(pub u64);
 /// A batch that a group or transaction coordinator asks its broker to write to its internal topic with acks=all. The broker calls
 /// `append_done` once the high watermark has passed the batch, or else `append_failed`.
 #[derive(Clone, Debug, Hash)]
-pub struct Append {
+pub struct CoordinatorAppend {
     pub id: AppendId,
     pub partition: i32,
     pub records: Vec<Record>,
@@ -35,21 +35,21 @@ pub struct Append {
 #[derive(Debug, Default)]
 pub struct CoordinatorEffects {
     pub answers: Vec<(Ticket, GroupResponse)>,
-    pub appends: Vec<Append>,
+    pub appends: Vec<CoordinatorAppend>,
     pub wakes: Vec<(Micros, GroupTimer)>,
     pub facts: Vec<Fact>,
 }
 
 /// The reason for a write, with the data needed to complete it or roll it back.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) enum Purpose {
+pub(super) enum AppendPurpose {
     NewGroup,
     /// The last member left.
     Emptied,
     /// The leader's assignment for a generation.
     Assignment {
         generation: i32,
-        by_member: SortedMap<Rc<str>, Opaque>,
+        by_member: SortedMap<Rc<str>, OpaqueBytes>,
     },
     /// A static member rejoined under a new id; `former` is its previous state. If it is the group leader, `can_skip` says whether it
     /// supports skipping the assignment. If it does not, the response hides that it is the leader.
@@ -58,22 +58,22 @@ pub(super) enum Purpose {
         instance: Rc<str>,
         old: Rc<str>,
         new: Rc<str>,
-        former: Box<Member>,
+        former: Box<ClassicGroupMember>,
         can_skip: bool,
     },
     /// A change to a consumer protocol group, with the response that waits for it and the previous group for rollback.
     ConsumerGroup {
         answer: Option<(Ticket, GroupResponse)>,
-        former: Option<Box<Kind>>,
+        former: Option<Box<GroupKind>>,
     },
     /// Committed offsets; `None` removes one.
     Offsets {
-        answer: Option<CommitAnswer>,
+        answer: Option<PendingCommitResponse>,
         offsets: Vec<(TopicPartition, Option<CommittedOffset>)>,
     },
     /// Offsets that a transaction commits.
     PendingOffsets {
-        answer: CommitAnswer,
+        answer: PendingCommitResponse,
         producer: ProducerIdAndEpoch,
         offsets: Vec<(TopicPartition, CommittedOffset)>,
     },
@@ -94,39 +94,39 @@ pub(super) enum Purpose {
 
 /// An offset commit request that is waiting for its write.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct CommitAnswer {
+pub(super) struct PendingCommitResponse {
     pub(super) ticket: Ticket,
     /// The partitions that were rejected before the write, each with its error.
-    pub(super) refused: Vec<(TopicPartition, ErrorCode)>,
+    pub(super) rejected: Vec<(TopicPartition, ErrorCode)>,
 }
 
-impl CommitAnswer {
+impl PendingCommitResponse {
     /// Builds the response from the rejected partitions and from `others`, which all get `error`.
     pub(super) fn response(&self, others: impl Iterator<Item = TopicPartition>, error: ErrorCode) -> GroupResponse {
-        GroupResponse::OffsetCommit(self.refused.iter().cloned().chain(others.map(|partition| (partition, error))).collect())
+        GroupResponse::OffsetCommit(self.rejected.iter().cloned().chain(others.map(|partition| (partition, error))).collect())
     }
 }
 
 /// A write in progress.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Pending {
+pub(super) struct PendingAppend {
     pub(super) partition: i32,
     pub(super) group: Rc<str>,
-    pub(super) purpose: Purpose,
+    pub(super) purpose: AppendPurpose,
 }
 
 /// The coordinator state and outputs that a group's handlers need.
-pub(super) struct Context<'a> {
+pub(super) struct GroupContext<'a> {
     pub(super) now: Micros,
     pub(super) config: &'a GroupConfig,
     pub(super) next_handle: &'a mut u32,
     pub(super) next_append: &'a mut u64,
-    pub(super) pending: &'a mut SortedMap<AppendId, Pending>,
+    pub(super) pending: &'a mut SortedMap<AppendId, PendingAppend>,
     pub(super) transactions: &'a mut PendingOffsets,
     pub(super) out: &'a mut CoordinatorEffects,
 }
 
-impl Context<'_> {
+impl GroupContext<'_> {
     pub(super) fn now_ms(&self) -> i64 {
         self.now.div_euclid(MILLISECOND)
     }
@@ -136,7 +136,7 @@ impl Context<'_> {
         self.config.consumer.as_ref()?.assignors.first().copied()
     }
 
-    pub(super) fn handle(&mut self) -> u32 {
+    pub(super) fn allocate_handle(&mut self) -> u32 {
         *self.next_handle += 1;
         *self.next_handle
     }
@@ -153,13 +153,13 @@ impl Context<'_> {
         self.out.wakes.push((at, timer));
     }
 
-    pub(super) fn append(&mut self, partition: i32, group: &Rc<str>, records: Vec<CoordinatorRecord>, purpose: Purpose) {
+    pub(super) fn append(&mut self, partition: i32, group: &Rc<str>, records: Vec<CoordinatorRecord>, purpose: AppendPurpose) {
         *self.next_append += 1;
         let id = AppendId(*self.next_append);
         let timestamp_ms = self.now_ms();
         let records = records.into_iter().map(|record| to_record(record, timestamp_ms)).collect();
-        self.pending.insert(id, Pending { partition, group: group.clone(), purpose });
-        self.out.appends.push(Append { id, partition, records });
+        self.pending.insert(id, PendingAppend { partition, group: group.clone(), purpose });
+        self.out.appends.push(CoordinatorAppend { id, partition, records });
     }
 }
 
@@ -173,11 +173,11 @@ fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
             let value = format!("offset={} epoch={} producer={}", committed.offset, committed.leader_epoch, producer.id);
             (format!("{group} {partition}"), Some(value))
         }
-        CoordinatorRecord::Group { group, metadata } => (group.to_string(), metadata.as_ref().map(text_of)),
+        CoordinatorRecord::Group { group, metadata } => (group.to_string(), metadata.as_ref().map(group_metadata_text)),
         // The transaction coordinator writes these.
         CoordinatorRecord::Transaction { .. } | CoordinatorRecord::EndMarker { .. } => (String::new(), None),
         CoordinatorRecord::ConsumerGroup { group, record } => {
-            let (key, value) = text_of_part(record);
+            let (key, value) = consumer_group_record_text(record);
             (format!("{group} {key}"), value)
         }
         // Share group records are written elsewhere.
@@ -186,7 +186,7 @@ fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
     Record { id: None, key: Some(key.into()), value: value.map(Into::into), timestamp_ms, coordinator: Some(Rc::new(record)) }
 }
 
-fn text_of_part(record: &ConsumerGroupRecord) -> (String, Option<String>) {
+fn consumer_group_record_text(record: &ConsumerGroupRecord) -> (String, Option<String>) {
     use ConsumerGroupRecord as R;
     let list =
         |partitions: &mut dyn Iterator<Item = &TopicPartition>| partitions.map(TopicPartition::to_string).collect::<Vec<_>>().join(",");
@@ -204,7 +204,7 @@ fn text_of_part(record: &ConsumerGroupRecord) -> (String, Option<String>) {
     }
 }
 
-fn text_of(metadata: &GroupMetadata) -> String {
+fn group_metadata_text(metadata: &GroupMetadata) -> String {
     let protocol = metadata.protocol.as_deref().unwrap_or("");
     format!("generation={} protocol={protocol} members={}", metadata.generation, metadata.members.len())
 }

@@ -1,15 +1,15 @@
 //! The join phase of a rebalance: which members take part, and when the next generation begins.
 
-use super::classic_group::{ClassicGroup, Member};
+use super::classic_group::{ClassicGroup, ClassicGroupMember};
 use super::config::NEW_MEMBER_JOIN_TIMEOUT_MS;
-use super::effects::{Context, Purpose};
-use super::state::{GroupState, Session};
-use super::sync::synced;
+use super::effects::{AppendPurpose, GroupContext};
+use super::state::{GroupState, MemberSession};
+use super::sync::sync_response;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::java;
 use crate::protocol::group::{GroupResponse, JoinGroup, JoinedMember};
-use crate::record::coordinator::Opaque;
+use crate::record::coordinator::OpaqueBytes;
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros};
@@ -31,12 +31,12 @@ pub(super) fn join_error(error: ErrorCode, member_id: &Rc<str>) -> GroupResponse
 
 impl ClassicGroup {
     /// Handles JoinGroup after the session timeout was checked (GroupMetadataManager.classicGroupJoinToClassicGroup).
-    pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, rng: &mut Rng, cx: &mut Context) {
+    pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, rng: &mut Rng, cx: &mut GroupContext) {
         if !self.accepts(&join.member_id, cx) {
             self.remove(&join.member_id, false, cx);
             return cx.answer(ticket, join_error(ErrorCode::GroupMaxSizeReached, &join.member_id));
         }
-        let refuse = |error, cx: &mut Context| cx.answer(ticket, join_error(error, &join.member_id));
+        let refuse = |error, cx: &mut GroupContext| cx.answer(ticket, join_error(error, &join.member_id));
         if self.state == GroupState::Dead {
             return refuse(ErrorCode::CoordinatorNotAvailable, cx);
         }
@@ -62,12 +62,12 @@ impl ClassicGroup {
                 // The member may have missed the response to its first JoinGroup.
                 let members = if self.is_leader(&join.member_id) { self.joined_members() } else { Vec::new() };
                 self.restart_session(&join.member_id, cx);
-                cx.answer(ticket, self.joined(&join.member_id, members, false));
+                cx.answer(ticket, self.join_response(&join.member_id, members, false));
             }
             // A leader rejoins when the metadata of its topics has changed.
             GroupState::Stable if unchanged && !self.is_leader(&join.member_id) => {
                 self.restart_session(&join.member_id, cx);
-                cx.answer(ticket, self.joined(&join.member_id, Vec::new(), false));
+                cx.answer(ticket, self.join_response(&join.member_id, Vec::new(), false));
             }
             _ => {
                 self.update(ticket, join, &join.member_id);
@@ -78,7 +78,7 @@ impl ClassicGroup {
 
     /// Whether `group.max.size` admits this member; during a rebalance, only members that have rejoined count
     /// (GroupMetadataManager.acceptJoiningMember).
-    fn accepts(&self, member_id: &str, cx: &Context) -> bool {
+    fn accepts(&self, member_id: &str, cx: &GroupContext) -> bool {
         let max = usize::try_from(cx.config.max_size).unwrap_or(0);
         match self.state {
             GroupState::Empty | GroupState::Dead => true,
@@ -92,10 +92,10 @@ impl ClassicGroup {
 
     /// Handles a JoinGroup without a member id. A static member joins or rejoins immediately. A dynamic member is normally given an id and
     /// must send the request again.
-    fn join_unknown(&mut self, ticket: Ticket, join: &JoinGroup, member_id: Rc<str>, cx: &mut Context) {
-        if join.asks_twice() {
-            let handle = cx.handle();
-            let mut session = Session::default();
+    fn join_unknown(&mut self, ticket: Ticket, join: &JoinGroup, member_id: Rc<str>, cx: &mut GroupContext) {
+        if join.requires_known_member_id() {
+            let handle = cx.allocate_handle();
+            let mut session = MemberSession::default();
             let deadline = cx.now + i64::from(join.session_timeout_ms) * MILLISECOND;
             session.restart(deadline, GroupTimer::Session { group: self.handle, member: handle }, cx);
             cx.answer(ticket, join_error(ErrorCode::MemberIdRequired, &member_id));
@@ -109,23 +109,23 @@ impl ClassicGroup {
         }
     }
 
-    fn add_joining(&mut self, ticket: Ticket, join: &JoinGroup, member_id: &Rc<str>, cx: &mut Context) {
+    fn add_joining(&mut self, ticket: Ticket, join: &JoinGroup, member_id: &Rc<str>, cx: &mut GroupContext) {
         if self.state == GroupState::PreparingRebalance && self.was_empty {
             self.new_member_added = true;
         }
-        let handle = cx.handle();
-        let mut session = Session::default();
+        let handle = cx.allocate_handle();
+        let mut session = MemberSession::default();
         // A member can't send heartbeats while it waits in JoinGroup, so a separate timeout detects a new member that has died.
         let deadline = cx.now + NEW_MEMBER_JOIN_TIMEOUT_MS * MILLISECOND;
         session.restart(deadline, GroupTimer::Session { group: self.handle, member: handle }, cx);
-        let member = Member {
+        let member = ClassicGroupMember {
             handle,
             client_id: join.client_id.clone(),
             instance_id: join.instance_id.clone(),
             session_timeout_ms: join.session_timeout_ms,
             rebalance_timeout_ms: join.rebalance_timeout_ms,
             protocols: join.protocols.clone(),
-            assignment: Opaque::default(),
+            assignment: OpaqueBytes::default(),
             session,
             is_new: true,
             awaiting_join: Some(ticket),
@@ -149,7 +149,7 @@ impl ClassicGroup {
 
     /// Lets a restarted static member take over its previous state under a new id. A stable group does not rebalance if its assignor stays
     /// the same (GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin).
-    fn rejoin_static(&mut self, ticket: Ticket, join: &JoinGroup, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut Context) {
+    fn rejoin_static(&mut self, ticket: Ticket, join: &JoinGroup, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut GroupContext) {
         let Some(former) = self.members.get(old).cloned().map(Box::new) else { return };
         self.replace_static(instance, old, new, cx);
         self.restart_session(new, cx);
@@ -165,7 +165,7 @@ impl ClassicGroup {
                 }
                 let metadata = self.to_metadata(|_, member| member.assignment.clone());
                 let (instance, old, new) = (instance.clone(), old.clone(), new.clone());
-                let purpose = Purpose::StaticRejoin { ticket, instance, old, new, former, can_skip: join.can_skip_assignment() };
+                let purpose = AppendPurpose::StaticRejoin { ticket, instance, old, new, former, can_skip: join.can_skip_assignment() };
                 self.store(metadata, purpose, cx);
             }
             // The leader may already be computing an assignment with the old id, so the group needs a new generation in any case.
@@ -177,13 +177,13 @@ impl ClassicGroup {
     }
 
     /// Gives a static member a new id, and fences requests that still wait under the old one.
-    pub(super) fn replace_static(&mut self, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut Context) {
+    pub(super) fn replace_static(&mut self, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut GroupContext) {
         let Some(mut member) = self.members.remove(old) else { return };
         if let Some(ticket) = member.awaiting_join.take() {
             cx.answer(ticket, join_error(ErrorCode::FencedInstanceId, old));
         }
         if let Some(ticket) = member.awaiting_sync.take() {
-            cx.answer(ticket, synced(ErrorCode::FencedInstanceId, Opaque::default()));
+            cx.answer(ticket, sync_response(ErrorCode::FencedInstanceId, OpaqueBytes::default()));
         }
         if self.is_leader(old) {
             self.leader = Some(new.clone());
@@ -191,14 +191,21 @@ impl ClassicGroup {
         if self.pending_sync.remove(old) {
             self.pending_sync.insert(new.clone());
         }
-        member.handle = cx.handle();
-        member.session = Session::default();
+        member.handle = cx.allocate_handle();
+        member.session = MemberSession::default();
         self.members.insert(new.clone(), member);
         self.static_members.insert(instance.clone(), new.clone());
     }
 
     /// Reverts a static member to its previous state because the new id couldn't be written.
-    pub(super) fn static_rejoin_failed(&mut self, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, former: &Member, cx: &mut Context) {
+    pub(super) fn static_rejoin_failed(
+        &mut self,
+        instance: &Rc<str>,
+        old: &Rc<str>,
+        new: &Rc<str>,
+        former: &ClassicGroupMember,
+        cx: &mut GroupContext,
+    ) {
         if self.static_members.get(instance) != Some(new) {
             return;
         }
@@ -213,14 +220,14 @@ impl ClassicGroup {
 
     /// Responds to a restarted static member once its new id is written. If the member is the group leader and can't skip the assignment,
     /// the response names its old id as the leader, so that it does not compute an assignment.
-    pub(super) fn static_rejoined(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut Context) {
+    pub(super) fn static_rejoined(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut GroupContext) {
         if !self.members.contains_key(new) {
             return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, new));
         }
         let leader = self.is_leader(new);
         if leader && !can_skip {
             cx.fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
-            let mut answer = self.joined(new, Vec::new(), false);
+            let mut answer = self.join_response(new, Vec::new(), false);
             if let GroupResponse::JoinGroup { leader, .. } = &mut answer {
                 *leader = old.clone();
             }
@@ -228,10 +235,10 @@ impl ClassicGroup {
         }
         let members = if leader { self.joined_members() } else { Vec::new() };
         cx.fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
-        cx.answer(ticket, self.joined(new, members, leader));
+        cx.answer(ticket, self.join_response(new, members, leader));
     }
 
-    fn joined(&self, member_id: &Rc<str>, members: Vec<JoinedMember>, skip_assignment: bool) -> GroupResponse {
+    fn join_response(&self, member_id: &Rc<str>, members: Vec<JoinedMember>, skip_assignment: bool) -> GroupResponse {
         GroupResponse::JoinGroup {
             error: ErrorCode::None,
             generation: self.generation,
@@ -244,7 +251,7 @@ impl ClassicGroup {
     }
 
     /// Starts a rebalance, or completes the join phase of the current one if all members have joined.
-    pub(super) fn prepare_or_complete(&mut self, cx: &mut Context) {
+    pub(super) fn prepare_or_complete(&mut self, cx: &mut GroupContext) {
         match self.state {
             GroupState::Empty | GroupState::CompletingRebalance | GroupState::Stable => self.prepare_rebalance(cx),
             GroupState::PreparingRebalance => self.maybe_complete_join(cx),
@@ -252,7 +259,7 @@ impl ClassicGroup {
         }
     }
 
-    fn prepare_rebalance(&mut self, cx: &mut Context) {
+    fn prepare_rebalance(&mut self, cx: &mut GroupContext) {
         if self.state == GroupState::CompletingRebalance {
             self.reset_assignment(ErrorCode::RebalanceInProgress, cx);
         }
@@ -280,7 +287,7 @@ impl ClassicGroup {
 
     /// Completes the join phase early if every member has joined, but not during the initial delay
     /// (GroupMetadataManager.maybeCompleteJoinPhase).
-    fn maybe_complete_join(&mut self, cx: &mut Context) {
+    fn maybe_complete_join(&mut self, cx: &mut GroupContext) {
         if !self.was_empty {
             self.complete_join_if_all_joined(cx);
         }
@@ -288,19 +295,19 @@ impl ClassicGroup {
 
     /// Completes the join phase if an expired member was the only one missing, even during the initial delay
     /// (GroupMetadataManager.removeMemberAndUpdateClassicGroup).
-    pub(super) fn complete_join_if_all_joined(&mut self, cx: &mut Context) {
+    pub(super) fn complete_join_if_all_joined(&mut self, cx: &mut GroupContext) {
         if self.state == GroupState::PreparingRebalance && self.all_joined() {
             self.complete_join(cx);
         }
     }
 
-    fn schedule_join(&mut self, after: Micros, cx: &mut Context) {
+    fn schedule_join(&mut self, after: Micros, cx: &mut GroupContext) {
         self.join_stamp = self.join_stamp.wrapping_add(1);
         self.join_deadline = Some(cx.now + after);
         cx.wake(cx.now + after, GroupTimer::Join { group: self.handle, stamp: self.join_stamp });
     }
 
-    pub(super) fn on_join_timer(&mut self, stamp: u32, cx: &mut Context) {
+    pub(super) fn on_join_timer(&mut self, stamp: u32, cx: &mut GroupContext) {
         if self.state != GroupState::PreparingRebalance || stamp != self.join_stamp || self.join_deadline.is_none() {
             return;
         }
@@ -317,7 +324,7 @@ impl ClassicGroup {
     }
 
     /// Begins the next generation with the members that have joined (GroupMetadataManager.completeClassicGroupJoin).
-    fn complete_join(&mut self, cx: &mut Context) {
+    fn complete_join(&mut self, cx: &mut GroupContext) {
         self.join_deadline = None;
         let absent: Vec<Rc<str>> = self
             .members
@@ -342,15 +349,15 @@ impl ClassicGroup {
             self.state = GroupState::Empty;
             self.empty_since_ms = Some(cx.now_ms());
             cx.fact(Fact::GroupEmpty { group: self.id.clone() });
-            let metadata = self.to_metadata(|_, _| Opaque::default());
-            return self.store(metadata, Purpose::Emptied, cx);
+            let metadata = self.to_metadata(|_, _| OpaqueBytes::default());
+            return self.store(metadata, AppendPurpose::Emptied, cx);
         }
         self.protocol = self.select_protocol();
         self.state = GroupState::CompletingRebalance;
         let ids: Vec<Rc<str>> = self.members.keys().cloned().collect();
         for id in ids {
             let members = if self.is_leader(&id) { self.joined_members() } else { Vec::new() };
-            let answer = self.joined(&id, members, false);
+            let answer = self.join_response(&id, members, false);
             if let Some(member) = self.members.get_mut(&id) {
                 member.is_new = false;
                 if let Some(ticket) = member.awaiting_join.take() {

@@ -4,21 +4,21 @@
 use super::classic_group::ClassicGroup;
 use super::config::ConsumerGroupConfig;
 use super::consumer_group::{ConsumerGroup, ConsumerMember};
-use super::consumer_heartbeat::{Change, of_group};
-use super::effects::Context;
+use super::consumer_heartbeat::{GroupChange, with_group_overrides};
+use super::effects::GroupContext;
 use super::join::join_error;
-use super::kind::Kind;
-use super::sync::synced;
+use super::kind::GroupKind;
+use super::sync::sync_response;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::java;
 use crate::metadata::MetadataImage;
 use crate::protocol::group::{GroupRequest, GroupResponse, JoinGroup, LeavingMember};
-use crate::protocol::subscription::{CONSUMER, Subscription, decode_assignment, encode_assignment};
+use crate::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, Subscription, decode_assignment, encode_assignment};
 use crate::record::TopicPartition;
 use crate::record::coordinator::{
-    ClassicMember, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, MemberMetadata, MemberState, Opaque, Owned,
-    StoredMember,
+    ClassicMember, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, MemberMetadata, OpaqueBytes, OwnedPartitions,
+    ReconciliationState, StoredMember,
 };
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
@@ -33,21 +33,21 @@ impl ClassicGroup {
         &mut self,
         config: &ConsumerGroupConfig,
         image: &MetadataImage,
-        cx: &mut Context,
-    ) -> Result<(ConsumerGroup, Change), ErrorCode> {
+        cx: &mut GroupContext,
+    ) -> Result<(ConsumerGroup, GroupChange), ErrorCode> {
         let is_empty = self.members.is_empty();
         let is_full = self.members.len() > usize::try_from(config.max_size).unwrap_or(0);
         if !is_empty && (!config.can_upgrade || is_full || !self.is_consumer_group()) {
             return Err(ErrorCode::GroupIdNotFound);
         }
         // Members that are waiting in the classic rebalance must rejoin.
-        self.dismiss_waiting(ErrorCode::RebalanceInProgress, cx);
+        self.fail_waiting_requests(ErrorCode::RebalanceInProgress, cx);
         if !is_empty && self.protocol.is_none() {
             // Before its first generation a group has no assignor, which Kafka doesn't expect here (ConsumerGroup.fromClassicGroup).
             return Err(ErrorCode::UnknownServerError);
         }
-        let mut change = Change::new(self.state, -1);
-        change.keep(|| Kind::Classic(self.clone()));
+        let mut change = GroupChange::new(self.state, -1);
+        change.save_for_rollback(|| GroupKind::Classic(self.clone()));
         let generation = self.generation;
         if generation > 0 || !is_empty {
             change.records.push(CoordinatorRecord::Group { group: self.id.clone(), metadata: None });
@@ -71,7 +71,7 @@ impl ClassicGroup {
                 assignor: None,
                 classic: Some(ClassicMember { session_timeout_ms: member.session_timeout_ms, protocols: member.protocols.clone() }),
             };
-            let assigned: Owned = assignment.into_iter().map(|partition| (partition, generation)).collect();
+            let assigned: OwnedPartitions = assignment.into_iter().map(|partition| (partition, generation)).collect();
             let current = CurrentAssignment { epoch: generation, previous_epoch: generation, assigned, ..CurrentAssignment::default() };
             records.push(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))));
             records.push(ConsumerGroupRecord::Target(id.clone(), Some(current.assigned.keys().cloned().collect())));
@@ -92,13 +92,13 @@ impl ClassicGroup {
     }
 
     /// Fails all waiting JoinGroup and SyncGroup requests with `error`.
-    fn dismiss_waiting(&mut self, error: ErrorCode, cx: &mut Context) {
+    fn fail_waiting_requests(&mut self, error: ErrorCode, cx: &mut GroupContext) {
         for (id, member) in &mut self.members {
             if let Some(ticket) = member.awaiting_join.take() {
                 cx.answer(ticket, join_error(error, id));
             }
             if let Some(ticket) = member.awaiting_sync.take() {
-                cx.answer(ticket, synced(error, Opaque::default()));
+                cx.answer(ticket, sync_response(error, OpaqueBytes::default()));
             }
         }
     }
@@ -107,7 +107,7 @@ impl ClassicGroup {
 impl ConsumerGroup {
     /// Whether the group must be downgraded once `leaving` are removed: only classic members remain, and the configuration allows it
     /// (validateOnlineDowngradeWithFencedMembers).
-    pub(super) fn is_classic_without(&self, leaving: &[Rc<str>], cx: &Context) -> bool {
+    pub(super) fn should_downgrade(&self, leaving: &[Rc<str>], cx: &GroupContext) -> bool {
         let mut staying = self.members.iter().filter(|(id, _)| !leaving.contains(id)).peekable();
         staying.peek().is_some()
             && cx.config.consumer.as_ref().is_some_and(|config| config.can_downgrade)
@@ -117,8 +117,8 @@ impl ConsumerGroup {
 
     /// Converts this group, without the `leaving` members, to a classic group that rebalances immediately
     /// (GroupMetadataManager.convertToClassicGroup).
-    pub(super) fn downgrade(&self, leaving: &[Rc<str>], change: &mut Change, cx: &mut Context) -> ClassicGroup {
-        change.keep(|| Kind::Consumer(self.clone()));
+    pub(super) fn downgrade(&self, leaving: &[Rc<str>], change: &mut GroupChange, cx: &mut GroupContext) -> ClassicGroup {
+        change.save_for_rollback(|| GroupKind::Consumer(self.clone()));
         change.records.extend(self.tombstones());
         let staying = || self.members.iter().filter(|(id, _)| !leaving.contains(id));
         let stored = |(id, member): (&Rc<str>, &ConsumerMember)| {
@@ -134,7 +134,7 @@ impl ConsumerGroup {
             (id.clone(), stored)
         };
         let metadata = GroupMetadata {
-            protocol_type: Some(CONSUMER.into()),
+            protocol_type: Some(CONSUMER_PROTOCOL_TYPE.into()),
             generation: self.epoch,
             protocol: None,
             leader: staying().next().map(|(id, _)| id.clone()),
@@ -162,14 +162,14 @@ impl ConsumerGroup {
 
     /// Handles JoinGroup from a classic member. The member is reconciled immediately, without waiting for the others
     /// (classicGroupJoinToConsumerGroup).
-    pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, image: &MetadataImage, rng: &mut Rng, cx: &mut Context) {
+    pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, image: &MetadataImage, rng: &mut Rng, cx: &mut GroupContext) {
         let Some(config) = cx.config.consumer.clone() else { return };
-        let config = of_group(config, &self.id, image);
-        let refuse = |error, id: &Rc<str>, cx: &mut Context| cx.answer(ticket, join_error(error, id));
+        let config = with_group_overrides(config, &self.id, image);
+        let refuse = |error, id: &Rc<str>, cx: &mut GroupContext| cx.answer(ticket, join_error(error, id));
         let classic = || self.members.values().filter_map(|member| member.metadata.classic.as_ref());
         let knows = |classic: &ClassicMember, name: &Rc<str>| classic.protocols.iter().any(|(known, _)| known == name);
-        let is_common = |(name, _): &(Rc<str>, Opaque)| classic().all(|classic| knows(classic, name));
-        if *join.protocol_type != *CONSUMER || !join.protocols.iter().any(is_common) {
+        let is_common = |(name, _): &(Rc<str>, OpaqueBytes)| classic().all(|classic| knows(classic, name));
+        if *join.protocol_type != *CONSUMER_PROTOCOL_TYPE || !join.protocols.iter().any(is_common) {
             return refuse(ErrorCode::InconsistentGroupProtocol, &join.member_id, cx);
         }
         let subscription = join.protocols.first().and_then(|(_, subscription)| Subscription::decode(subscription, &[]));
@@ -185,7 +185,7 @@ impl ConsumerGroup {
         }
         let mut change = self.begin_change();
         match &join.instance_id {
-            None if is_new && join.asks_twice() => return refuse(ErrorCode::MemberIdRequired, &id, cx),
+            None if is_new && join.requires_known_member_id() => return refuse(ErrorCode::MemberIdRequired, &id, cx),
             None => {}
             Some(instance) => match self.static_member(instance).map(|(owner, _)| *owner == join.member_id) {
                 Some(true) => {}
@@ -225,18 +225,20 @@ impl ConsumerGroup {
     }
 
     /// Handles SyncGroup from a classic member and returns its current assignment (classicGroupSyncToConsumerGroup).
-    pub(super) fn sync(&mut self, request: &GroupRequest, cx: &mut Context) -> Result<Opaque, ErrorCode> {
+    pub(super) fn sync(&mut self, request: &GroupRequest, cx: &mut GroupContext) -> Result<OpaqueBytes, ErrorCode> {
         let GroupRequest::SyncGroup { generation, member_id, instance_id, protocol_type, protocol, .. } = request else {
             return Err(ErrorCode::InvalidRequest);
         };
         let member = self.classic_member(*generation, member_id, instance_id.as_deref())?;
         let chosen = member.metadata.classic.as_ref().and_then(|classic| classic.protocols.first()).map(|(name, _)| name);
-        if protocol_type.as_deref().is_some_and(|named| named != CONSUMER) || protocol.is_some() && protocol.as_ref() != chosen {
+        if protocol_type.as_deref().is_some_and(|named| named != CONSUMER_PROTOCOL_TYPE)
+            || protocol.is_some() && protocol.as_ref() != chosen
+        {
             return Err(ErrorCode::InconsistentGroupProtocol);
         }
         let assigned: Vec<TopicPartition> = member.current.assigned.keys().cloned().collect();
         let (handle, assignment) = (member.handle, encode_assignment(&assigned, member.subscription().map_or(&[], |bytes| bytes)));
-        if self.target_epoch > member.current.epoch && member.current.state != MemberState::UnrevokedPartitions {
+        if self.target_epoch > member.current.epoch && member.current.state != ReconciliationState::UnrevokedPartitions {
             self.expect_rejoin(member_id, cx);
             return Err(ErrorCode::RebalanceInProgress);
         }
@@ -252,7 +254,7 @@ impl ConsumerGroup {
         generation: i32,
         member_id: &Rc<str>,
         instance_id: Option<&str>,
-        cx: &mut Context,
+        cx: &mut GroupContext,
     ) -> ErrorCode {
         let member = match self.classic_member(generation, member_id, instance_id) {
             Ok(member) => member,
@@ -260,9 +262,9 @@ impl ConsumerGroup {
         };
         let must_rejoin = member.current.epoch < self.target_epoch
             || match member.current.state {
-                MemberState::UnrevokedPartitions => true,
-                MemberState::UnreleasedPartitions => !self.waits_for_others(member_id),
-                MemberState::Stable | MemberState::Unknown => false,
+                ReconciliationState::UnrevokedPartitions => true,
+                ReconciliationState::UnreleasedPartitions => !self.waits_on_unreleased_partition(member_id),
+                ReconciliationState::Stable | ReconciliationState::Unknown => false,
             };
         self.restart_classic_session(member_id, cx);
         if must_rejoin {
@@ -273,7 +275,7 @@ impl ConsumerGroup {
     }
 
     /// Looks up a member's id. A static member may give only its instance id (GroupMetadataManager.validateConsumerGroupMember).
-    fn named(&self, member_id: &str, instance_id: Option<&str>) -> Result<&Rc<str>, ErrorCode> {
+    fn resolve_member_id(&self, member_id: &str, instance_id: Option<&str>) -> Result<&Rc<str>, ErrorCode> {
         let Some(instance) = instance_id else {
             return self.members.keys().find(|id| ***id == *member_id).ok_or(ErrorCode::UnknownMemberId);
         };
@@ -282,34 +284,34 @@ impl ConsumerGroup {
     }
 
     fn classic_member(&self, generation: i32, member_id: &str, instance_id: Option<&str>) -> Result<&ConsumerMember, ErrorCode> {
-        let member = self.members.get(self.named(member_id, instance_id)?);
+        let member = self.members.get(self.resolve_member_id(member_id, instance_id)?);
         let member = member.filter(|member| member.metadata.classic.is_some()).ok_or(ErrorCode::UnknownMemberId)?;
         if member.current.epoch == generation { Ok(member) } else { Err(ErrorCode::IllegalGeneration) }
     }
 
     /// Whether another member still owns a partition in this member's target assignment (ConsumerGroup.waitingOnUnreleasedPartition).
-    pub fn waits_for_others(&self, member_id: &str) -> bool {
+    pub fn waits_on_unreleased_partition(&self, member_id: &str) -> bool {
         let assigned = self.members.get(member_id).map(|member| &member.current.assigned);
         let is_missing = |partition: &&TopicPartition| assigned.is_some_and(|assigned| !assigned.contains_key(*partition));
-        self.target_of(member_id).iter().filter(is_missing).any(|partition| self.is_taken(partition))
+        self.target_of(member_id).iter().filter(is_missing).any(|partition| self.is_owned(partition))
     }
 
-    fn expect_rejoin(&mut self, member_id: &str, cx: &mut Context) {
-        let Some(member) = self.members.get(member_id).filter(|member| member.rebalance_by.is_none()) else { return };
+    fn expect_rejoin(&mut self, member_id: &str, cx: &mut GroupContext) {
+        let Some(member) = self.members.get(member_id).filter(|member| member.rebalance_deadline.is_none()) else { return };
         let (handle, by) = (member.handle, cx.now + timeout(member.metadata.rebalance_timeout_ms));
         self.set_rebalance_deadline(member_id, handle, Some(by), cx);
     }
 
-    fn restart_classic_session(&mut self, member_id: &str, cx: &mut Context) {
+    fn restart_classic_session(&mut self, member_id: &str, cx: &mut GroupContext) {
         let Some(config) = &cx.config.consumer else { return };
         self.restart_session(member_id, &config.clone(), cx);
     }
 
     /// Handles LeaveGroup. Returns the classic group if the group was downgraded.
-    pub(super) fn classic_leave(&mut self, ticket: Ticket, members: &[LeavingMember], cx: &mut Context) -> Option<ClassicGroup> {
+    pub(super) fn classic_leave(&mut self, ticket: Ticket, members: &[LeavingMember], cx: &mut GroupContext) -> Option<ClassicGroup> {
         let (mut leaving, mut results) = (Vec::new(), Vec::with_capacity(members.len()));
         for member in members {
-            let named = self.named(&member.member_id, member.instance_id.as_deref()).cloned();
+            let named = self.resolve_member_id(&member.member_id, member.instance_id.as_deref()).cloned();
             results.push((member.clone(), named.as_ref().err().copied().unwrap_or(ErrorCode::None)));
             leaving.extend(named.ok().filter(|id| !leaving.contains(id)));
         }

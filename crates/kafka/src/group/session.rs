@@ -1,18 +1,18 @@
 //! Handles heartbeats, session expiry and LeaveGroup for classic groups.
 
 use super::classic_group::ClassicGroup;
-use super::effects::Context;
+use super::effects::GroupContext;
 use super::join::join_error;
 use super::state::GroupState;
-use super::sync::synced;
+use super::sync::sync_response;
 use crate::errors::ErrorCode;
 use crate::protocol::group::LeavingMember;
-use crate::record::coordinator::Opaque;
+use crate::record::coordinator::OpaqueBytes;
 use crate::timer::GroupTimer;
 
 impl ClassicGroup {
     /// Handles a heartbeat (GroupMetadataManager.classicGroupHeartbeatToClassicGroup).
-    pub(super) fn heartbeat(&mut self, generation: i32, member_id: &str, instance_id: Option<&str>, cx: &mut Context) -> ErrorCode {
+    pub(super) fn heartbeat(&mut self, generation: i32, member_id: &str, instance_id: Option<&str>, cx: &mut GroupContext) -> ErrorCode {
         if self.state == GroupState::Dead {
             return ErrorCode::CoordinatorNotAvailable;
         }
@@ -37,7 +37,7 @@ impl ClassicGroup {
     }
 
     /// Handles LeaveGroup (GroupMetadataManager.classicGroupLeaveToClassicGroup).
-    pub(super) fn leave(&mut self, members: &[LeavingMember], cx: &mut Context) -> (ErrorCode, Vec<(LeavingMember, ErrorCode)>) {
+    pub(super) fn leave(&mut self, members: &[LeavingMember], cx: &mut GroupContext) -> (ErrorCode, Vec<(LeavingMember, ErrorCode)>) {
         if self.state == GroupState::Dead {
             return (ErrorCode::CoordinatorNotAvailable, Vec::new());
         }
@@ -48,26 +48,26 @@ impl ClassicGroup {
         (ErrorCode::None, results)
     }
 
-    fn leave_one(&mut self, LeavingMember { member_id, instance_id }: &LeavingMember, cx: &mut Context) -> ErrorCode {
+    fn leave_one(&mut self, LeavingMember { member_id, instance_id }: &LeavingMember, cx: &mut GroupContext) -> ErrorCode {
         if member_id.is_empty() {
             let named = instance_id.as_ref().and_then(|instance| self.static_members.get(instance)).cloned();
             let Some(member_id) = named else { return ErrorCode::UnknownMemberId };
-            self.dismiss(&member_id, false, cx);
+            self.evict_member(&member_id, false, cx);
         } else if self.pending_members.remove(member_id).is_none() {
             let error = self.validate_member(member_id, instance_id.as_deref());
             if !error.is_none() {
                 return error;
             }
-            self.dismiss(member_id, false, cx);
+            self.evict_member(member_id, false, cx);
         }
         ErrorCode::None
     }
 
     /// Removes a member whose session has expired.
-    pub(super) fn on_session_timer(&mut self, handle: u32, cx: &mut Context) {
+    pub(super) fn on_session_timer(&mut self, handle: u32, cx: &mut GroupContext) {
         let timer = GroupTimer::Session { group: self.handle, member: handle };
         if let Some((id, (_, session))) = self.pending_members.iter_mut().find(|(_, (pending, _))| *pending == handle) {
-            if session.is_over(timer, cx) {
+            if session.check_expired(timer, cx) {
                 let id = id.clone();
                 self.pending_members.remove(&id);
                 self.complete_join_if_all_joined(cx);
@@ -75,7 +75,7 @@ impl ClassicGroup {
             return;
         }
         let Some((id, member)) = self.members.iter_mut().find(|(_, member)| member.handle == handle) else { return };
-        if !member.session.is_over(timer, cx) {
+        if !member.session.check_expired(timer, cx) {
             return;
         }
         // A member with a waiting JoinGroup or SyncGroup counts as alive, unless it is new and its join timeout has expired.
@@ -83,7 +83,7 @@ impl ClassicGroup {
             return;
         }
         let id = id.clone();
-        self.dismiss(&id, true, cx);
+        self.evict_member(&id, true, cx);
         match self.state {
             GroupState::Stable | GroupState::CompletingRebalance => self.prepare_or_complete(cx),
             _ => self.complete_join_if_all_joined(cx),
@@ -91,13 +91,13 @@ impl ClassicGroup {
     }
 
     /// Removes a member and answers its waiting requests, so that it rejoins if it is still alive.
-    fn dismiss(&mut self, member_id: &str, expired: bool, cx: &mut Context) {
+    fn evict_member(&mut self, member_id: &str, expired: bool, cx: &mut GroupContext) {
         let Some(member) = self.remove(member_id, expired, cx) else { return };
         if let Some(ticket) = member.awaiting_join {
             cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &"".into()));
         }
         if let Some(ticket) = member.awaiting_sync {
-            cx.answer(ticket, synced(ErrorCode::UnknownMemberId, Opaque::default()));
+            cx.answer(ticket, sync_response(ErrorCode::UnknownMemberId, OpaqueBytes::default()));
         }
     }
 }

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How long to wait for a response before initializing a partition's state again (`group.share.initialize.retry.interval.ms`).
-const INITIALIZE_RETRY: Micros = 30 * SECOND;
+const INITIALIZE_RETRY_INTERVAL: Micros = 30 * SECOND;
 
 /// The effective configuration of a share group: its own overrides, or else the broker's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ pub struct ShareHeartbeat<'a> {
 
 /// The result of handling a share group heartbeat.
 #[derive(Clone, Debug, Default)]
-pub struct Beaten {
+pub struct ShareHeartbeatResult {
     /// The member epoch.
     pub epoch: i32,
     pub assignment: Vec<TopicPartition>,
@@ -128,7 +128,7 @@ impl ShareGroup {
 
     /// Whether an initialized partition of a subscribed topic is not assigned to any member
     /// (GroupMetadataManager.initializedAssignmentPending).
-    fn leaves_partitions_out(&self) -> bool {
+    fn has_unassigned_partitions(&self) -> bool {
         let assigned: BTreeSet<&TopicPartition> = self.metadata.members.values().flat_map(|member| &member.target).collect();
         self.metadata.initialized.iter().any(|(p, _)| self.topics.contains_key(&p.topic) && !assigned.contains(p))
     }
@@ -139,8 +139,8 @@ impl ShareGroup {
         beat: &ShareHeartbeat,
         image: &MetadataImage,
         config: &ShareGroupConfig,
-    ) -> Result<Beaten, ErrorCode> {
-        let mut beaten = Beaten::default();
+    ) -> Result<ShareHeartbeatResult, ErrorCode> {
+        let mut beaten = ShareHeartbeatResult::default();
         let known = self.metadata.members.get(beat.member_id);
         match known {
             None if beat.epoch != 0 => return Err(ErrorCode::UnknownMemberId),
@@ -169,7 +169,7 @@ impl ShareGroup {
         let there = |topic: &&Topic| Some(((*topic).clone(), image.topics.get(*topic)?.partitions.len()));
         let topics: SortedMap<Topic, usize> = wanted.iter().filter_map(there).collect();
         bump |= std::mem::replace(&mut self.topics, topics) != self.topics;
-        bump |= self.metadata.assignment_epoch >= self.metadata.epoch && self.leaves_partitions_out();
+        bump |= self.metadata.assignment_epoch >= self.metadata.epoch && self.has_unassigned_partitions();
         self.metadata.epoch += i32::from(bump);
         let may_assign = self.assigned_at.is_none_or(|at| now >= at + config.assignment_interval);
         if self.metadata.assignment_epoch < self.metadata.epoch && may_assign {
@@ -207,7 +207,7 @@ impl ShareGroup {
             let is_known = self.metadata.initialized.iter().chain(self.initializing.keys()).any(of_topic);
             for index in 0..*count as i32 {
                 let partition = (TopicPartition::new(topic, index), id);
-                let is_under_way = self.initializing.get(&partition).is_some_and(|since| now - since < INITIALIZE_RETRY);
+                let is_under_way = self.initializing.get(&partition).is_some_and(|since| now - since < INITIALIZE_RETRY_INTERVAL);
                 if !self.metadata.initialized.contains(&partition) && !is_under_way {
                     found.push((partition, if is_known { 0 } else { -1 }));
                 }
@@ -279,10 +279,10 @@ impl ShareGroups {
         beat: &ShareHeartbeat,
         image: &MetadataImage,
         config: &ShareGroupConfig,
-    ) -> Result<Beaten, ErrorCode> {
+    ) -> Result<ShareHeartbeatResult, ErrorCode> {
         if beat.epoch < 0 {
             let group = self.groups.get_mut(beat.group).ok_or(ErrorCode::GroupIdNotFound)?;
-            let mut beaten = Beaten { epoch: beat.epoch, changed: true, ..Beaten::default() };
+            let mut beaten = ShareHeartbeatResult { epoch: beat.epoch, changed: true, ..ShareHeartbeatResult::default() };
             let was_there = group.remove(beat.group, beat.member_id, false, &mut beaten.facts);
             return if was_there { Ok(beaten) } else { Err(ErrorCode::UnknownMemberId) };
         }
@@ -293,7 +293,7 @@ impl ShareGroups {
     }
 
     /// Records the result of initializing a partition's state. `done` is false if the request to the share coordinator failed.
-    pub fn initialized(&mut self, group: &str, partition: &IdPartition, done: bool) {
+    pub fn on_initialize_result(&mut self, group: &str, partition: &IdPartition, done: bool) {
         if let Some(group) = self.groups.get_mut(group)
             && group.initializing.remove(partition).is_some()
             && done
@@ -323,7 +323,7 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Fails if the group is unknown or has members, or if it has no state for `topic`.
-    pub fn to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
+    pub fn partitions_to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
         let metadata = &self.groups.get(group).ok_or(ErrorCode::GroupIdNotFound)?.metadata;
         if !metadata.members.is_empty() {
             return Err(ErrorCode::NonEmptyGroup);

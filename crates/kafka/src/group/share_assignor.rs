@@ -15,12 +15,12 @@ pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: 
     let all_alike = members.values().all(|member| topics.iter().all(|topic| member.topics.contains(topic)));
     if all_alike {
         let everyone: Vec<usize> = (0..targets.len()).collect();
-        share_out(&everyone, &wanted(&topics), &mut targets, &|_| true);
+        distribute(&everyone, &wanted(&topics), &mut targets, &|_| true);
     } else {
         for topic in &topics {
             let readers = members.values().enumerate().filter(|(_, member)| member.topics.contains(topic)).map(|(index, _)| index);
             let readers: Vec<usize> = readers.collect();
-            share_out(&readers, &wanted(&[topic.clone()].into()), &mut targets, &|p| p.topic == *topic);
+            distribute(&readers, &wanted(&[topic.clone()].into()), &mut targets, &|p| p.topic == *topic);
         }
     }
     for ((_, member), target) in members.iter_mut().zip(targets) {
@@ -30,7 +30,7 @@ pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: 
 
 /// Distributes `partitions` among `members`, which keep their current partitions up to their quota. `concerns` selects which of their
 /// current partitions are considered.
-fn share_out(
+fn distribute(
     members: &[usize],
     partitions: &[TopicPartition],
     targets: &mut [BTreeSet<TopicPartition>],

@@ -1,6 +1,6 @@
 //! Types shared by classic and consumer protocol groups: group states, member sessions and descriptions.
 
-use super::effects::Context;
+use super::effects::GroupContext;
 use crate::record::TopicPartition;
 use crate::record::coordinator::CommittedOffset;
 use crate::sim::Micros;
@@ -44,14 +44,14 @@ impl GroupState {
 
 /// A member's session deadline. `armed` is the time of its pending timer, so that a heartbeat need not schedule a new one.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Session {
+pub(super) struct MemberSession {
     pub(super) deadline: Micros,
     pub(super) armed: Option<Micros>,
 }
 
-impl Session {
+impl MemberSession {
     /// Sets a new deadline. No timer is scheduled if one is due earlier, because that timer reschedules itself.
-    pub(super) fn restart(&mut self, deadline: Micros, timer: GroupTimer, cx: &mut Context) {
+    pub(super) fn restart(&mut self, deadline: Micros, timer: GroupTimer, cx: &mut GroupContext) {
         self.deadline = deadline;
         if self.armed.is_none_or(|at| at > deadline) {
             self.armed = Some(deadline);
@@ -60,7 +60,7 @@ impl Session {
     }
 
     /// Handles the timer and returns whether the session has expired. If the deadline has moved, the timer is rescheduled.
-    pub(super) fn is_over(&mut self, timer: GroupTimer, cx: &mut Context) -> bool {
+    pub(super) fn check_expired(&mut self, timer: GroupTimer, cx: &mut GroupContext) -> bool {
         // Ignore stale timers. A valid timer can fire late if the broker was paused.
         if self.armed.is_none_or(|at| at > cx.now) {
             return false;

@@ -1,7 +1,7 @@
 //! Offsets that were committed in a transaction and wait for its end (OffsetMetadataManager.pendingTransactionalOffsets).
 
 use super::coordinator::GroupCoordinator;
-use super::effects::{AppendId, Pending, Purpose};
+use super::effects::{AppendId, AppendPurpose, PendingAppend};
 use crate::record::TopicPartition;
 use crate::record::coordinator::CommittedOffset;
 use serde::{Deserialize, Serialize};
@@ -39,7 +39,7 @@ impl PendingOffsets {
     }
 
     /// Supersedes a partition's pending offsets after a non-transactional commit, or drops them if the offset was deleted.
-    pub(super) fn note_commit(&mut self, group: &Rc<str>, partition: &TopicPartition, deleted: bool) {
+    pub(super) fn on_offset_written(&mut self, group: &Rc<str>, partition: &TopicPartition, deleted: bool) {
         for pending in self.0.iter_mut().filter(|p| p.group == *group && p.partition == *partition) {
             pending.outdated = true;
         }
@@ -49,12 +49,12 @@ impl PendingOffsets {
     }
 
     /// Whether the group has a pending offset for `partition`, or for any partition if it is `None`.
-    pub(super) fn concern(&self, group: &Rc<str>, partition: Option<&TopicPartition>) -> bool {
+    pub(super) fn has_pending(&self, group: &Rc<str>, partition: Option<&TopicPartition>) -> bool {
         self.0.iter().any(|p| p.group == *group && partition.is_none_or(|partition| p.partition == *partition))
     }
 
     /// Removes the pending offsets of a deleted group and returns their partitions.
-    pub(super) fn forget(&mut self, group: &Rc<str>) -> BTreeSet<TopicPartition> {
+    pub(super) fn remove_group(&mut self, group: &Rc<str>) -> BTreeSet<TopicPartition> {
         let partitions = self.0.iter().filter(|p| p.group == *group).map(|p| p.partition.clone()).collect();
         self.0.retain(|p| p.group != *group);
         partitions
@@ -79,8 +79,8 @@ impl GroupCoordinator {
     pub fn end_transaction(&mut self, partition: i32, producer_id: i64, commit: bool) -> AppendId {
         self.next_append += 1;
         let id = AppendId(self.next_append);
-        let purpose = Purpose::EndTransaction { producer_id, commit };
-        self.pending.insert(id, Pending { partition, group: Rc::from(""), purpose });
+        let purpose = AppendPurpose::EndTransaction { producer_id, commit };
+        self.pending.insert(id, PendingAppend { partition, group: Rc::from(""), purpose });
         id
     }
 }

@@ -1,7 +1,7 @@
 //! Log compaction: keeps only the latest record for each key (`Cleaner`).
 
 use super::{CHUNK_BATCHES, Chunk, Log};
-use crate::record::{BatchKind, Opened, RecordBatch, Records};
+use crate::record::{BatchKind, BatchRecords, DecompressedRecords, RecordBatch};
 use crate::sim::SortedMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -46,7 +46,7 @@ impl Log {
     fn compact(&mut self, now_ms: i64, to: i64, delete_retention_ms: i64) -> usize {
         let batches: Vec<Rc<RecordBatch>> = self.batches(self.first_offset(), self.end_offset).cloned().collect();
         let aborted = aborted(&batches, to);
-        let opened: Vec<Option<Opened>> = batches.iter().map(|batch| open(batch).filter(|_| batch.last_offset < to)).collect();
+        let opened: Vec<Option<DecompressedRecords>> = batches.iter().map(|batch| open(batch).filter(|_| batch.last_offset < to)).collect();
         let all: Vec<Vec<Entry>> = batches.iter().zip(&opened).map(|(batch, opened)| entries(batch, opened.as_ref())).collect();
         let mut latest: BTreeMap<&[u8], i64> = BTreeMap::new();
         for (batch, entries) in batches.iter().zip(&all) {
@@ -64,7 +64,7 @@ impl Log {
                 continue;
             }
             // A stock client's batch that can't be decoded was sent before compaction was enabled for the topic; keep it.
-            if opened.is_none() && matches!(batch.records, Records::Sent(_)) {
+            if opened.is_none() && matches!(batch.records, BatchRecords::Raw(_)) {
                 with_data.insert(batch.producer_id);
                 kept.push(batch.clone());
                 continue;
@@ -98,7 +98,7 @@ impl Log {
             if left == entries.len() {
                 kept.push(batch.clone());
             } else if left > 0 || is_last {
-                kept.push(Rc::new(RecordBatch { records: only(&batch.records, opened.as_ref(), &stays), ..(**batch).clone() }));
+                kept.push(Rc::new(RecordBatch { records: retain_records(&batch.records, opened.as_ref(), &stays), ..(**batch).clone() }));
             }
         }
         self.delete_horizons = horizons;
@@ -131,17 +131,17 @@ struct Entry<'a> {
     is_tombstone: bool,
 }
 
-fn open(batch: &RecordBatch) -> Option<Opened> {
-    if let Records::Sent(sent) = &batch.records { sent.open_kept() } else { None }
+fn open(batch: &RecordBatch) -> Option<DecompressedRecords> {
+    if let BatchRecords::Raw(sent) = &batch.records { sent.decompress_if_kept() } else { None }
 }
 
 /// The records of a batch. `opened` holds the decoded records if a stock client sent the batch.
-fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a Opened>) -> Vec<Entry<'a>> {
+fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a DecompressedRecords>) -> Vec<Entry<'a>> {
     let simulated = batch.records.simulated().iter().map(|(delta, record)| {
         let key = record.key.as_deref().map(str::as_bytes);
         Entry { offset: batch.base_offset + i64::from(*delta), key, is_tombstone: record.value.is_none() }
     });
-    let sent = opened.map(Opened::records).unwrap_or_default().into_iter().map(|record| Entry {
+    let sent = opened.map(DecompressedRecords::records).unwrap_or_default().into_iter().map(|record| Entry {
         offset: batch.base_offset + i64::from(record.offset_delta),
         key: record.key,
         is_tombstone: record.value.is_none(),
@@ -150,10 +150,10 @@ fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a Opened>) -> Vec<Entry<
 }
 
 /// Keeps the records whose flag in `stays` is true.
-fn only(records: &Records, opened: Option<&Opened>, stays: &[bool]) -> Records {
+fn retain_records(records: &BatchRecords, opened: Option<&DecompressedRecords>, stays: &[bool]) -> BatchRecords {
     match (records, opened) {
-        (Records::Sent(sent), Some(opened)) => Records::Sent(Rc::new(sent.only(opened, stays))),
-        _ => Records::Simulated(records.simulated().iter().zip(stays).filter(|(_, stays)| **stays).map(|(r, _)| r.clone()).collect()),
+        (BatchRecords::Raw(sent), Some(opened)) => BatchRecords::Raw(Rc::new(sent.retain(opened, stays))),
+        _ => BatchRecords::Simulated(records.simulated().iter().zip(stays).filter(|(_, stays)| **stays).map(|(r, _)| r.clone()).collect()),
     }
 }
 

@@ -13,7 +13,7 @@ use epoch_cache::LeaderEpochCache;
 use producer_state::ProducerStates;
 use segment::Segment;
 use serde::{Deserialize, Serialize};
-use shared::Computed;
+use shared::ChunkCache;
 use std::rc::Rc;
 
 /// The number of batches in a chunk. Snapshots share chunks, so this affects only performance.
@@ -23,7 +23,7 @@ const CHUNK_BATCHES: usize = 128;
 #[derive(Debug, PartialEq, Eq)]
 pub struct Chunk {
     batches: Vec<Rc<RecordBatch>>,
-    computed: Computed,
+    computed: ChunkCache,
 }
 
 /// The topic configuration that determines when an append flushes the log.
@@ -108,7 +108,7 @@ impl Log {
     /// Appends a batch and applies the flush policy: a full segment is flushed when it is rolled (`UnifiedLog.roll`), and the log is
     /// flushed once enough records are unflushed (`UnifiedLog.append`).
     pub fn append_and_flush(&mut self, batch: Rc<RecordBatch>, policy: FlushPolicy) {
-        if self.active_segment.is_full_for(&batch, policy.segment_bytes, policy.segment_ms) {
+        if self.active_segment.should_roll(&batch, policy.segment_bytes, policy.segment_ms) {
             self.roll();
         }
         self.active_segment.add(&batch);
@@ -119,7 +119,7 @@ impl Log {
     }
 
     /// The batches from the one that contains offset `from` onwards, as one slice per chunk.
-    fn runs(&self, from: i64) -> impl Iterator<Item = &[Rc<RecordBatch>]> {
+    fn batch_slices(&self, from: i64) -> impl Iterator<Item = &[Rc<RecordBatch>]> {
         // Readers are nearly always at the end.
         let at_end = self.active.first().is_some_and(|b| b.base_offset <= from);
         let lies_before = |s: &Rc<Chunk>| s.batches.last().is_none_or(|b| b.last_offset < from);
@@ -130,31 +130,31 @@ impl Log {
 
     /// The batches that hold offsets in `from..to`.
     pub fn batches(&self, from: i64, to: i64) -> impl Iterator<Item = &Rc<RecordBatch>> {
-        self.runs(from).flatten().take_while(move |b| b.base_offset < to)
+        self.batch_slices(from).flatten().take_while(move |b| b.base_offset < to)
     }
 
     /// The offset and timestamp of the first record at or after `from` whose timestamp is at least `timestamp_ms`. Unlike the broker's
     /// lookup, which only finds a stock client's batch, this decodes the batch.
-    pub fn first_since(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
+    pub fn find_by_timestamp(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
         let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
         let batch = batches.next()?;
-        let found = batch.open().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms);
+        let found = batch.decode().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms);
         found.map(|(offset, record)| (offset, record.timestamp_ms))
     }
 
     /// The offset, timestamp and leader epoch of the first record with the largest timestamp before offset `before`
     /// (`ListOffsetsRequest.MAX_TIMESTAMP`).
-    pub fn youngest(&self, before: i64) -> Option<(i64, i64, i32)> {
+    pub fn find_max_timestamp(&self, before: i64) -> Option<(i64, i64, i32)> {
         let batches = self.batches(self.start_offset, before);
         let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
-        let found = batch.open().ok()?.into_iter().find(|(_, record)| Some(record.timestamp_ms) == batch.max_timestamp_ms());
+        let found = batch.decode().ok()?.into_iter().find(|(_, record)| Some(record.timestamp_ms) == batch.max_timestamp_ms());
         found.map(|(offset, record)| (offset, record.timestamp_ms, batch.leader_epoch))
     }
 
     /// Reads whole batches in `from..to`, up to `max_bytes` but at least one (LocalLog.read).
     pub fn read(&self, from: i64, to: i64, max_bytes: i32) -> Vec<Rc<RecordBatch>> {
         let (mut bytes, mut out) = (0, Vec::new());
-        for run in self.runs(from) {
+        for run in self.batch_slices(from) {
             for batch in run {
                 bytes += batch.size_bytes();
                 if batch.base_offset >= to || bytes > max_bytes && !out.is_empty() {
@@ -240,7 +240,7 @@ impl Log {
         if self.snapshot_at > self.end_offset {
             self.snapshot_at = 0;
         }
-        let mut producers = ProducerStates::rebuilt(self.batches(self.start_offset, self.snapshot_at).map(|b| &**b));
+        let mut producers = ProducerStates::from_batches(self.batches(self.start_offset, self.snapshot_at).map(|b| &**b));
         producers.keep_last_batches();
         self.batches(self.snapshot_at.max(self.start_offset), self.end_offset).for_each(|batch| producers.replay(batch));
         self.producers = producers;

@@ -37,7 +37,7 @@ pub struct ProducerState {
 
 /// A transaction whose commit or abort marker is in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct Ended {
+struct CompletedTransaction {
     producer_id: i64,
     first_offset: i64,
     /// The offset of the marker.
@@ -62,14 +62,14 @@ pub struct ProducerStates {
     /// The first offsets of the open transactions, ascending.
     open: Vec<i64>,
     /// Completed transactions whose markers may not be below the high watermark yet, sorted by marker offset.
-    ended: Vec<Ended>,
+    ended: Vec<CompletedTransaction>,
     /// All aborted transactions, sorted by marker offset (`AbortedTxn`).
-    aborted: Vec<Ended>,
+    aborted: Vec<CompletedTransaction>,
 }
 
 impl ProducerStates {
     /// Builds the producer state by replaying these batches.
-    pub fn rebuilt<'a>(batches: impl IntoIterator<Item = &'a RecordBatch>) -> Self {
+    pub fn from_batches<'a>(batches: impl IntoIterator<Item = &'a RecordBatch>) -> Self {
         let mut states = ProducerStates::default();
         for batch in batches {
             states.replay(batch);
@@ -127,7 +127,7 @@ impl ProducerStates {
 
     /// The error for a marker that must not be appended, if any (`ProducerAppendInfo.appendEndTxnMarker`). Each transaction ends in its own
     /// epoch, so `strict` rejects a late marker that would end the next transaction (KIP-1228).
-    pub fn refuses_marker(&self, producer: ProducerIdAndEpoch, coordinator_epoch: i32, strict: bool) -> Option<ErrorCode> {
+    pub fn marker_error(&self, producer: ProducerIdAndEpoch, coordinator_epoch: i32, strict: bool) -> Option<ErrorCode> {
         let known = self.get(producer.id)?;
         let late = strict && producer.epoch == known.epoch && known.current_transaction_first_offset.is_some();
         if producer.epoch < known.epoch || late {
@@ -150,7 +150,7 @@ impl ProducerStates {
     }
 
     /// Drops the completed transactions whose markers are below the high watermark.
-    pub fn note_high_watermark(&mut self, high_watermark: i64) {
+    pub fn on_high_watermark_updated(&mut self, high_watermark: i64) {
         if self.ended.first().is_some_and(|ended| ended.last_offset < high_watermark) {
             self.ended.retain(|ended| ended.last_offset >= high_watermark);
         }
@@ -182,7 +182,7 @@ impl ProducerStates {
                     state.coordinator_epoch = marker.coordinator_epoch();
                 }
                 if let Some(first_offset) = state.current_transaction_first_offset.take() {
-                    let ended = Ended { producer_id: batch.producer_id, first_offset, last_offset: batch.last_offset };
+                    let ended = CompletedTransaction { producer_id: batch.producer_id, first_offset, last_offset: batch.last_offset };
                     self.open.retain(|offset| *offset != first_offset);
                     self.ended.push(ended);
                     if batch.kind == BatchKind::Abort {

@@ -26,7 +26,7 @@ impl Segment {
     }
 
     /// Whether a new segment must be rolled before appending this batch (`LogSegment.shouldRoll`).
-    pub(super) fn is_full_for(&self, batch: &RecordBatch, segment_bytes: i64, segment_ms: i64) -> bool {
+    pub(super) fn should_roll(&self, batch: &RecordBatch, segment_bytes: i64, segment_ms: i64) -> bool {
         let is_old = self.first_timestamp_ms.is_some_and(|first| largest_timestamp_ms(batch) - first > segment_ms);
         is_old || self.bytes > 0 && self.bytes + i64::from(batch.size_bytes()) > segment_bytes
     }

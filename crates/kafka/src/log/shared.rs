@@ -1,7 +1,7 @@
 //! Deduplicates log chunks when a world is stored, since the replicas of a partition hold the same batches.
 
 use super::{Chunk, Log};
-use crate::record::{RecordBatch, Records};
+use crate::record::{BatchRecords, RecordBatch};
 use crate::sim::PortableHasher;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -21,20 +21,20 @@ pub struct SharedChunks {
 
 /// Cached serialization and hash of a chunk. Chunks are immutable, so a server with millions of batches computes these only once.
 #[derive(Debug, Default)]
-pub(super) struct Computed {
+pub(super) struct ChunkCache {
     stored: OnceCell<Bytes>,
     /// `None` if the hash depends on the current time, because records of simulated clients have timestamps.
     hash: OnceCell<Option<u64>>,
 }
 
 /// The cache is derived from the chunk's batches, so it doesn't affect equality.
-impl PartialEq for Computed {
-    fn eq(&self, _: &Computed) -> bool {
+impl PartialEq for ChunkCache {
+    fn eq(&self, _: &ChunkCache) -> bool {
         true
     }
 }
 
-impl Eq for Computed {}
+impl Eq for ChunkCache {}
 
 impl Hash for Chunk {
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -43,7 +43,7 @@ impl Hash for Chunk {
             self.batches.hash(&mut state);
             state.finish()
         };
-        let is_timeless = || self.batches.iter().all(|batch| matches!(batch.records, Records::Sent(_)));
+        let is_timeless = || self.batches.iter().all(|batch| matches!(batch.records, BatchRecords::Raw(_)));
         match self.computed.hash.get_or_init(|| is_timeless().then(compute)) {
             Some(hash) => hash.hash(state),
             None => self.batches.hash(state),
@@ -87,7 +87,7 @@ impl SharedChunks {
 
 impl Chunk {
     pub(super) fn new(batches: Vec<Rc<RecordBatch>>) -> Chunk {
-        Chunk { batches, computed: Computed::default() }
+        Chunk { batches, computed: ChunkCache::default() }
     }
 
     fn has_the_same_batches(&self, other: &Chunk) -> bool {

@@ -158,7 +158,7 @@ impl MetadataImage {
     }
 
     /// Removes the configuration of a deleted topic.
-    pub fn forget_configs(&mut self, topic: &Topic) {
+    pub fn remove_topic_configs(&mut self, topic: &Topic) {
         let resource = ConfigResource::Topic(topic.clone());
         if self.configs.contains_key(&resource) {
             Rc::make_mut(&mut self.configs).remove(&resource);
@@ -199,7 +199,7 @@ impl MetadataImage {
             }
             MetadataRecord::RemoveTopic { topic, .. } => {
                 self.topics.remove(topic);
-                self.forget_configs(topic);
+                self.remove_topic_configs(topic);
             }
             MetadataRecord::Partition { partition, registration } => {
                 if let Some(topic) = self.topics.get_mut(&partition.topic) {

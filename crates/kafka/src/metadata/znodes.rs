@@ -28,14 +28,14 @@ pub enum ZkWrite {
     /// `/config/topics/T` or `/config/brokers/N`, with a notification in `/config/changes`.
     Config { resource: ConfigResource, name: Rc<str>, value: Option<Rc<str>> },
     /// Deletes the notifications in `/log_dir_event_notification`.
-    ForgetLogDirs,
+    ClearLogDirEvents,
     /// `/latest_producer_id_block`.
     ProducerIds { next: i64 },
 }
 
 impl ZkWrite {
     /// Whether the node still has the expected version.
-    pub fn fits(&self, image: &MetadataImage) -> bool {
+    pub fn version_matches(&self, image: &MetadataImage) -> bool {
         match self {
             ZkWrite::State { partition, version, .. } => image.partition(partition).is_none_or(|p| p.partition_epoch == *version),
             _ => true,
@@ -75,10 +75,10 @@ impl ZkWrite {
                     p.partition_epoch = version + 1;
                 }
             }
-            ZkWrite::DeleteTopic { .. } | ZkWrite::ForgetLogDirs => {}
+            ZkWrite::DeleteTopic { .. } | ZkWrite::ClearLogDirEvents => {}
             ZkWrite::RemoveTopic { topic } => {
                 image.topics.remove(topic);
-                image.forget_configs(topic);
+                image.remove_topic_configs(topic);
             }
             ZkWrite::Config { resource, name, value } => image.set_config(resource, name, value.as_ref()),
             ZkWrite::ProducerIds { next } => image.next_producer_id = *next,

@@ -3,7 +3,7 @@
 use super::Api;
 use crate::errors::ErrorCode;
 use crate::record::TopicPartition;
-use crate::record::coordinator::{CommittedOffset, Opaque, ProducerIdAndEpoch};
+use crate::record::coordinator::{CommittedOffset, OpaqueBytes, ProducerIdAndEpoch};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -13,7 +13,7 @@ pub struct JoinedMember {
     pub member_id: Rc<str>,
     /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
-    pub subscription: Opaque,
+    pub subscription: OpaqueBytes,
 }
 
 /// A request to join or rejoin a group with the classic protocol.
@@ -29,17 +29,17 @@ pub struct JoinGroup {
     pub rebalance_timeout_ms: i32,
     pub protocol_type: Rc<str>,
     /// The assignors, the preferred one first, each with the member's subscription.
-    pub protocols: Vec<(Rc<str>, Opaque)>,
+    pub protocols: Vec<(Rc<str>, OpaqueBytes)>,
     /// The API version, which determines the features that the client supports.
     pub version: i16,
 }
 
 impl JoinGroup {
     /// The version that the simulation's own clients send.
-    pub const LATEST: i16 = 9;
+    pub const LATEST_VERSION: i16 = 9;
 
     /// Whether a dynamic member gets its id first, and joins with a second request (JoinGroupRequest.requiresKnownMemberId).
-    pub fn asks_twice(&self) -> bool {
+    pub fn requires_known_member_id(&self) -> bool {
         self.version >= 4 && self.instance_id.is_none()
     }
 
@@ -111,7 +111,7 @@ pub enum GroupRequest {
         instance_id: Option<Rc<str>>,
         protocol_type: Option<Rc<str>>,
         protocol: Option<Rc<str>>,
-        assignments: Vec<(Rc<str>, Opaque)>,
+        assignments: Vec<(Rc<str>, OpaqueBytes)>,
     },
     /// Keeps the session alive.
     Heartbeat { group: Rc<str>, generation: i32, member_id: Rc<str>, instance_id: Option<Rc<str>> },
@@ -231,7 +231,7 @@ pub enum GroupResponse {
     /// The member's assignment.
     SyncGroup {
         error: ErrorCode,
-        assignment: Opaque,
+        assignment: OpaqueBytes,
     },
     /// An error means that the member can't continue in its current generation.
     Heartbeat {

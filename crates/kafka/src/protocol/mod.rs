@@ -22,7 +22,7 @@ use transaction::TransactionRequest;
 
 /// The reason why a call failed without a response (`NetworkClient`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Broken {
+pub enum CallError {
     /// No connection could be made, so the request was never sent. It is safe to try again.
     Unreachable,
     /// The connection closed after the request was sent (NETWORK_EXCEPTION). The request may or may not have taken effect.
@@ -211,14 +211,14 @@ pub struct AlteredPartition {
 
 impl AlteredPartition {
     /// Builds the result from `current`, the partition's state, which is `None` if the partition doesn't exist.
-    pub fn new(partition: &TopicPartition, error: ErrorCode, is: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
+    pub fn new(partition: &TopicPartition, error: ErrorCode, current: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
         AlteredPartition {
             partition: partition.clone(),
             error,
-            leader: is.map_or(NO_LEADER, |r| r.leader),
-            leader_epoch: is.map_or(-1, |r| r.leader_epoch),
-            isr: is.map(|r| r.isr.clone()).unwrap_or_default(),
-            partition_epoch: is.map_or(-1, |r| r.partition_epoch),
+            leader: current.map_or(NO_LEADER, |r| r.leader),
+            leader_epoch: current.map_or(-1, |r| r.leader_epoch),
+            isr: current.map(|r| r.isr.clone()).unwrap_or_default(),
+            partition_epoch: current.map_or(-1, |r| r.partition_epoch),
         }
     }
 }
@@ -420,7 +420,7 @@ pub enum AdminRequest {
 
 /// The error of a rejected admin request (`ApiError`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Refused {
+pub struct AdminError {
     pub error: ErrorCode,
     /// Kafka's error message, if it adds anything to the error code.
     pub message: Option<Rc<str>>,
@@ -428,15 +428,15 @@ pub struct Refused {
     pub config: Option<Rc<ConfigError>>,
 }
 
-impl From<ErrorCode> for Refused {
-    fn from(error: ErrorCode) -> Refused {
-        Refused { error, message: None, config: None }
+impl From<ErrorCode> for AdminError {
+    fn from(error: ErrorCode) -> AdminError {
+        AdminError { error, message: None, config: None }
     }
 }
 
-impl From<(ErrorCode, String)> for Refused {
-    fn from((error, message): (ErrorCode, String)) -> Refused {
-        Refused { error, message: Some(message.into()), config: None }
+impl From<(ErrorCode, String)> for AdminError {
+    fn from((error, message): (ErrorCode, String)) -> AdminError {
+        AdminError { error, message: Some(message.into()), config: None }
     }
 }
 
@@ -513,7 +513,7 @@ pub enum Response {
     /// An administrator's request succeeded.
     Admin,
     /// The controller refused an administrator's request.
-    Refused(Box<Refused>),
+    Refused(Box<AdminError>),
     /// The epoch of the registered broker.
     BrokerRegistration { epoch: i64 },
     /// The broker's state as the controller sees it.
@@ -623,7 +623,7 @@ impl AdminRequest {
     }
 
     /// Wraps the request in `Validate` if `validate_only` is set.
-    pub fn validated(self, validate_only: bool) -> AdminRequest {
+    pub fn with_validate_only(self, validate_only: bool) -> AdminRequest {
         if validate_only { AdminRequest::Validate(Box::new(self)) } else { self }
     }
 

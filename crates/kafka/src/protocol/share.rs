@@ -28,7 +28,7 @@ pub enum Acknowledgement {
 pub struct AcknowledgementBatch {
     pub first: i64,
     pub last: i64,
-    pub answer: Option<Acknowledgement>,
+    pub acknowledge_type: Option<Acknowledgement>,
 }
 
 /// A member's acknowledgements by partition.

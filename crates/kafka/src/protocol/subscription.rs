@@ -3,14 +3,14 @@
 //!
 //! The coordinator treats them as opaque bytes, so that clients can use their own assignors.
 
-use crate::record::coordinator::Opaque;
-use crate::record::format::Fields;
+use crate::record::coordinator::OpaqueBytes;
+use crate::record::format::FieldReader;
 use crate::record::{Topic, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The protocol type of consumer groups. Other protocol types, such as Kafka Connect's, define their own byte formats.
-pub const CONSUMER: &str = "consumer";
+pub const CONSUMER_PROTOCOL_TYPE: &str = "consumer";
 
 /// The latest version of the format. From newer versions, only the known fields are read.
 const VERSION: i16 = 3;
@@ -28,7 +28,7 @@ pub struct Subscription {
 
 impl Subscription {
     /// Encodes the subscription. `user_data` is opaque data for the assignor.
-    pub fn encode(&self, user_data: Option<&[u8]>) -> Opaque {
+    pub fn encode(&self, user_data: Option<&[u8]>) -> OpaqueBytes {
         let (mut topics, mut owned) = (self.topics.clone(), self.owned.clone());
         topics.sort();
         owned.sort();
@@ -47,11 +47,11 @@ impl Subscription {
 
     /// Decodes a subscription of any version, and also returns its user data. Topic names found in `known` reuse that allocation.
     pub fn decode<'a>(bytes: &'a [u8], known: &[Topic]) -> Option<(Subscription, &'a [u8])> {
-        let mut fields = Fields(bytes);
+        let mut fields = FieldReader(bytes);
         let version = fields.int16().filter(|version| *version >= 0)?;
-        let topics = list(&mut fields, |fields| text(fields)?.map(|name| shared(name, known)))?;
+        let topics = list(&mut fields, |fields| text(fields)?.map(|name| intern_topic(name, known)))?;
         let user_data = user_data(&mut fields)?;
-        let owned = if version >= 1 { partitions(&mut fields, known)? } else { Vec::new() };
+        let owned = if version >= 1 { read_partitions(&mut fields, known)? } else { Vec::new() };
         let generation = if version >= 2 { fields.int32()? } else { -1 };
         let rack = if version >= 3 { text(&mut fields)?.map(Rc::from) } else { None };
         Some((Subscription { topics, owned, generation, rack }, user_data))
@@ -59,7 +59,7 @@ impl Subscription {
 }
 
 /// Encodes a member's assignment, in the same version as its encoded `subscription`.
-pub fn encode_assignment(assigned: &[TopicPartition], subscription: &[u8]) -> Opaque {
+pub fn encode_assignment(assigned: &[TopicPartition], subscription: &[u8]) -> OpaqueBytes {
     let version = version_of(subscription).unwrap_or(VERSION);
     let mut bytes = version.to_be_bytes().to_vec();
     put_partitions(assigned, &mut bytes);
@@ -72,13 +72,13 @@ pub fn decode_assignment<'a>(bytes: &'a [u8], known: &[Topic]) -> Option<(Vec<To
     if bytes.is_empty() {
         return Some((Vec::new(), bytes));
     }
-    let mut fields = Fields(bytes);
+    let mut fields = FieldReader(bytes);
     fields.int16().filter(|version| *version >= 0)?;
-    Some((partitions(&mut fields, known)?, user_data(&mut fields)?))
+    Some((read_partitions(&mut fields, known)?, user_data(&mut fields)?))
 }
 
 fn version_of(bytes: &[u8]) -> Option<i16> {
-    Fields(bytes).int16().map(|version| version.clamp(0, VERSION))
+    FieldReader(bytes).int16().map(|version| version.clamp(0, VERSION))
 }
 
 /// Encodes partitions, grouped by topic.
@@ -99,9 +99,9 @@ pub fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
 }
 
 /// Decodes partitions written by [`put_partitions`].
-pub fn partitions(fields: &mut Fields, known: &[Topic]) -> Option<Vec<TopicPartition>> {
+pub fn read_partitions(fields: &mut FieldReader, known: &[Topic]) -> Option<Vec<TopicPartition>> {
     let by_topic = list(fields, |fields| {
-        let topic = shared(text(fields)??, known);
+        let topic = intern_topic(text(fields)??, known);
         list(fields, |fields| Some(TopicPartition::new(&topic, fields.int32()?)))
     })?;
     Some(by_topic.into_iter().flatten().collect())
@@ -127,14 +127,14 @@ fn put_user_data(user_data: Option<&[u8]>, bytes: &mut Vec<u8>) {
 }
 
 #[allow(clippy::option_option)] // The outer `None` is invalid input, the inner one a null string.
-fn text<'a>(fields: &mut Fields<'a>) -> Option<Option<&'a str>> {
+fn text<'a>(fields: &mut FieldReader<'a>) -> Option<Option<&'a str>> {
     match usize::try_from(fields.int16()?) {
         Ok(length) => std::str::from_utf8(fields.take(length)?).ok().map(Some),
         Err(_) => Some(None),
     }
 }
 
-fn user_data<'a>(fields: &mut Fields<'a>) -> Option<&'a [u8]> {
+fn user_data<'a>(fields: &mut FieldReader<'a>) -> Option<&'a [u8]> {
     match usize::try_from(fields.int32()?) {
         Ok(length) => fields.take(length),
         Err(_) => Some(&[]),
@@ -142,10 +142,10 @@ fn user_data<'a>(fields: &mut Fields<'a>) -> Option<&'a [u8]> {
 }
 
 /// Reads an array. Every item consumes bytes, so a corrupt count fails at the end of the input.
-fn list<'a, T>(fields: &mut Fields<'a>, mut item: impl FnMut(&mut Fields<'a>) -> Option<T>) -> Option<Vec<T>> {
+fn list<'a, T>(fields: &mut FieldReader<'a>, mut item: impl FnMut(&mut FieldReader<'a>) -> Option<T>) -> Option<Vec<T>> {
     (0..fields.int32()?).map(|_| item(fields)).collect()
 }
 
-fn shared(name: &str, known: &[Topic]) -> Topic {
+fn intern_topic(name: &str, known: &[Topic]) -> Topic {
     known.iter().find(|topic| ***topic == *name).cloned().unwrap_or_else(|| name.into())
 }

@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 /// For each watched node, the zxid of the last change that a client has seen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Seen {
+pub struct WatchedZxids {
     /// `/controller`.
     pub controller: i64,
     /// The children of `/brokers/ids`.
@@ -34,7 +34,7 @@ pub enum ZkRequest {
     /// Creates the ephemeral node `/controller` and increments `/controller_epoch`.
     Elect { session: u64, broker: i32 },
     /// A ping. The response comes as soon as a watched node has changed, or else after `max_wait`.
-    Ping { session: u64, seen: Seen, max_wait: Micros },
+    Ping { session: u64, seen: WatchedZxids, max_wait: Micros },
     /// Creates a notification in `/log_dir_event_notification`.
     LogDirFailed { session: u64, broker: i32 },
     /// Atomic writes by the controller of this epoch: either all take effect or none does.
@@ -83,22 +83,22 @@ pub enum ZkResponse {
     /// The broker's node from a previous session still exists.
     NodeExists,
     /// The broker is now the controller. The response has all of ZooKeeper's metadata, and the topics marked for deletion.
-    Elected { controller_epoch: i32, seen: Seen, image: Rc<MetadataImage>, deletions: Vec<Topic> },
+    Elected { controller_epoch: i32, seen: WatchedZxids, image: Rc<MetadataImage>, deletions: Vec<Topic> },
     /// Another broker is the controller.
     NotElected,
     /// The state of the watched nodes.
-    Watched { controller: i32, seen: Seen, image: Rc<MetadataImage>, log_dirs: Vec<i32> },
+    Watched { controller: i32, seen: WatchedZxids, image: Rc<MetadataImage>, log_dirs: Vec<i32> },
     /// The writes took effect.
     Written,
     /// The notification was created.
-    Noted,
+    NotificationCreated,
     /// Another controller has a higher epoch.
     ControllerMoved,
 }
 
 impl ZkResponse {
     /// Whether this is a watch response without changes for a client that has seen the zxids in `seen`.
-    pub fn has_seen(&self, seen: &Seen) -> bool {
+    pub fn is_unchanged_since(&self, seen: &WatchedZxids) -> bool {
         matches!(self, ZkResponse::Watched { seen: now, .. } if now == seen)
     }
 }
@@ -118,12 +118,12 @@ pub struct ControlRequest {
     pub controller_epoch: i32,
     /// The epoch of the target broker.
     pub broker_epoch: i64,
-    pub control: Control,
+    pub control: ControlRequestBody,
 }
 
 /// The API-specific part of a [`ControlRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Control {
+pub enum ControlRequestBody {
     /// Lead or follow these partitions.
     LeaderAndIsr(Vec<PartitionState>),
     /// Replace the list of live brokers and the state of these partitions, and remove the deleted partitions.
@@ -136,9 +136,9 @@ impl ControlRequest {
     /// The API that the request belongs to.
     pub fn api(&self) -> Api {
         match self.control {
-            Control::LeaderAndIsr(_) => Api::LeaderAndIsr,
-            Control::UpdateMetadata { .. } => Api::UpdateMetadata,
-            Control::StopReplica(_) => Api::StopReplica,
+            ControlRequestBody::LeaderAndIsr(_) => Api::LeaderAndIsr,
+            ControlRequestBody::UpdateMetadata { .. } => Api::UpdateMetadata,
+            ControlRequestBody::StopReplica(_) => Api::StopReplica,
         }
     }
 }

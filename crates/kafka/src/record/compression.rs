@@ -2,7 +2,7 @@
 //!
 //! Recordings store records uncompressed, so only the programs that serve stock clients need the codecs; the page doesn't.
 
-use super::format::COMPRESSION;
+use super::format::COMPRESSION_MASK;
 
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -16,9 +16,9 @@ pub enum Compression {
 
 impl Compression {
     /// The codec in a batch's attributes, or `None` if it is unknown.
-    pub(super) fn of(attributes: i16) -> Option<Compression> {
+    pub(super) fn from_attributes(attributes: i16) -> Option<Compression> {
         let all = [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
-        all.get((attributes & COMPRESSION) as usize).copied()
+        all.get((attributes & COMPRESSION_MASK) as usize).copied()
     }
 
     /// The codec's name in `compression.type`.
@@ -39,7 +39,7 @@ mod codecs {
     use std::io::Read;
 
     /// The limit on a batch's decompressed size, so that a small input can't exhaust memory.
-    const MOST: usize = 256 << 20;
+    const MAX_DECOMPRESSED_BYTES: usize = 256 << 20;
 
     impl Compression {
         /// Decompresses the records. Returns `None` if the data is corrupt or too large.
@@ -57,16 +57,16 @@ mod codecs {
     }
 
     fn read(decoder: impl Read, out: &mut Vec<u8>) -> Option<()> {
-        let read = decoder.take(MOST as u64 + 1).read_to_end(out).ok()?;
-        (read <= MOST).then_some(())
+        let read = decoder.take(MAX_DECOMPRESSED_BYTES as u64 + 1).read_to_end(out).ok()?;
+        (read <= MAX_DECOMPRESSED_BYTES).then_some(())
     }
 
     /// Java clients split their data into blocks after a custom header (`SnappyOutputStream`); other clients send a single block.
     fn snappy(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
         const MAGIC: &[u8] = b"\x82SNAPPY\0";
-        const VERSIONS: usize = 8;
+        const VERSION_FIELDS_BYTES: usize = 8;
         let Some(mut rest) = data.strip_prefix(MAGIC) else { return block(data, out) };
-        rest = rest.get(VERSIONS..)?;
+        rest = rest.get(VERSION_FIELDS_BYTES..)?;
         while let Some((length, blocks)) = rest.split_first_chunk() {
             let (one, next) = blocks.split_at_checked(u32::from_be_bytes(*length) as usize)?;
             block(one, out)?;
@@ -76,7 +76,7 @@ mod codecs {
     }
 
     fn block(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
-        if snap::raw::decompress_len(data).ok()? > MOST - out.len() {
+        if snap::raw::decompress_len(data).ok()? > MAX_DECOMPRESSED_BYTES - out.len() {
             return None;
         }
         out.extend(snap::raw::Decoder::new().decompress_vec(data).ok()?);

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// Bytes that a coordinator passes between group members without interpreting them.
-pub type Opaque = bytes::Bytes;
+pub type OpaqueBytes = bytes::Bytes;
 
 /// A record of a coordinator's topic; it replaces earlier ones of the same key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -67,8 +67,8 @@ pub struct StoredMember {
     pub instance_id: Option<Rc<str>>,
     pub session_timeout_ms: i32,
     pub rebalance_timeout_ms: i32,
-    pub subscription: Opaque,
-    pub assignment: Opaque,
+    pub subscription: OpaqueBytes,
+    pub assignment: OpaqueBytes,
 }
 
 /// A producer id with its epoch, which distinguishes the producer from earlier ones with the same id.
@@ -181,15 +181,15 @@ pub struct MemberMetadata {
 pub struct ClassicMember {
     pub session_timeout_ms: i32,
     /// The client's assignors, each with its subscription. The assignors are only used again if the group returns to the classic protocol.
-    pub protocols: Vec<(Rc<str>, Opaque)>,
+    pub protocols: Vec<(Rc<str>, OpaqueBytes)>,
 }
 
 /// A member's partitions, each with the epoch in which it was assigned to the member (KIP-1251).
-pub type Owned = SortedMap<TopicPartition, i32>;
+pub type OwnedPartitions = SortedMap<TopicPartition, i32>;
 
 /// A member's progress towards its target assignment (`MemberState`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum MemberState {
+pub enum ReconciliationState {
     #[default]
     Stable,
     /// The member must revoke partitions first.
@@ -206,8 +206,8 @@ pub struct CurrentAssignment {
     /// The member epoch: -2 for a static member that is away.
     pub epoch: i32,
     pub previous_epoch: i32,
-    pub state: MemberState,
-    pub assigned: Owned,
+    pub state: ReconciliationState,
+    pub assigned: OwnedPartitions,
     /// The partitions that the member must revoke.
-    pub revoking: Owned,
+    pub revoking: OwnedPartitions,
 }

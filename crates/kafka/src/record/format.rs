@@ -3,21 +3,21 @@
 use serde::{Deserialize, Serialize};
 
 /// The size of a batch's header. The batch length field excludes the first `LOG_OVERHEAD_BYTES` of it.
-pub const HEADER: usize = 61;
-const NOT_COUNTED: usize = 12;
-const MAGIC: usize = 16;
-const CRC: usize = 17;
-const ATTRIBUTES: usize = 21;
+pub const HEADER_BYTES: usize = 61;
+const LOG_OVERHEAD_BYTES: usize = 12;
+const MAGIC_OFFSET: usize = 16;
+const CRC_OFFSET: usize = 17;
+const ATTRIBUTES_OFFSET: usize = 21;
 
 // Bits of a batch's attributes.
-pub const COMPRESSION: i16 = 0x07;
-pub const LOG_APPEND_TIME: i16 = 0x08;
-pub const TRANSACTIONAL: i16 = 0x10;
-pub const CONTROL: i16 = 0x20;
+pub const COMPRESSION_MASK: i16 = 0x07;
+pub const LOG_APPEND_TIME_FLAG: i16 = 0x08;
+pub const TRANSACTIONAL_FLAG: i16 = 0x10;
+pub const CONTROL_FLAG: i16 = 0x20;
 
 /// The reason why bytes could not be parsed as a record batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Damage {
+pub enum BatchParseError {
     /// The input ends in the middle of the batch.
     CutOff,
     /// The input is not a record batch, or uses an older format.
@@ -46,7 +46,7 @@ pub struct Header {
 
 /// A record borrowed from an encoded batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stored<'a> {
+pub struct EncodedRecord<'a> {
     /// The whole encoded record, including its length prefix.
     pub bytes: &'a [u8],
     pub offset_delta: i32,
@@ -61,21 +61,22 @@ impl Header {
     ///
     /// # Errors
     /// Fails unless `data` starts with a complete, intact batch in format v2.
-    pub fn read(data: &[u8]) -> Result<Header, Damage> {
-        if data.len() < HEADER {
-            return Err(Damage::CutOff);
+    pub fn read(data: &[u8]) -> Result<Header, BatchParseError> {
+        if data.len() < HEADER_BYTES {
+            return Err(BatchParseError::CutOff);
         }
-        let mut fields = Fields(data);
-        let (base_offset, length) = fields.int64().zip(fields.int32()).ok_or(Damage::CutOff)?;
-        let size = usize::try_from(length).ok().and_then(|length| length.checked_add(NOT_COUNTED)).filter(|size| *size >= HEADER);
-        let size = size.filter(|_| data[MAGIC] == 2).ok_or(Damage::NoBatch)?;
-        let data = data.get(..size).ok_or(Damage::CutOff)?;
-        let header = Header::fields(base_offset, size, &data[CRC..]).ok_or(Damage::CutOff)?;
-        if crc32c::crc32c(&data[ATTRIBUTES..]) == header.crc { Ok(header) } else { Err(Damage::Checksum) }
+        let mut fields = FieldReader(data);
+        let (base_offset, length) = fields.int64().zip(fields.int32()).ok_or(BatchParseError::CutOff)?;
+        let size =
+            usize::try_from(length).ok().and_then(|length| length.checked_add(LOG_OVERHEAD_BYTES)).filter(|size| *size >= HEADER_BYTES);
+        let size = size.filter(|_| data[MAGIC_OFFSET] == 2).ok_or(BatchParseError::NoBatch)?;
+        let data = data.get(..size).ok_or(BatchParseError::CutOff)?;
+        let header = Header::fields(base_offset, size, &data[CRC_OFFSET..]).ok_or(BatchParseError::CutOff)?;
+        if crc32c::crc32c(&data[ATTRIBUTES_OFFSET..]) == header.crc { Ok(header) } else { Err(BatchParseError::Checksum) }
     }
 
     fn fields(base_offset: i64, size: usize, rest: &[u8]) -> Option<Header> {
-        let mut fields = Fields(rest);
+        let mut fields = FieldReader(rest);
         Some(Header {
             base_offset,
             size,
@@ -92,24 +93,27 @@ impl Header {
     }
 
     /// Returns the header with its timestamps moved back by `by_ms`.
-    pub fn earlier(self, by_ms: i64) -> Header {
+    pub fn shifted_back(self, by_ms: i64) -> Header {
         let (base_timestamp_ms, max_timestamp_ms) = (self.base_timestamp_ms.wrapping_sub(by_ms), self.max_timestamp_ms.wrapping_sub(by_ms));
         Header { base_timestamp_ms, max_timestamp_ms, ..self }
     }
 
     /// Parses the records from `data`, the uncompressed bytes after the header. Returns `None` if they are corrupt.
-    pub fn records<'a>(&self, data: &'a [u8]) -> Option<Vec<Stored<'a>>> {
-        let mut fields = Fields(data);
+    pub fn records<'a>(&self, data: &'a [u8]) -> Option<Vec<EncodedRecord<'a>>> {
+        let mut fields = FieldReader(data);
         let mut records = Vec::new();
         for _ in 0..self.count {
             let before = fields.0;
             let length = usize::try_from(fields.varint()?).ok()?;
-            let mut record = Fields(fields.take(length)?);
+            let mut record = FieldReader(fields.take(length)?);
             record.take(1)?;
             let delta = record.varint()?;
-            let time =
-                if self.attributes & LOG_APPEND_TIME != 0 { self.max_timestamp_ms } else { self.base_timestamp_ms.wrapping_add(delta) };
-            records.push(Stored {
+            let time = if self.attributes & LOG_APPEND_TIME_FLAG != 0 {
+                self.max_timestamp_ms
+            } else {
+                self.base_timestamp_ms.wrapping_add(delta)
+            };
+            records.push(EncodedRecord {
                 bytes: &before[..before.len() - fields.0.len()],
                 offset_delta: i32::try_from(record.varint()?).ok()?,
                 timestamp_ms: time,
@@ -122,10 +126,10 @@ impl Header {
 
     /// Encodes a batch from this header and the uncompressed `records`, computing its size and checksum.
     pub fn write(mut self, records: &[u8]) -> Vec<u8> {
-        self.attributes &= !COMPRESSION;
-        let mut batch = Vec::with_capacity(HEADER + records.len());
+        self.attributes &= !COMPRESSION_MASK;
+        let mut batch = Vec::with_capacity(HEADER_BYTES + records.len());
         batch.extend(self.base_offset.to_be_bytes());
-        batch.extend(((HEADER - NOT_COUNTED + records.len()) as i32).to_be_bytes());
+        batch.extend(((HEADER_BYTES - LOG_OVERHEAD_BYTES + records.len()) as i32).to_be_bytes());
         // Leader epoch -1, magic 2 and an empty checksum. The leader epoch and checksum are filled in later.
         batch.extend([255, 255, 255, 255, 2, 0, 0, 0, 0]);
         batch.extend(self.attributes.to_be_bytes());
@@ -137,8 +141,8 @@ impl Header {
         batch.extend(self.base_sequence.to_be_bytes());
         batch.extend(self.count.to_be_bytes());
         batch.extend(records);
-        let crc = crc32c::crc32c(&batch[ATTRIBUTES..]);
-        batch[CRC..ATTRIBUTES].copy_from_slice(&crc.to_be_bytes());
+        let crc = crc32c::crc32c(&batch[ATTRIBUTES_OFFSET..]);
+        batch[CRC_OFFSET..ATTRIBUTES_OFFSET].copy_from_slice(&crc.to_be_bytes());
         batch
     }
 
@@ -168,9 +172,9 @@ fn put_varint(value: i64, out: &mut Vec<u8>) {
 }
 
 /// A cursor that reads protocol fields from a byte slice. Its methods return `None` if the input is too short or invalid.
-pub struct Fields<'a>(pub &'a [u8]);
+pub struct FieldReader<'a>(pub &'a [u8]);
 
-impl<'a> Fields<'a> {
+impl<'a> FieldReader<'a> {
     pub fn take(&mut self, count: usize) -> Option<&'a [u8]> {
         let (taken, rest) = self.0.split_at_checked(count)?;
         self.0 = rest;
@@ -260,11 +264,11 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads the tagged fields at the end of a message, calling `read` with each tag and its data. `read` may ignore unknown tags.
-    pub fn tagged(&mut self, mut read: impl FnMut(u64, &mut Fields<'a>) -> Option<()>) -> Option<()> {
+    pub fn tagged(&mut self, mut read: impl FnMut(u64, &mut FieldReader<'a>) -> Option<()>) -> Option<()> {
         for _ in 0..self.unsigned_varint()? {
             let tag = self.unsigned_varint()?;
             let length = usize::try_from(self.unsigned_varint()?).ok()?;
-            read(tag, &mut Fields(self.take(length)?))?;
+            read(tag, &mut FieldReader(self.take(length)?))?;
         }
         Some(())
     }

@@ -8,8 +8,8 @@ mod sent;
 pub mod share;
 
 use coordinator::CoordinatorRecord;
-pub(crate) use sent::Opened;
-pub use sent::{Closed, Sent};
+pub(crate) use sent::DecompressedRecords;
+pub use sent::{RawRecords, RecordsUnavailable};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt;
@@ -132,7 +132,7 @@ impl Record {
 }
 
 /// The size of a record batch's header (DefaultRecordBatch.RECORD_BATCH_OVERHEAD).
-pub const BATCH_HEADER_BYTES: i32 = format::HEADER as i32;
+pub const BATCH_HEADER_BYTES: i32 = format::HEADER_BYTES as i32;
 
 /// The producer id of a batch that isn't idempotent.
 pub const NO_PRODUCER_ID: i64 = -1;
@@ -165,29 +165,29 @@ pub struct RecordBatch {
     /// The sequence number of the first record, or -1.
     pub base_sequence: i32,
     pub kind: BatchKind,
-    pub records: Records,
+    pub records: BatchRecords,
 }
 
 /// The immutable records of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Records {
+pub enum BatchRecords {
     /// Records from simulated clients or from Kafka itself, each with its offset delta.
     Simulated(Rc<[(i32, Record)]>),
     /// Records from a stock client, kept as bytes.
-    Sent(Rc<Sent>),
+    Raw(Rc<RawRecords>),
 }
 
-impl From<Vec<(i32, Record)>> for Records {
-    fn from(records: Vec<(i32, Record)>) -> Records {
-        Records::Simulated(records.into())
+impl From<Vec<(i32, Record)>> for BatchRecords {
+    fn from(records: Vec<(i32, Record)>) -> BatchRecords {
+        BatchRecords::Simulated(records.into())
     }
 }
 
-impl Records {
+impl BatchRecords {
     pub fn len(&self) -> usize {
         match self {
-            Records::Simulated(records) => records.len(),
-            Records::Sent(sent) => sent.len(),
+            BatchRecords::Simulated(records) => records.len(),
+            BatchRecords::Raw(sent) => sent.len(),
         }
     }
 
@@ -198,8 +198,8 @@ impl Records {
     /// Each simulated record with its offset delta. Empty for a stock client's batch.
     pub fn simulated(&self) -> &[(i32, Record)] {
         match self {
-            Records::Simulated(records) => records,
-            Records::Sent(_) => &[],
+            BatchRecords::Simulated(records) => records,
+            BatchRecords::Raw(_) => &[],
         }
     }
 }
@@ -216,7 +216,7 @@ impl RecordBatch {
             producer_epoch: -1,
             base_sequence: -1,
             kind: BatchKind::Data,
-            records: Records::Simulated(records),
+            records: BatchRecords::Simulated(records),
         }
     }
 
@@ -232,16 +232,16 @@ impl RecordBatch {
     /// The size in bytes, with the header.
     pub fn size_bytes(&self) -> i32 {
         match &self.records {
-            Records::Simulated(records) => BATCH_HEADER_BYTES + records.iter().map(|(_, r)| r.size_bytes()).sum::<i32>(),
-            Records::Sent(sent) => sent.size_bytes(),
+            BatchRecords::Simulated(records) => BATCH_HEADER_BYTES + records.iter().map(|(_, r)| r.size_bytes()).sum::<i32>(),
+            BatchRecords::Raw(sent) => sent.size_bytes(),
         }
     }
 
     /// The largest record timestamp, or `None` if compaction has removed all records.
     pub fn max_timestamp_ms(&self) -> Option<i64> {
         match &self.records {
-            Records::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
-            Records::Sent(sent) => Some(sent.max_timestamp_ms()),
+            BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
+            BatchRecords::Raw(sent) => Some(sent.max_timestamp_ms()),
         }
     }
 
@@ -252,7 +252,7 @@ impl RecordBatch {
     /// The records with their offsets. A stock client's records are placeholders without key or value; use [`RecordBatch::decode`] to get
     /// those.
     pub fn iter(&self) -> impl Iterator<Item = (i64, &Record)> {
-        let sent = if let Records::Sent(sent) = &self.records { Some(sent.iter()) } else { None };
+        let sent = if let BatchRecords::Raw(sent) = &self.records { Some(sent.iter()) } else { None };
         let all = self.records.simulated().iter().map(|(delta, record)| (*delta, record)).chain(sent.into_iter().flatten());
         all.map(|(delta, record)| (self.base_offset + i64::from(delta), record))
     }

@@ -1,20 +1,20 @@
 //! The compact serialization of Produce batches in recordings, which keeps little more than the cluster needs.
 
 use super::format::Header;
-use super::{RecordBatch, Records, TopicPartition};
+use super::{BatchRecords, RecordBatch, TopicPartition};
 use bytes::Bytes;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[derive(Default, Serialize, Deserialize)]
-struct Recorded {
+struct RecordedBatch {
     size: u32,
     crc: u32,
     count: i32,
     attributes: i16,
     base_timestamp_ms: i64,
     /// The largest timestamp minus the base timestamp.
-    lasts_ms: i64,
+    timestamp_span_ms: i64,
     producer_id: i64,
     producer_epoch: i16,
     base_sequence: i32,
@@ -32,29 +32,50 @@ enum Contents {
     Batch(RecordBatch),
 }
 
-impl From<&RecordBatch> for Recorded {
-    fn from(batch: &RecordBatch) -> Recorded {
-        let Records::Sent(sent) = &batch.records else { return Recorded::whole(batch) };
+impl From<&RecordBatch> for RecordedBatch {
+    fn from(batch: &RecordBatch) -> RecordedBatch {
+        let BatchRecords::Raw(sent) = &batch.records else { return RecordedBatch::whole(batch) };
         if !batch.is_as_sent() {
-            return Recorded::whole(batch);
+            return RecordedBatch::whole(batch);
         }
         let Header { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
         let lasts_ms = sent.header.max_timestamp_ms.wrapping_sub(base_timestamp_ms);
         let records = sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes);
         let size = size as u32;
-        Recorded { size, crc, count, attributes, base_timestamp_ms, lasts_ms, producer_id, producer_epoch, base_sequence, records }
+        RecordedBatch {
+            size,
+            crc,
+            count,
+            attributes,
+            base_timestamp_ms,
+            timestamp_span_ms: lasts_ms,
+            producer_id,
+            producer_epoch,
+            base_sequence,
+            records,
+        }
     }
 }
 
-impl Recorded {
-    fn whole(batch: &RecordBatch) -> Recorded {
-        Recorded { records: Contents::Batch(batch.clone()), ..Recorded::default() }
+impl RecordedBatch {
+    fn whole(batch: &RecordBatch) -> RecordedBatch {
+        RecordedBatch { records: Contents::Batch(batch.clone()), ..RecordedBatch::default() }
     }
 
     /// Converts back to a batch. Returns `None` if no client could have sent it.
     fn batch(self) -> Option<RecordBatch> {
-        let Recorded { size, crc, count, attributes, base_timestamp_ms, lasts_ms, producer_id, producer_epoch, base_sequence, records } =
-            self;
+        let RecordedBatch {
+            size,
+            crc,
+            count,
+            attributes,
+            base_timestamp_ms,
+            timestamp_span_ms: lasts_ms,
+            producer_id,
+            producer_epoch,
+            base_sequence,
+            records,
+        } = self;
         let bytes = match records {
             Contents::LeftOut => None,
             Contents::Bytes(bytes) => Some(bytes),
@@ -73,16 +94,16 @@ impl Recorded {
             base_sequence,
             count,
         };
-        RecordBatch::with(header, bytes).ok()
+        RecordBatch::from_header(header, bytes).ok()
     }
 }
 
 pub(crate) fn serialize<S: Serializer>(batches: &[(TopicPartition, RecordBatch)], to: S) -> Result<S::Ok, S::Error> {
-    to.collect_seq(batches.iter().map(|(partition, batch)| (partition, Recorded::from(batch))))
+    to.collect_seq(batches.iter().map(|(partition, batch)| (partition, RecordedBatch::from(batch))))
 }
 
 pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Vec<(TopicPartition, RecordBatch)>, D::Error> {
-    let recorded = Vec::<(TopicPartition, Recorded)>::deserialize(from)?;
+    let recorded = Vec::<(TopicPartition, RecordedBatch)>::deserialize(from)?;
     let batches = recorded.into_iter().map(|(partition, batch)| Some((partition, batch.batch()?)));
     batches.collect::<Option<_>>().ok_or_else(|| D::Error::custom("a batch that no client can send"))
 }

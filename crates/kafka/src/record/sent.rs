@@ -4,8 +4,8 @@
 //! them, except in compacted topics, whose records a recording keeps.
 
 use super::compression::Compression;
-use super::format::{CONTROL, HEADER, Header, Stored, TRANSACTIONAL};
-use super::{BatchKind, Record, RecordBatch, Records};
+use super::format::{CONTROL_FLAG, EncodedRecord, HEADER_BYTES, Header, TRANSACTIONAL_FLAG};
+use super::{BatchKind, BatchRecords, Record, RecordBatch};
 use crate::errors::ErrorCode;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, Serializer};
@@ -14,17 +14,17 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 /// The maximum number of characters shown of a key or value.
-const MOST_SHOWN: usize = 2_000;
+const MAX_SHOWN_CHARS: usize = 2_000;
 /// Recordings keep the bytes of batches up to this size.
-const SMALL: i32 = 512;
+const MAX_RECORDED_BATCH_BYTES: i32 = 512;
 /// A batch that claims more records than this is corrupt or malicious, and would be slow to iterate over.
-const MOST_RECORDS: i32 = 10_000_000;
+const MAX_RECORDS_PER_BATCH: i32 = 10_000_000;
 
 /// The records of a batch as a stock client sent them. The timestamps in `header` are converted to the cluster's clock; those in `bytes`
 /// are not.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Parts")]
-pub struct Sent {
+pub struct RawRecords {
     pub(super) header: Header,
     /// The offset delta of each record, if compaction has removed some.
     deltas: Option<Rc<[i32]>>,
@@ -33,28 +33,28 @@ pub struct Sent {
     /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
     /// The record without key or value that represents each record when the batch is not decoded.
-    closed: Record,
+    placeholder: Record,
 }
 
 /// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, and the bytes if they are kept.
 type Parts = (Header, Option<Rc<[i32]>>, bool, Option<Bytes>);
 
-impl Serialize for Sent {
+impl Serialize for RawRecords {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let bytes = if self.is_kept { self.uncompressed() } else { None };
         (self.header, &self.deltas, self.is_kept, bytes).serialize(serializer)
     }
 }
 
-impl From<Parts> for Sent {
-    fn from((header, deltas, is_kept, bytes): Parts) -> Sent {
-        Sent { deltas, is_kept, ..Sent::new(header, bytes) }
+impl From<Parts> for RawRecords {
+    fn from((header, deltas, is_kept, bytes): Parts) -> RawRecords {
+        RawRecords { deltas, is_kept, ..RawRecords::new(header, bytes) }
     }
 }
 
 /// The reason why a record's contents are unavailable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Closed {
+pub enum RecordsUnavailable {
     /// The recording omitted the bytes.
     LeftOut,
     /// The bytes are corrupt, or use a compression codec that this program doesn't support.
@@ -62,36 +62,36 @@ pub enum Closed {
 }
 
 /// The decompressed records of a batch.
-pub(crate) struct Opened {
+pub(crate) struct DecompressedRecords {
     header: Header,
     data: Vec<u8>,
 }
 
 // Equality ignores the bytes, which a recording may omit; the checksum in the header represents them.
-impl PartialEq for Sent {
+impl PartialEq for RawRecords {
     fn eq(&self, other: &Self) -> bool {
         (self.header, &self.deltas, self.is_kept) == (other.header, &other.deltas, other.is_kept)
     }
 }
 
-impl Eq for Sent {}
+impl Eq for RawRecords {}
 
-impl Hash for Sent {
+impl Hash for RawRecords {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.header.size, self.header.crc, self.header.count, &self.deltas, self.is_kept).hash(state);
     }
 }
 
-impl Opened {
-    pub(crate) fn records(&self) -> Vec<Stored<'_>> {
+impl DecompressedRecords {
+    pub(crate) fn records(&self) -> Vec<EncodedRecord<'_>> {
         self.header.records(&self.data).unwrap_or_default()
     }
 }
 
-impl Sent {
-    fn new(header: Header, bytes: Option<Bytes>) -> Sent {
+impl RawRecords {
+    fn new(header: Header, bytes: Option<Bytes>) -> RawRecords {
         let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None };
-        Sent { header, deltas: None, is_kept: false, bytes, closed }
+        RawRecords { header, deltas: None, is_kept: false, bytes, placeholder: closed }
     }
 
     /// The checksum of the batch as the client sent it.
@@ -106,7 +106,7 @@ impl Sent {
 
     /// The compression codec that the client used.
     pub fn compression(&self) -> Compression {
-        Compression::of(self.header.attributes).unwrap_or(Compression::None)
+        Compression::from_attributes(self.header.attributes).unwrap_or(Compression::None)
     }
 
     /// The size of the whole batch, including the header.
@@ -124,39 +124,39 @@ impl Sent {
 
     /// Each record's offset delta, with a placeholder record that has no key or value.
     pub(super) fn iter(&self) -> impl Iterator<Item = (i32, &Record)> {
-        (0..self.header.count).map(|index| (self.deltas.as_ref().map_or(index, |deltas| deltas[index as usize]), &self.closed))
+        (0..self.header.count).map(|index| (self.deltas.as_ref().map_or(index, |deltas| deltas[index as usize]), &self.placeholder))
     }
 
-    pub(crate) fn open(&self) -> Result<Opened, Closed> {
-        let bytes = self.bytes.as_ref().ok_or(Closed::LeftOut)?;
+    pub(crate) fn decompress(&self) -> Result<DecompressedRecords, RecordsUnavailable> {
+        let bytes = self.bytes.as_ref().ok_or(RecordsUnavailable::LeftOut)?;
         // The bytes of a recording are not compressed, whatever the client sent.
         let header = Header::read(bytes).unwrap_or(self.header);
-        let compression = Compression::of(header.attributes).ok_or(Closed::Unreadable(Compression::None))?;
-        let data = compression.open(&bytes[HEADER..]).filter(|data| header.records(data).is_some());
-        Ok(Opened { header, data: data.ok_or(Closed::Unreadable(compression))? })
+        let compression = Compression::from_attributes(header.attributes).ok_or(RecordsUnavailable::Unreadable(Compression::None))?;
+        let data = compression.open(&bytes[HEADER_BYTES..]).filter(|data| header.records(data).is_some());
+        Ok(DecompressedRecords { header, data: data.ok_or(RecordsUnavailable::Unreadable(compression))? })
     }
 
     /// The batch re-encoded without compression, for programs that lack the codecs.
     fn uncompressed(&self) -> Option<Bytes> {
-        self.open().ok().map(|opened| opened.header.write(&opened.data).into())
+        self.decompress().ok().map(|opened| opened.header.write(&opened.data).into())
     }
 
     /// Decompresses the records only if recordings keep them, so that compaction behaves the same in a replay.
-    pub(crate) fn open_kept(&self) -> Option<Opened> {
-        self.open().ok().filter(|_| self.is_kept)
+    pub(crate) fn decompress_if_kept(&self) -> Option<DecompressedRecords> {
+        self.decompress().ok().filter(|_| self.is_kept)
     }
 
     /// Returns the batch with only the records whose flag in `stays` is true.
-    pub(crate) fn only(&self, opened: &Opened, stays: &[bool]) -> Sent {
+    pub(crate) fn retain(&self, opened: &DecompressedRecords, stays: &[bool]) -> RawRecords {
         let records = opened.records();
         let ahead_ms = opened.header.max_timestamp_ms - self.header.max_timestamp_ms;
-        let left: Vec<&Stored> = records.iter().zip(stays).filter(|(_, stays)| **stays).map(|(record, _)| record).collect();
+        let left: Vec<&EncodedRecord> = records.iter().zip(stays).filter(|(_, stays)| **stays).map(|(record, _)| record).collect();
         let max_timestamp_ms = left.iter().map(|record| record.timestamp_ms).max().unwrap_or(opened.header.max_timestamp_ms);
         let header = Header { count: left.len() as i32, max_timestamp_ms, ..opened.header };
         let bytes: Bytes = header.write(&left.iter().flat_map(|record| record.bytes).copied().collect::<Vec<u8>>()).into();
         let deltas = Some(left.iter().map(|record| record.offset_delta).collect());
-        let header = Header::read(&bytes).unwrap_or(header).earlier(ahead_ms);
-        Sent { deltas, is_kept: true, ..Sent::new(header, Some(bytes)) }
+        let header = Header::read(&bytes).unwrap_or(header).shifted_back(ahead_ms);
+        RawRecords { deltas, is_kept: true, ..RawRecords::new(header, Some(bytes)) }
     }
 }
 
@@ -166,18 +166,18 @@ impl RecordBatch {
     ///
     /// # Errors
     /// CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong, INVALID_RECORD if its header is invalid or bytes follow it.
-    pub fn sent(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
+    pub fn from_bytes(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
         let header = Header::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
         if header.size != bytes.len() {
             return Err(ErrorCode::InvalidRecord);
         }
-        RecordBatch::with(header.earlier(ahead_ms), Some(bytes))
+        RecordBatch::from_header(header.shifted_back(ahead_ms), Some(bytes))
     }
 
-    pub(super) fn with(header: Header, bytes: Option<Bytes>) -> Result<RecordBatch, ErrorCode> {
-        let is_whole = (1..=MOST_RECORDS).contains(&header.count) && header.last_offset_delta == header.count - 1;
+    pub(super) fn from_header(header: Header, bytes: Option<Bytes>) -> Result<RecordBatch, ErrorCode> {
+        let is_whole = (1..=MAX_RECORDS_PER_BATCH).contains(&header.count) && header.last_offset_delta == header.count - 1;
         let is_numbered = header.producer_id < 0 || header.base_sequence >= 0;
-        if !is_whole || !is_numbered || header.attributes & CONTROL != 0 || Compression::of(header.attributes).is_none() {
+        if !is_whole || !is_numbered || header.attributes & CONTROL_FLAG != 0 || Compression::from_attributes(header.attributes).is_none() {
             return Err(ErrorCode::InvalidRecord);
         }
         Ok(RecordBatch {
@@ -187,38 +187,38 @@ impl RecordBatch {
             producer_id: header.producer_id,
             producer_epoch: header.producer_epoch,
             base_sequence: header.base_sequence,
-            kind: if header.attributes & TRANSACTIONAL != 0 { BatchKind::Transactional } else { BatchKind::Data },
-            records: Records::Sent(Rc::new(Sent::new(header, bytes))),
+            kind: if header.attributes & TRANSACTIONAL_FLAG != 0 { BatchKind::Transactional } else { BatchKind::Data },
+            records: BatchRecords::Raw(Rc::new(RawRecords::new(header, bytes))),
         })
     }
 
     /// Whether this is a stock client's batch in its original form, with no offset or leader epoch assigned.
     pub(crate) fn is_as_sent(&self) -> bool {
-        let Records::Sent(sent) = &self.records else { return false };
-        RecordBatch::with(sent.header, None).is_ok_and(|batch| batch == *self)
+        let BatchRecords::Raw(sent) = &self.records else { return false };
+        RecordBatch::from_header(sent.header, None).is_ok_and(|batch| batch == *self)
     }
 
     /// Encodes the batch for a stock client whose clock is `ahead_ms` ahead of the cluster's. Returns the first 16 bytes, which contain the
     /// offset and leader epoch set by the leader, and the remaining bytes. Returns `None` if a recording omitted the bytes.
     pub fn to_bytes(&self, ahead_ms: i64) -> Option<([u8; 16], Bytes)> {
-        const CHANGED: usize = 16;
+        const PREFIX_BYTES: usize = 16;
         let bytes = match &self.records {
-            Records::Sent(sent) => sent.bytes.clone()?,
-            Records::Simulated(records) => self.encode(records, ahead_ms).into(),
+            BatchRecords::Raw(sent) => sent.bytes.clone()?,
+            BatchRecords::Simulated(records) => self.encode(records, ahead_ms).into(),
         };
-        let mut first = [0; CHANGED];
-        first.copy_from_slice(&bytes[..CHANGED]);
+        let mut first = [0; PREFIX_BYTES];
+        first.copy_from_slice(&bytes[..PREFIX_BYTES]);
         first[..8].copy_from_slice(&self.base_offset.to_be_bytes());
         first[12..].copy_from_slice(&self.leader_epoch.to_be_bytes());
-        Some((first, bytes.slice(CHANGED..)))
+        Some((first, bytes.slice(PREFIX_BYTES..)))
     }
 
     fn encode(&self, records: &[(i32, Record)], ahead_ms: i64) -> Vec<u8> {
         let timestamps = || records.iter().map(|(_, record)| record.timestamp_ms + ahead_ms);
         let attributes = match self.kind {
             BatchKind::Data => 0,
-            BatchKind::Transactional => TRANSACTIONAL,
-            BatchKind::Commit | BatchKind::Abort => TRANSACTIONAL | CONTROL,
+            BatchKind::Transactional => TRANSACTIONAL_FLAG,
+            BatchKind::Commit | BatchKind::Abort => TRANSACTIONAL_FLAG | CONTROL_FLAG,
         };
         let header = Header {
             base_offset: self.base_offset,
@@ -257,75 +257,77 @@ impl RecordBatch {
     ///
     /// # Errors
     /// Fails if a recording omitted the bytes, or they can't be decompressed or parsed.
-    pub fn open(&self) -> Result<Vec<(i64, Record)>, Closed> {
-        let Records::Sent(sent) = &self.records else { return Ok(self.iter().map(|(offset, record)| (offset, record.clone())).collect()) };
-        let opened = sent.open()?;
+    pub fn decode(&self) -> Result<Vec<(i64, Record)>, RecordsUnavailable> {
+        let BatchRecords::Raw(sent) = &self.records else {
+            return Ok(self.iter().map(|(offset, record)| (offset, record.clone())).collect());
+        };
+        let opened = sent.decompress()?;
         let ahead_ms = opened.header.max_timestamp_ms - sent.header.max_timestamp_ms;
-        let read = |stored: &Stored| {
-            let (key, value) = (stored.key.map(shown), stored.value.map(shown));
+        let read = |stored: &EncodedRecord| {
+            let (key, value) = (stored.key.map(display_bytes), stored.value.map(display_bytes));
             let timestamp_ms = stored.timestamp_ms - ahead_ms;
-            (self.base_offset + i64::from(stored.offset_delta), Record { key, value, timestamp_ms, ..sent.closed.clone() })
+            (self.base_offset + i64::from(stored.offset_delta), Record { key, value, timestamp_ms, ..sent.placeholder.clone() })
         };
         Ok(opened.records().iter().map(read).collect())
     }
 
     /// Decodes the record at `offset`. Returns `None` if the batch has no record there.
-    pub fn record_at(&self, offset: i64) -> Option<Result<Record, Closed>> {
+    pub fn record_at(&self, offset: i64) -> Option<Result<Record, RecordsUnavailable>> {
         let (_, record) = self.iter().find(|(at, _)| *at == offset)?;
-        if let Records::Simulated(_) = self.records {
+        if let BatchRecords::Simulated(_) = self.records {
             return Some(Ok(record.clone()));
         }
-        self.open().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
+        self.decode().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
     }
 
     /// The keys of the batch's records. Returns `None` if a recording would omit the bytes, or they can't be decoded.
     pub fn known_keys(&self) -> Option<BTreeSet<Rc<str>>> {
-        if let Records::Sent(sent) = &self.records
-            && sent.size_bytes() > SMALL
+        if let BatchRecords::Raw(sent) = &self.records
+            && sent.size_bytes() > MAX_RECORDED_BATCH_BYTES
             && !sent.is_kept
         {
             return None;
         }
-        Some(self.open().ok()?.into_iter().filter_map(|(_, record)| record.key).collect())
+        Some(self.decode().ok()?.into_iter().filter_map(|(_, record)| record.key).collect())
     }
 
     /// Whether a record has no key, which a compacted topic rejects. Always false for a stock client's batch that is not marked as kept.
     pub(crate) fn lacks_key(&self) -> bool {
         match &self.records {
-            Records::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
-            Records::Sent(sent) if sent.is_kept => {
-                sent.open().map_or(true, |opened| opened.records().iter().any(|record| record.key.is_none()))
+            BatchRecords::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
+            BatchRecords::Raw(sent) if sent.is_kept => {
+                sent.decompress().map_or(true, |opened| opened.records().iter().any(|record| record.key.is_none()))
             }
-            Records::Sent(_) => false,
+            BatchRecords::Raw(_) => false,
         }
     }
 
     /// The batch as stored in a recording: its bytes are dropped unless it is small or its topic is compacted. Kept bytes are uncompressed.
-    pub fn recorded(&self, is_compacted: bool) -> RecordBatch {
-        let Records::Sent(sent) = &self.records else { return self.clone() };
-        let bytes = if is_compacted || sent.size_bytes() <= SMALL { sent.uncompressed() } else { None };
-        RecordBatch { records: Records::Sent(Rc::new(Sent { bytes, ..(**sent).clone() })), ..self.clone() }
+    pub fn for_recording(&self, is_compacted: bool) -> RecordBatch {
+        let BatchRecords::Raw(sent) = &self.records else { return self.clone() };
+        let bytes = if is_compacted || sent.size_bytes() <= MAX_RECORDED_BATCH_BYTES { sent.uncompressed() } else { None };
+        RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { bytes, ..(**sent).clone() })), ..self.clone() }
     }
 
     /// Marks the batch as belonging to a compacted topic, so that every replay has its records.
-    pub fn kept(&self) -> RecordBatch {
+    pub fn marked_as_kept(&self) -> RecordBatch {
         match &self.records {
-            Records::Sent(sent) => {
-                RecordBatch { records: Records::Sent(Rc::new(Sent { is_kept: true, ..(**sent).clone() })), ..self.clone() }
+            BatchRecords::Raw(sent) => {
+                RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { is_kept: true, ..(**sent).clone() })), ..self.clone() }
             }
-            Records::Simulated(_) => self.clone(),
+            BatchRecords::Simulated(_) => self.clone(),
         }
     }
 }
 
 /// Formats a key or value for display: text as it is, other bytes in hexadecimal.
-fn shown(bytes: &[u8]) -> Rc<str> {
+fn display_bytes(bytes: &[u8]) -> Rc<str> {
     let is_text = |text: &&str| !text.chars().any(|c| c.is_control() && !c.is_whitespace());
     let mut shown: String = match std::str::from_utf8(bytes).ok().filter(is_text) {
-        Some(text) => text.chars().take(MOST_SHOWN + 1).collect(),
-        None => bytes.iter().take(MOST_SHOWN).fold("0x".to_owned(), |hex, byte| hex + &format!("{byte:02x}")),
+        Some(text) => text.chars().take(MAX_SHOWN_CHARS + 1).collect(),
+        None => bytes.iter().take(MAX_SHOWN_CHARS).fold("0x".to_owned(), |hex, byte| hex + &format!("{byte:02x}")),
     };
-    if let Some((end, _)) = shown.char_indices().nth(MOST_SHOWN) {
+    if let Some((end, _)) = shown.char_indices().nth(MAX_SHOWN_CHARS) {
         shown.truncate(end);
         shown.push('…');
     }

@@ -23,13 +23,13 @@ pub fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct ShareCoordinator {
     /// The states, by the partition of `__share_group_state` that holds them.
-    led: SortedMap<i32, SortedMap<ShareKey, ShareState>>,
+    led_partitions: SortedMap<i32, SortedMap<ShareKey, ShareState>>,
 }
 
 impl ShareCoordinator {
     /// The states of a group's partitions.
     pub fn states<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (&'a ShareKey, &'a ShareState)> {
-        self.led.values().flatten().filter(move |(key, _)| *key.group == *group)
+        self.led_partitions.values().flatten().filter(move |(key, _)| *key.group == *group)
     }
 
     /// Loads a partition from its records, the last one of each key.
@@ -43,21 +43,21 @@ impl ShareCoordinator {
                 };
             }
         }
-        self.led.insert(partition, states);
+        self.led_partitions.insert(partition, states);
     }
 
     /// Unloads a `__share_group_state` partition that this broker no longer leads.
     pub fn resign(&mut self, partition: i32) {
-        self.led.remove(&partition);
+        self.led_partitions.remove(&partition);
     }
 
     /// Whether this broker has loaded this partition of `__share_group_state`.
     pub fn leads(&self, partition: i32) -> bool {
-        self.led.contains_key(&partition)
+        self.led_partitions.contains_key(&partition)
     }
 
     pub fn state(&self, partition: i32, key: &ShareKey) -> Option<&ShareState> {
-        self.led.get(&partition)?.get(key)
+        self.led_partitions.get(&partition)?.get(key)
     }
 
     /// Computes the state of a share partition after a request, without storing it.
@@ -65,8 +65,8 @@ impl ShareCoordinator {
     /// # Errors
     ///
     /// Fails if this broker is not the coordinator, the request has a fenced epoch, or the share partition is not initialized.
-    pub fn next(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
-        let states = self.led.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
+    pub fn next_state(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
+        let states = self.led_partitions.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
         match request {
             ShareRequest::InitializeState { key, state_epoch, start_offset } => {
                 let known = states.get(key);
@@ -100,7 +100,7 @@ impl ShareCoordinator {
 
     /// Stores a state that is being written, or removes it if `state` is `None`.
     pub fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
-        if let Some(states) = self.led.get_mut(&partition) {
+        if let Some(states) = self.led_partitions.get_mut(&partition) {
             match state {
                 Some(state) => states.insert(key.clone(), state),
                 None => states.remove(key),
@@ -109,12 +109,12 @@ impl ShareCoordinator {
     }
 
     /// Returns the keys of a topic's share partitions, each with the `__share_group_state` partition that stores it.
-    pub fn of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
+    pub fn keys_of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
         let of = |(partition, states): (&i32, &SortedMap<ShareKey, ShareState>)| {
             let keys = states.keys().filter(|key| *key.partition.topic == *topic);
             keys.map(|key| (*partition, key.clone())).collect::<Vec<_>>()
         };
-        self.led.iter().flat_map(of).collect()
+        self.led_partitions.iter().flat_map(of).collect()
     }
 }
 

@@ -16,11 +16,11 @@ use std::rc::Rc;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareLimits {
     /// `share.record.lock.duration.ms`.
-    pub lock: Micros,
+    pub lock_duration: Micros,
     /// `share.delivery.count.limit`.
-    pub deliveries: i32,
+    pub max_deliveries: i32,
     /// `share.partition.max.record.locks`.
-    pub records: i64,
+    pub max_record_locks: i64,
     /// `share.renew.acknowledge.enable`.
     pub renewable: bool,
     /// Whether the group has a dead-letter queue.
@@ -29,36 +29,36 @@ pub struct ShareLimits {
 
 impl ShareLimits {
     /// The delivery count from which a batch is delivered in ever smaller portions, to isolate a poison record (KAFKA-17541).
-    fn throttles_from(&self) -> i32 {
-        ((self.deliveries + 1) / 2).max(2)
+    fn throttle_threshold(&self) -> i32 {
+        ((self.max_deliveries + 1) / 2).max(2)
     }
 
     /// The next state of a record that will not be delivered again.
-    fn archived(&self) -> RecordState {
+    fn archived_state(&self) -> RecordState {
         if self.dead_letters { RecordState::Archiving } else { RecordState::Archived }
     }
 
     /// The next state of a released record: available again, unless it has reached the delivery count limit.
-    fn given_back(&self, delivery_count: i32) -> RecordState {
-        if delivery_count >= self.deliveries { self.archived() } else { RecordState::Available }
+    fn released_state(&self, delivery_count: i32) -> RecordState {
+        if delivery_count >= self.max_deliveries { self.archived_state() } else { RecordState::Available }
     }
 }
 
 /// A member's request to acquire records.
 #[derive(Clone, Copy, Debug)]
-pub struct Demand<'a> {
+pub struct AcquireRequest<'a> {
     pub member: &'a Rc<str>,
     /// `max.poll.records`.
-    pub records: i32,
+    pub max_records: i32,
     /// How many records the fetch may still acquire after the partitions handled before this one.
     pub remaining: i64,
     /// Whether the record count is a strict limit (`share.acquire.mode=record_limit`). Otherwise whole batches are acquired.
-    pub is_limit: bool,
+    pub is_strict_limit: bool,
 }
 
 /// The state of a record between the start offset and the last acquired offset (InFlightState).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct InFlight {
+struct InFlightState {
     state: RecordState,
     delivery_count: i32,
     /// The member that has acquired the record.
@@ -69,9 +69,9 @@ struct InFlight {
     is_changing: bool,
 }
 
-impl InFlight {
-    fn new(state: RecordState, delivery_count: i32) -> InFlight {
-        InFlight { state, delivery_count, member: None, locked_until: 0, former: None, is_changing: false }
+impl InFlightState {
+    fn new(state: RecordState, delivery_count: i32) -> InFlightState {
+        InFlightState { state, delivery_count, member: None, locked_until: 0, former: None, is_changing: false }
     }
 
     /// Makes the new state effective without waiting for the write.
@@ -86,7 +86,7 @@ impl InFlight {
 
 /// A read-only view of one record's delivery state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SharedRecord<'a> {
+pub struct ShareRecordStatus<'a> {
     pub offset: i64,
     pub state: RecordState,
     pub delivery_count: i32,
@@ -105,9 +105,9 @@ pub struct SharePartition {
     start_offset: i64,
     end_offset: i64,
     /// Records that were acquired together, by their first offset (InFlightBatch).
-    batches: BTreeMap<i64, Vec<InFlight>>,
+    batches: BTreeMap<i64, Vec<InFlightState>>,
     /// A lower bound on the time at which the next acquisition lock expires.
-    next_lock: Option<Micros>,
+    next_lock_expiry: Option<Micros>,
 }
 
 impl SharePartition {
@@ -120,7 +120,7 @@ impl SharePartition {
             start_offset: 0,
             end_offset: 0,
             batches: BTreeMap::new(),
-            next_lock: None,
+            next_lock_expiry: None,
         }
     }
 
@@ -132,8 +132,8 @@ impl SharePartition {
     }
 
     /// The earliest time at which an acquisition lock may expire.
-    pub fn next_lock(&self) -> Option<Micros> {
-        self.next_lock
+    pub fn next_lock_expiry(&self) -> Option<Micros> {
+        self.next_lock_expiry
     }
 
     /// The records that members hold, each with its member and delivery count.
@@ -143,10 +143,10 @@ impl SharePartition {
     }
 
     /// Iterates over the tracked records from the start offset on, in whatever state they are.
-    pub fn records(&self) -> impl Iterator<Item = SharedRecord<'_>> {
+    pub fn records(&self) -> impl Iterator<Item = ShareRecordStatus<'_>> {
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
         let known = records.filter(|(offset, _)| *offset >= self.start_offset);
-        known.map(|(offset, record)| SharedRecord {
+        known.map(|(offset, record)| ShareRecordStatus {
             offset,
             state: record.state,
             delivery_count: record.delivery_count,
@@ -158,7 +158,7 @@ impl SharePartition {
         self.batches.iter().next_back().map(|(first, records)| first + records.len() as i64 - 1)
     }
 
-    fn record_mut(&mut self, offset: i64) -> Option<&mut InFlight> {
+    fn record_mut(&mut self, offset: i64) -> Option<&mut InFlightState> {
         let (first, records) = self.batches.range_mut(..=offset).next_back()?;
         records.get_mut(usize::try_from(offset - first).ok()?)
     }
@@ -180,7 +180,7 @@ impl SharePartition {
 
     /// Whether a member may be able to acquire records, given `share.partition.max.record.locks`.
     pub fn can_acquire(&self, limits: &ShareLimits) -> bool {
-        self.is_loaded && (self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < limits.records)
+        self.is_loaded && (self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < limits.max_record_locks)
     }
 
     // ---- persisted state
@@ -195,9 +195,9 @@ impl SharePartition {
         for batch in &state.batches {
             if batch.first > next {
                 // A gap in the persisted state: a previous leader delivered these records, but they were never acknowledged.
-                self.insert(next, batch.first - 1, InFlight::new(RecordState::Available, 0));
+                self.insert(next, batch.first - 1, InFlightState::new(RecordState::Available, 0));
             }
-            self.insert(batch.first, batch.last, InFlight::new(batch.state, batch.delivery_count));
+            self.insert(batch.first, batch.last, InFlightState::new(batch.state, batch.delivery_count));
             next = batch.last + 1;
         }
         self.end_offset = self.last_cached().unwrap_or(start_offset);
@@ -205,7 +205,7 @@ impl SharePartition {
         state.batches.iter().filter(|batch| batch.state == RecordState::Archiving).copied().collect()
     }
 
-    fn insert(&mut self, first: i64, last: i64, record: InFlight) {
+    fn insert(&mut self, first: i64, last: i64, record: InFlightState) {
         if let Ok(count) = usize::try_from(last - first + 1) {
             self.batches.insert(first, vec![record; count]);
         }
@@ -217,7 +217,7 @@ impl SharePartition {
     pub fn acquire(
         &mut self,
         now: Micros,
-        demand: &Demand,
+        demand: &AcquireRequest,
         fetch_offset: i64,
         data: &[Rc<RecordBatch>],
         limits: &ShareLimits,
@@ -225,7 +225,7 @@ impl SharePartition {
         let mut acquired = Vec::new();
         let (Some(first), Some(last)) = (data.first(), data.last()) else { return acquired };
         let mut last = last.last_offset;
-        let mut most = demand.remaining.min(limits.records - self.in_flight());
+        let mut most = demand.remaining.min(limits.max_record_locks - self.in_flight());
         if most <= 0 && fetch_offset <= self.end_offset {
             // The in-flight limit is reached, so only released records can be acquired until the start offset advances.
             most = demand.remaining.min(self.end_offset - fetch_offset + 1);
@@ -235,7 +235,7 @@ impl SharePartition {
             return acquired;
         }
         let first = first.base_offset;
-        self.archive_gone(fetch_offset, first);
+        self.archive_deleted_records(fetch_offset, first);
         let from = match self.batches.range(..=first).next_back() {
             None => first.max(self.start_offset),
             Some((at, records)) if at + records.len() as i64 > first => *at,
@@ -244,7 +244,7 @@ impl SharePartition {
         let known: Vec<i64> = self.batches.range(first.min(from)..=last.max(first.min(from))).map(|(at, _)| *at).collect();
         let mut next = from;
         for at in known {
-            let count = count(&acquired);
+            let count = acquired_count(&acquired);
             if count >= most {
                 return acquired;
             }
@@ -252,24 +252,24 @@ impl SharePartition {
             next = at + records.len() as i64;
             let wanted = |offset: i64| (first..=last).contains(&offset);
             let free = (at..).zip(records).filter(|(offset, record)| wanted(*offset) && record.is_free());
-            let is_throttled = free.map(|(_, record)| record.delivery_count).max().unwrap_or(0) >= limits.throttles_from();
+            let is_throttled = free.map(|(_, record)| record.delivery_count).max().unwrap_or(0) >= limits.throttle_threshold();
             if is_throttled && count > 0 {
                 return acquired;
             }
-            let limit = if demand.is_limit { most - count } else { i64::MAX };
+            let limit = if demand.is_strict_limit { most - count } else { i64::MAX };
             let got = self.acquire_again(now, demand.member, at, (first, last), limit, limits, &mut acquired);
             if is_throttled && got {
                 return acquired;
             }
         }
-        if count(&acquired) < most && next <= last {
-            self.acquire_new(now, demand, (next, last), most - count(&acquired), data, limits, &mut acquired);
+        if acquired_count(&acquired) < most && next <= last {
+            self.acquire_new(now, demand, (next, last), most - acquired_count(&acquired), data, limits, &mut acquired);
         }
         acquired
     }
 
     /// Archives available records that retention or compaction has removed from the log.
-    fn archive_gone(&mut self, fetch_offset: i64, first: i64) {
+    fn archive_deleted_records(&mut self, fetch_offset: i64, first: i64) {
         for offset in fetch_offset..first {
             if let Some(record) = self.record_mut(offset).filter(|record| record.is_free()) {
                 record.state = RecordState::Archived;
@@ -293,25 +293,25 @@ impl SharePartition {
         let size = records.len() as i64;
         let (mut got, mut portion) = (0, i64::MAX);
         for (offset, record) in (at..).zip(records).filter(|(offset, record)| (first..=last).contains(offset) && record.is_free()) {
-            let is_last_try = limits.deliveries > 2 && record.delivery_count == limits.deliveries - 1;
+            let is_last_try = limits.max_deliveries > 2 && record.delivery_count == limits.max_deliveries - 1;
             if is_last_try && got > 0 {
                 break;
             }
-            if record.delivery_count >= limits.throttles_from() && portion == i64::MAX {
-                portion = (size >> (record.delivery_count - limits.throttles_from() + 1).min(62)).max(1);
+            if record.delivery_count >= limits.throttle_threshold() && portion == i64::MAX {
+                portion = (size >> (record.delivery_count - limits.throttle_threshold() + 1).min(62)).max(1);
             }
             record.state = RecordState::Acquired;
             record.delivery_count += 1;
             record.member = Some(member.clone());
-            record.locked_until = now + limits.lock;
-            add(acquired, offset, offset, record.delivery_count);
+            record.locked_until = now + limits.lock_duration;
+            push_acquired(acquired, offset, offset, record.delivery_count);
             got += 1;
             if is_last_try || got >= limit.min(portion) {
                 break;
             }
         }
         if got > 0 {
-            self.expect_lock(now + limits.lock);
+            self.track_lock_expiry(now + limits.lock_duration);
         }
         got > 0
     }
@@ -321,7 +321,7 @@ impl SharePartition {
     fn acquire_new(
         &mut self,
         now: Micros,
-        demand: &Demand,
+        demand: &AcquireRequest,
         (mut first, mut last): (i64, i64),
         most: i64,
         data: &[Rc<RecordBatch>],
@@ -338,26 +338,29 @@ impl SharePartition {
         if first > last {
             return;
         }
-        let taken =
-            InFlight { member: Some(demand.member.clone()), locked_until: now + limits.lock, ..InFlight::new(RecordState::Acquired, 1) };
+        let taken = InFlightState {
+            member: Some(demand.member.clone()),
+            locked_until: now + limits.lock_duration,
+            ..InFlightState::new(RecordState::Acquired, 1)
+        };
         if self.batches.is_empty() {
             self.start_offset = first;
         }
         self.end_offset = self.end_offset.max(last);
-        self.expect_lock(now + limits.lock);
-        if demand.is_limit {
+        self.track_lock_expiry(now + limits.lock_duration);
+        if demand.is_strict_limit {
             let end = last.min(first + most - 1);
-            self.insert(first, last, InFlight::new(RecordState::Available, 0));
+            self.insert(first, last, InFlightState::new(RecordState::Available, 0));
             for offset in first..=end {
                 if let Some(record) = self.record_mut(offset) {
                     *record = taken.clone();
                 }
             }
-            add(acquired, first, end, 1);
+            push_acquired(acquired, first, end, 1);
             return;
         }
-        add(acquired, first, last, 1);
-        let portion = i64::from(demand.records);
+        push_acquired(acquired, first, last, 1);
+        let portion = i64::from(demand.max_records);
         if last - first + 1 > portion {
             for base in data.iter().map(|batch| batch.base_offset).filter(|base| *base <= last) {
                 if base - first >= portion {
@@ -396,7 +399,7 @@ impl SharePartition {
         for records in acquired {
             for offset in records.first..=records.last {
                 if !gone.contains(&offset) {
-                    add(&mut kept, offset, offset, records.delivery_count);
+                    push_acquired(&mut kept, offset, offset, records.delivery_count);
                 } else if let Some(record) = self.record_mut(offset) {
                     (record.state, record.member) = (RecordState::Archived, None);
                 }
@@ -405,8 +408,8 @@ impl SharePartition {
         kept
     }
 
-    fn expect_lock(&mut self, at: Micros) {
-        self.next_lock = Some(self.next_lock.map_or(at, |next| next.min(at)));
+    fn track_lock_expiry(&mut self, at: Micros) {
+        self.next_lock_expiry = Some(self.next_lock_expiry.map_or(at, |next| next.min(at)));
     }
 
     // ---- acknowledging and releasing records
@@ -429,22 +432,22 @@ impl SharePartition {
                 let held = self.record_mut(offset).filter(|record| {
                     record.state == RecordState::Acquired && !record.is_changing && record.member.as_ref() == Some(member)
                 });
-                let renews = batch.answer == Some(Acknowledgement::Renew);
+                let renews = batch.acknowledge_type == Some(Acknowledgement::Renew);
                 let Some(record) = held.filter(|_| !renews || limits.renewable) else {
-                    self.written(now, &changes, false, limits);
+                    self.complete_write(now, &changes, false, limits);
                     return Err(ErrorCode::InvalidRecordState);
                 };
-                let state = match batch.answer {
+                let state = match batch.acknowledge_type {
                     Some(Acknowledgement::Renew) => {
-                        record.locked_until = now + limits.lock;
+                        record.locked_until = now + limits.lock_duration;
                         continue;
                     }
                     Some(Acknowledgement::Accept) => RecordState::Acknowledged,
-                    Some(Acknowledgement::Release) => limits.given_back(record.delivery_count),
-                    Some(Acknowledgement::Reject) => limits.archived(),
+                    Some(Acknowledgement::Release) => limits.released_state(record.delivery_count),
+                    Some(Acknowledgement::Reject) => limits.archived_state(),
                     None => RecordState::Archived,
                 };
-                change(record, offset, state, &mut changes);
+                start_transition(record, offset, state, &mut changes);
             }
         }
         Ok(changes)
@@ -456,7 +459,7 @@ impl SharePartition {
         for (first, records) in &mut self.batches {
             for (offset, record) in (*first..).zip(records) {
                 if record.state == RecordState::Acquired && record.member.as_ref() == Some(member) {
-                    change(record, offset, limits.given_back(record.delivery_count), &mut changes);
+                    start_transition(record, offset, limits.released_state(record.delivery_count), &mut changes);
                 }
             }
         }
@@ -467,7 +470,7 @@ impl SharePartition {
     /// `complete_write`.
     pub fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
         let (mut changes, mut next) = (Vec::new(), None::<Micros>);
-        if self.next_lock.is_none_or(|at| at > now) {
+        if self.next_lock_expiry.is_none_or(|at| at > now) {
             return changes;
         }
         for (first, records) in &mut self.batches {
@@ -476,16 +479,16 @@ impl SharePartition {
                     next = Some(next.map_or(record.locked_until, |at| at.min(record.locked_until)));
                     continue;
                 }
-                change(record, offset, limits.given_back(record.delivery_count), &mut changes);
+                start_transition(record, offset, limits.released_state(record.delivery_count), &mut changes);
                 record.take_effect();
             }
         }
-        self.next_lock = next;
+        self.next_lock_expiry = next;
         changes
     }
 
     /// Completes persisted state changes, or rolls them back if `done` is false. Returns whether the start offset advanced.
-    pub fn written(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
+    pub fn complete_write(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
         for batch in changes {
             for offset in batch.first..=batch.last {
                 let Some(record) = self.record_mut(offset).filter(|record| record.is_changing) else { continue };
@@ -494,9 +497,9 @@ impl SharePartition {
                 if !done && record.locked_until > now {
                     (record.state, record.member) = (RecordState::Acquired, former);
                     let at = record.locked_until;
-                    self.expect_lock(at);
+                    self.track_lock_expiry(at);
                 } else if !done {
-                    record.state = limits.given_back(record.delivery_count);
+                    record.state = limits.released_state(record.delivery_count);
                 }
             }
         }
@@ -509,7 +512,7 @@ impl SharePartition {
         let mut changes = Vec::new();
         for offset in first..=last {
             if let Some(record) = self.record_mut(offset).filter(|record| record.state == RecordState::Archiving) {
-                change(record, offset, RecordState::Archived, &mut changes);
+                start_transition(record, offset, RecordState::Archived, &mut changes);
                 record.take_effect();
             }
         }
@@ -555,7 +558,7 @@ impl SharePartition {
 }
 
 /// Starts a record's transition to `state` and adds it to `changes`. The transition completes once it is persisted.
-fn change(record: &mut InFlight, offset: i64, state: RecordState, changes: &mut Vec<StateBatch>) {
+fn start_transition(record: &mut InFlightState, offset: i64, state: RecordState, changes: &mut Vec<StateBatch>) {
     record.state = state;
     record.former = record.member.take();
     record.is_changing = true;
@@ -566,11 +569,11 @@ fn change(record: &mut InFlight, offset: i64, state: RecordState, changes: &mut 
     }
 }
 
-fn count(acquired: &[AcquiredRecords]) -> i64 {
+fn acquired_count(acquired: &[AcquiredRecords]) -> i64 {
     acquired.iter().map(|records| records.last - records.first + 1).sum()
 }
 
-fn add(acquired: &mut Vec<AcquiredRecords>, first: i64, last: i64, delivery_count: i32) {
+fn push_acquired(acquired: &mut Vec<AcquiredRecords>, first: i64, last: i64, delivery_count: i32) {
     match acquired.last_mut() {
         Some(before) if before.last + 1 == first && before.delivery_count == delivery_count => before.last = last,
         _ => acquired.push(AcquiredRecords { first, last, delivery_count }),

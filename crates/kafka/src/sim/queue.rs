@@ -27,7 +27,7 @@ impl<E> Default for Queue<E> {
 
 impl<E: Copy> Queue<E> {
     /// Schedules `event` for `at`.
-    pub fn put(&mut self, at: Micros, event: E) {
+    pub fn push(&mut self, at: Micros, event: E) {
         let slot = match self.free.pop() {
             Some(slot) => {
                 self.events[slot as usize] = event;
@@ -61,7 +61,7 @@ impl<E: Copy> Queue<E> {
     }
 
     /// Removes the next event, and returns it with its due time.
-    pub fn take(&mut self) -> Option<(Micros, E)> {
+    pub fn pop(&mut self) -> Option<(Micros, E)> {
         let Reverse(key) = self.heap.pop()?;
         self.free.push(key as u32 & ((1 << SLOT_BITS) - 1));
         Some(self.event(key))

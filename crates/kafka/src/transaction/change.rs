@@ -23,19 +23,19 @@ impl TransactionMetadata {
     }
 
     /// The time after which the coordinator may abort the transaction for its timeout; `None` if no transaction is ongoing.
-    pub fn aborted_from(&self) -> Option<Micros> {
+    pub fn timeout_deadline(&self) -> Option<Micros> {
         let ends_at = (self.started_at_ms + i64::from(self.timeout_ms)) * MILLISECOND;
         (self.state == TransactionState::Ongoing).then_some(ends_at)
     }
 
     /// Whether the producer id has run out of epochs. The last epoch is reserved so that the producer can always be fenced.
-    pub(super) fn is_exhausted(&self) -> bool {
+    pub(super) fn is_epoch_exhausted(&self) -> bool {
         self.producer.epoch >= i16::MAX - 1
     }
 
     /// Whether the producer id in an InitProducerId request is the current one, or the request is a retry whose response was lost after an
     /// id rotation.
-    pub(super) fn may_go_on(&self, known: ProducerIdAndEpoch) -> bool {
+    pub(super) fn is_valid_producer_id(&self, known: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == -1 || known.id == self.producer.id || known.id == self.previous_id && known.epoch >= i16::MAX - 1
     }
 

@@ -7,7 +7,7 @@ use super::config::TransactionConfig;
 use crate::errors::ErrorCode;
 use crate::fact::{Fact, TransactionEnd};
 use crate::group;
-use crate::group::effects::{Append, AppendId};
+use crate::group::effects::{AppendId, CoordinatorAppend};
 use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
 use crate::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch, TransactionMetadata, TransactionState};
 use crate::record::{Record, TopicPartition};
@@ -20,7 +20,7 @@ use std::rc::Rc;
 #[derive(Debug, Default)]
 pub struct TransactionEffects {
     pub answers: Vec<(Ticket, TransactionResponse)>,
-    pub appends: Vec<Append>,
+    pub appends: Vec<CoordinatorAppend>,
     /// Transaction markers to send to the leaders of their partitions.
     pub markers: Vec<EndMarkers>,
     pub facts: Vec<Fact>,
@@ -32,13 +32,13 @@ pub struct TransactionEffects {
 
 /// The coordinator's state for one transactional id.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Transaction {
+struct TransactionEntry {
     metadata: TransactionMetadata,
     /// Whether a state change is being written.
     pending: bool,
 }
 
-impl Transaction {
+impl TransactionEntry {
     /// Whether a transition is pending, so that requests must be retried. A prepared transaction is pending until all markers are written
     /// (TransactionMetadata.prepareComplete).
     fn is_changing(&self) -> bool {
@@ -48,17 +48,17 @@ impl Transaction {
 
 /// The reason for a write, with the request to respond to once it is committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-enum Purpose {
+enum WritePurpose {
     NewProducer(Ticket),
     Partitions(Ticket),
     /// The transaction moves to PrepareCommit or PrepareAbort.
-    Prepare(Asker),
+    Prepare(EndTrigger),
     Complete,
 }
 
 /// The reason why a transaction is being ended.
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
-enum Asker {
+enum EndTrigger {
     /// The producer sent EndTxn.
     Producer(Ticket),
     /// A new producer with the same transactional id sent InitProducerId, which it must retry after the abort.
@@ -68,30 +68,36 @@ enum Asker {
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Write {
+struct PendingWrite {
     id: Rc<str>,
     partition: i32,
     metadata: TransactionMetadata,
-    purpose: Purpose,
+    purpose: WritePurpose,
 }
 
 /// The transition to write, or the error code to respond with immediately. `Err(ErrorCode::None)` means success without a write.
-type Changed = Result<(TransactionMetadata, Purpose), ErrorCode>;
+type TransitionResult = Result<(TransactionMetadata, WritePurpose), ErrorCode>;
 
 /// The transactional ids that one broker coordinates, and their pending writes (TransactionCoordinator).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct TransactionCoordinator {
     config: TransactionConfig,
     /// The partitions of `__transaction_state` that the broker leads, with their leader epochs.
-    led: SortedMap<i32, i32>,
-    transactions: SortedMap<Rc<str>, Transaction>,
-    writes: SortedMap<AppendId, Write>,
+    led_partitions: SortedMap<i32, i32>,
+    transactions: SortedMap<Rc<str>, TransactionEntry>,
+    writes: SortedMap<AppendId, PendingWrite>,
     next_append: u64,
 }
 
 impl TransactionCoordinator {
     pub fn new(config: TransactionConfig) -> Self {
-        TransactionCoordinator { config, led: SortedMap::new(), transactions: SortedMap::new(), writes: SortedMap::new(), next_append: 0 }
+        TransactionCoordinator {
+            config,
+            led_partitions: SortedMap::new(),
+            transactions: SortedMap::new(),
+            writes: SortedMap::new(),
+            next_append: 0,
+        }
     }
 
     /// The transactional ids that this broker coordinates.
@@ -105,7 +111,7 @@ impl TransactionCoordinator {
     ///
     /// Fails if the id is empty or this broker is not its coordinator.
     pub fn get(&self, id: &str) -> Result<Option<&TransactionMetadata>, ErrorCode> {
-        Ok(self.known(id)?.map(|transaction| &transaction.metadata))
+        Ok(self.lookup(id)?.map(|transaction| &transaction.metadata))
     }
 
     fn partition_for(&self, id: &str) -> i32 {
@@ -115,10 +121,10 @@ impl TransactionCoordinator {
     /// Loads the transactions of a partition that this broker now leads, and resends the markers of prepared transactions.
     pub fn load<'r>(&mut self, partition: i32, leader_epoch: i32, records: impl Iterator<Item = &'r Record>, out: &mut TransactionEffects) {
         self.unload(partition);
-        self.led.insert(partition, leader_epoch);
+        self.led_partitions.insert(partition, leader_epoch);
         for record in records {
             if let Some(CoordinatorRecord::Transaction { id, metadata }) = record.coordinator.as_deref() {
-                self.transactions.insert(id.clone(), Transaction { metadata: metadata.clone(), pending: false });
+                self.transactions.insert(id.clone(), TransactionEntry { metadata: metadata.clone(), pending: false });
             }
         }
         let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
@@ -129,9 +135,9 @@ impl TransactionCoordinator {
 
     /// Unloads the transactions of a partition that this broker no longer leads. Waiting requests get NOT_COORDINATOR.
     pub fn resign(&mut self, partition: i32, out: &mut TransactionEffects) {
-        self.led.remove(&partition);
+        self.led_partitions.remove(&partition);
         for (_, write) in self.writes.iter().filter(|(_, write)| write.partition == partition) {
-            refuse(&write.purpose, ErrorCode::NotCoordinator, out);
+            respond_with_error(&write.purpose, ErrorCode::NotCoordinator, out);
         }
         self.unload(partition);
     }
@@ -158,7 +164,7 @@ impl TransactionCoordinator {
                 (id, self.init_producer(ticket, id, *timeout_ms, *known, fresh_id))
             }
             TransactionRequest::AddPartitions { id, producer, verify_only: true, partitions } => {
-                let (error, missing) = match self.missing(id, *producer, partitions) {
+                let (error, missing) = match self.missing_partitions(id, *producer, partitions) {
                     Ok(missing) => (ErrorCode::None, missing),
                     Err(error) => (error, Vec::new()),
                 };
@@ -187,11 +193,11 @@ impl TransactionCoordinator {
         }
     }
 
-    fn known(&self, id: &str) -> Result<Option<&Transaction>, ErrorCode> {
+    fn lookup(&self, id: &str) -> Result<Option<&TransactionEntry>, ErrorCode> {
         if id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
-        if !self.led.contains_key(&self.partition_for(id)) {
+        if !self.led_partitions.contains_key(&self.partition_for(id)) {
             return Err(ErrorCode::NotCoordinator);
         }
         Ok(self.transactions.get(id))
@@ -205,32 +211,32 @@ impl TransactionCoordinator {
         timeout_ms: i32,
         known: Option<ProducerIdAndEpoch>,
         fresh_id: &mut dyn FnMut() -> Option<i64>,
-    ) -> Changed {
+    ) -> TransitionResult {
         if !(1..=self.config.max_timeout_ms).contains(&timeout_ms) {
             return Err(ErrorCode::InvalidTransactionTimeout);
         }
-        if self.known(id)?.is_none() {
+        if self.lookup(id)?.is_none() {
             let producer_id = fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
             self.transactions
-                .insert(id.clone(), Transaction { metadata: TransactionMetadata::new(producer_id, timeout_ms), pending: false });
+                .insert(id.clone(), TransactionEntry { metadata: TransactionMetadata::new(producer_id, timeout_ms), pending: false });
         }
-        let Some(Transaction { metadata, pending: false }) = self.transactions.get(id) else {
+        let Some(TransactionEntry { metadata, pending: false }) = self.transactions.get(id) else {
             return Err(ErrorCode::ConcurrentTransactions);
         };
-        if known.is_some_and(|known| !metadata.may_go_on(known)) {
+        if known.is_some_and(|known| !metadata.is_valid_producer_id(known)) {
             return Err(ErrorCode::ProducerFenced);
         }
         match metadata.state {
             TransactionState::PrepareCommit | TransactionState::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
             // Abort the open transaction first, with an epoch bump that fences the old producer.
-            TransactionState::Ongoing => Ok((metadata.prepared(false, None), Purpose::Prepare(Asker::Successor(ticket)))),
+            TransactionState::Ongoing => Ok((metadata.prepared(false, None), WritePurpose::Prepare(EndTrigger::Successor(ticket)))),
             _ => {
-                let needs_id = metadata.is_exhausted() && known.is_none_or(|known| known.epoch == metadata.producer.epoch);
+                let needs_id = metadata.is_epoch_exhausted() && known.is_none_or(|known| known.epoch == metadata.producer.epoch);
                 let fresh_id = match needs_id {
                     true => Some(fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?),
                     false => None,
                 };
-                Ok((metadata.with_new_producer(timeout_ms, known, fresh_id)?, Purpose::NewProducer(ticket)))
+                Ok((metadata.with_new_producer(timeout_ms, known, fresh_id)?, WritePurpose::NewProducer(ticket)))
             }
         }
     }
@@ -243,8 +249,8 @@ impl TransactionCoordinator {
         id: &Rc<str>,
         producer: ProducerIdAndEpoch,
         partitions: &[TopicPartition],
-    ) -> Changed {
-        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+    ) -> TransitionResult {
+        let transaction = self.lookup(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         if transaction.is_changing() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
@@ -258,12 +264,17 @@ impl TransactionCoordinator {
         if metadata.state == TransactionState::Ongoing && partitions.iter().all(|partition| metadata.partitions.contains(partition)) {
             return Err(ErrorCode::None);
         }
-        Ok((metadata.with_partitions(now / MILLISECOND, partitions), Purpose::Partitions(ticket)))
+        Ok((metadata.with_partitions(now / MILLISECOND, partitions), WritePurpose::Partitions(ticket)))
     }
 
     /// The partitions that don't belong to the transaction (TransactionCoordinator.handleVerifyPartitionsInTransaction).
-    fn missing(&self, id: &str, producer: ProducerIdAndEpoch, partitions: &[TopicPartition]) -> Result<Vec<TopicPartition>, ErrorCode> {
-        let metadata = &self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?.metadata;
+    fn missing_partitions(
+        &self,
+        id: &str,
+        producer: ProducerIdAndEpoch,
+        partitions: &[TopicPartition],
+    ) -> Result<Vec<TopicPartition>, ErrorCode> {
+        let metadata = &self.lookup(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?.metadata;
         if metadata.producer.id != producer.id {
             return Err(ErrorCode::InvalidProducerIdMapping);
         }
@@ -277,9 +288,9 @@ impl TransactionCoordinator {
     }
 
     /// TransactionCoordinator.endTransactionWithTV1, for producers that keep their epoch.
-    fn end_in_same_epoch(&self, ticket: Ticket, id: &Rc<str>, producer: ProducerIdAndEpoch, commit: bool) -> Changed {
+    fn end_in_same_epoch(&self, ticket: Ticket, id: &Rc<str>, producer: ProducerIdAndEpoch, commit: bool) -> TransitionResult {
         use TransactionState as S;
-        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        let transaction = self.lookup(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         let metadata = &transaction.metadata;
         if metadata.producer.id != producer.id {
             return Err(ErrorCode::InvalidProducerIdMapping);
@@ -289,7 +300,7 @@ impl TransactionCoordinator {
         }
         match (metadata.state, commit) {
             _ if transaction.pending => Err(ErrorCode::ConcurrentTransactions),
-            (S::Ongoing, _) => Ok((metadata.prepared_in_same_epoch(commit), Purpose::Prepare(Asker::Producer(ticket)))),
+            (S::Ongoing, _) => Ok((metadata.prepared_in_same_epoch(commit), WritePurpose::Prepare(EndTrigger::Producer(ticket)))),
             // The producer is retrying a request that already succeeded.
             (S::CompleteCommit, true) | (S::CompleteAbort, false) => Err(ErrorCode::None),
             (S::PrepareCommit, true) | (S::PrepareAbort, false) => Err(ErrorCode::ConcurrentTransactions),
@@ -306,9 +317,9 @@ impl TransactionCoordinator {
         producer: ProducerIdAndEpoch,
         commit: bool,
         fresh_id: &mut dyn FnMut() -> Option<i64>,
-    ) -> Changed {
+    ) -> TransitionResult {
         use TransactionState as S;
-        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        let transaction = self.lookup(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         if transaction.is_changing() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
@@ -330,7 +341,7 @@ impl TransactionCoordinator {
             (S::Empty | S::CompleteCommit | S::CompleteAbort, false) if !repeated => {}
             _ => return Err(ErrorCode::InvalidTxnState),
         }
-        let next_id = match metadata.is_exhausted() {
+        let next_id = match metadata.is_epoch_exhausted() {
             true => Some(fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?),
             false => None,
         };
@@ -338,25 +349,25 @@ impl TransactionCoordinator {
         if metadata.state != S::Ongoing {
             prepared.started_at_ms = now / MILLISECOND;
         }
-        Ok((prepared, Purpose::Prepare(Asker::Producer(ticket))))
+        Ok((prepared, WritePurpose::Prepare(EndTrigger::Producer(ticket))))
     }
 
     /// Aborts the transactions that have taken longer than their producers' `transaction.timeout.ms`.
     pub fn abort_timed_out(&mut self, now: Micros, out: &mut TransactionEffects) {
-        let is_late = |t: &Transaction| {
+        let is_late = |t: &TransactionEntry| {
             !t.pending
                 && t.metadata.state == TransactionState::Ongoing
                 && t.metadata.started_at_ms + i64::from(t.metadata.timeout_ms) < now / MILLISECOND
         };
         let late: Vec<_> = self.transactions.iter().filter(|(_, t)| is_late(t)).map(|(id, t)| (id.clone(), t.metadata.clone())).collect();
         for (id, metadata) in late {
-            self.write(now, &id, metadata.prepared(false, None), Purpose::Prepare(Asker::Timeout), out);
+            self.write(now, &id, metadata.prepared(false, None), WritePurpose::Prepare(EndTrigger::Timeout), out);
         }
     }
 
     // ---- writing
 
-    fn write(&mut self, now: Micros, id: &Rc<str>, metadata: TransactionMetadata, purpose: Purpose, out: &mut TransactionEffects) {
+    fn write(&mut self, now: Micros, id: &Rc<str>, metadata: TransactionMetadata, purpose: WritePurpose, out: &mut TransactionEffects) {
         let Some(transaction) = self.transactions.get_mut(id) else { return };
         transaction.pending = true;
         self.next_append += 1;
@@ -369,47 +380,47 @@ impl TransactionCoordinator {
             timestamp_ms: now / MILLISECOND,
             coordinator: Some(Rc::new(CoordinatorRecord::Transaction { id: id.clone(), metadata: metadata.clone() })),
         };
-        self.writes.insert(append, Write { id: id.clone(), partition, metadata, purpose });
-        out.appends.push(Append { id: append, partition, records: vec![record] });
+        self.writes.insert(append, PendingWrite { id: id.clone(), partition, metadata, purpose });
+        out.appends.push(CoordinatorAppend { id: append, partition, records: vec![record] });
     }
 
     /// Applies a state change whose write is committed.
     pub fn append_done(&mut self, now: Micros, append: AppendId, out: &mut TransactionEffects) {
-        let Some(Write { id, metadata, purpose, .. }) = self.writes.remove(&append) else { return };
+        let Some(PendingWrite { id, metadata, purpose, .. }) = self.writes.remove(&append) else { return };
         let Some(transaction) = self.transactions.get_mut(&id) else { return };
         let producer = metadata.producer;
         let began = transaction.metadata.state != metadata.state;
         let partitions: Vec<TopicPartition> = metadata.partitions.difference(&transaction.metadata.partitions).cloned().collect();
-        *transaction = Transaction { metadata, pending: false };
+        *transaction = TransactionEntry { metadata, pending: false };
         let none = ErrorCode::None;
         match purpose {
-            Purpose::NewProducer(ticket) => {
+            WritePurpose::NewProducer(ticket) => {
                 out.answers.push((ticket, TransactionResponse::Producer { error: none, producer: Some(producer) }));
             }
-            Purpose::Partitions(ticket) => {
+            WritePurpose::Partitions(ticket) => {
                 out.facts.push(Fact::TransactionExtended { id, partitions, began });
                 out.answers.push((ticket, TransactionResponse::AddPartitions { error: none, missing: Vec::new() }));
             }
-            Purpose::Prepare(asker) => {
+            WritePurpose::Prepare(asker) => {
                 let commit = transaction.metadata.state == TransactionState::PrepareCommit;
                 let next = transaction.metadata.completed().producer;
                 let by = match asker {
-                    Asker::Producer(ticket) => {
+                    EndTrigger::Producer(ticket) => {
                         out.answers.push((ticket, TransactionResponse::Producer { error: none, producer: Some(next) }));
                         TransactionEnd::Asked
                     }
-                    Asker::Successor(ticket) => {
+                    EndTrigger::Successor(ticket) => {
                         let error = ErrorCode::ConcurrentTransactions;
                         out.answers.push((ticket, TransactionResponse::Producer { error, producer: None }));
                         TransactionEnd::Fenced
                     }
-                    Asker::Timeout => TransactionEnd::TimedOut,
+                    EndTrigger::Timeout => TransactionEnd::TimedOut,
                 };
                 out.facts.push(Fact::TransactionDecided { id: id.clone(), commit, by });
                 self.send_markers(&id, out);
                 self.complete(now, &id, out);
             }
-            Purpose::Complete => {
+            WritePurpose::Complete => {
                 let commit = transaction.metadata.state == TransactionState::CompleteCommit;
                 out.facts.push(Fact::TransactionCompleted { id, commit });
             }
@@ -418,7 +429,7 @@ impl TransactionCoordinator {
 
     /// Discards a state change whose write failed. Only the completion of a transaction is retried.
     pub fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
-        let Some(Write { id, purpose, .. }) = self.writes.remove(&append) else { return };
+        let Some(PendingWrite { id, purpose, .. }) = self.writes.remove(&append) else { return };
         if let Some(transaction) = self.transactions.get_mut(&id) {
             transaction.pending = false;
         }
@@ -428,15 +439,15 @@ impl TransactionCoordinator {
             ErrorCode::MessageTooLarge => ErrorCode::UnknownServerError,
             _ => ErrorCode::CoordinatorNotAvailable,
         };
-        out.retry |= matches!(purpose, Purpose::Complete);
-        refuse(&purpose, error, out);
+        out.retry |= matches!(purpose, WritePurpose::Complete);
+        respond_with_error(&purpose, error, out);
     }
 
     // ---- markers
 
     fn send_markers(&self, id: &Rc<str>, out: &mut TransactionEffects) {
-        let Some(Transaction { metadata, .. }) = self.transactions.get(id) else { return };
-        let Some(coordinator_epoch) = self.led.get(&self.partition_for(id)) else { return };
+        let Some(TransactionEntry { metadata, .. }) = self.transactions.get(id) else { return };
+        let Some(coordinator_epoch) = self.led_partitions.get(&self.partition_for(id)) else { return };
         out.markers.push(EndMarkers {
             id: id.clone(),
             producer: metadata.producer,
@@ -448,15 +459,15 @@ impl TransactionCoordinator {
     }
 
     /// Whether these markers still have to be written.
-    pub fn wants(&self, markers: &EndMarkers) -> bool {
-        let led = self.led.get(&self.partition_for(&markers.id)) == Some(&markers.coordinator_epoch);
-        let is_it = |t: &Transaction| t.metadata.state.is_prepared() && t.metadata.producer == markers.producer;
+    pub fn needs_markers(&self, markers: &EndMarkers) -> bool {
+        let led = self.led_partitions.get(&self.partition_for(&markers.id)) == Some(&markers.coordinator_epoch);
+        let is_it = |t: &TransactionEntry| t.metadata.state.is_prepared() && t.metadata.producer == markers.producer;
         led && self.transactions.get(&markers.id).is_some_and(is_it)
     }
 
     /// Records that `partitions` have their markers or no longer exist, and completes the transaction if none remain.
     pub fn markers_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut TransactionEffects) {
-        if self.wants(markers)
+        if self.needs_markers(markers)
             && let Some(transaction) = self.transactions.get_mut(&markers.id)
         {
             transaction.metadata.partitions.retain(|partition| !partitions.contains(partition));
@@ -466,11 +477,11 @@ impl TransactionCoordinator {
 
     /// Ends a transaction once every partition has its marker.
     fn complete(&mut self, now: Micros, id: &Rc<str>, out: &mut TransactionEffects) {
-        if let Some(Transaction { metadata, pending: false }) = self.transactions.get(id)
+        if let Some(TransactionEntry { metadata, pending: false }) = self.transactions.get(id)
             && metadata.state.is_prepared()
             && metadata.partitions.is_empty()
         {
-            self.write(now, id, metadata.completed(), Purpose::Complete, out);
+            self.write(now, id, metadata.completed(), WritePurpose::Complete, out);
         }
     }
 
@@ -483,13 +494,13 @@ impl TransactionCoordinator {
     }
 }
 
-fn refuse(purpose: &Purpose, error: ErrorCode, out: &mut TransactionEffects) {
+fn respond_with_error(purpose: &WritePurpose, error: ErrorCode, out: &mut TransactionEffects) {
     match purpose {
-        Purpose::NewProducer(ticket) | Purpose::Prepare(Asker::Producer(ticket) | Asker::Successor(ticket)) => {
+        WritePurpose::NewProducer(ticket) | WritePurpose::Prepare(EndTrigger::Producer(ticket) | EndTrigger::Successor(ticket)) => {
             out.answers.push((*ticket, TransactionResponse::Producer { error, producer: None }));
         }
-        Purpose::Partitions(ticket) => out.answers.push((*ticket, TransactionResponse::AddPartitions { error, missing: Vec::new() })),
-        Purpose::Prepare(Asker::Timeout) | Purpose::Complete => {}
+        WritePurpose::Partitions(ticket) => out.answers.push((*ticket, TransactionResponse::AddPartitions { error, missing: Vec::new() })),
+        WritePurpose::Prepare(EndTrigger::Timeout) | WritePurpose::Complete => {}
     }
 }
 

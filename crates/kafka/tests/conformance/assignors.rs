@@ -2,14 +2,14 @@
 
 use super::Case;
 use super::value::{array, each, steps, texts};
-use kafka_sim::clients::consumer::assignor::{Assignor, Subscriber, Topics};
+use kafka_sim::clients::consumer::assignor::{Assignor, Subscriber, TopicRacks};
 use kafka_sim::protocol::subscription::Subscription;
 use kafka_sim::record::{Topic, TopicPartition};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-fn topics(fact: &Value) -> Topics {
+fn topics(fact: &Value) -> TopicRacks {
     let partitions = fact["partitions"].as_object().expect("partitions by topic");
     let racks = |topic: &Value| match topic.as_u64() {
         Some(count) => vec![BTreeSet::new(); count as usize],

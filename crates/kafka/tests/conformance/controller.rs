@@ -38,7 +38,7 @@ fn registration(fact: &Value, recovery_key: &str) -> PartitionRegistration {
     }
 }
 
-fn shown(partition: &PartitionRegistration, recovery_key: &str) -> Value {
+fn registration_json(partition: &PartitionRegistration, recovery_key: &str) -> Value {
     let mut value = json!({
         "replicas": partition.replicas,
         "isr": partition.isr,
@@ -54,7 +54,7 @@ fn shown(partition: &PartitionRegistration, recovery_key: &str) -> Value {
     value
 }
 
-fn shown_change(change: &PartitionChange) -> Value {
+fn change_json(change: &PartitionChange) -> Value {
     let fields = [
         ("replicas", change.replicas.as_ref().map(|v| json!(v))),
         ("isr", change.isr.as_ref().map(|v| json!(v))),
@@ -104,10 +104,10 @@ pub(crate) fn leader_election(facts: &Value) -> Vec<Case> {
             target_recovery_state: partition.leader_recovery_state,
         };
         let change = builder.build();
-        let mut found = json!({ "record": change.as_ref().map_or(Value::Null, shown_change) });
+        let mut found = json!({ "record": change.as_ref().map_or(Value::Null, change_json) });
         let mut expected = json!({ "record": fact["record"] });
         if let (Some(after), Some(change)) = (fact.get("after"), &change) {
-            found["after"] = shown(&partition.merge(change), "leaderRecoveryState");
+            found["after"] = registration_json(&partition.merge(change), "leaderRecoveryState");
             expected["after"] = after.clone();
         }
         (found, expected)
@@ -157,7 +157,7 @@ pub(crate) fn traces(facts: &Value) -> Vec<Case> {
             if let Some(change) = &change {
                 partition = partition.merge(change);
             }
-            let mut state = shown(&partition, "recovery");
+            let mut state = registration_json(&partition, "recovery");
             state["active"] = json!(active);
             let found = json!({ "event": event, "changed": change.is_some(), "state": state });
             (found, json!({ "event": event, "changed": step["changed"], "state": step["state"] }))

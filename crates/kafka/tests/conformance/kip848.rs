@@ -6,7 +6,7 @@ use super::value::{boolean, each, texts};
 use kafka_sim::group::assignor::{GroupSpec, MemberSpec, ServerAssignor, SubscribedTopic};
 use kafka_sim::group::reconciliation::Reconciliation;
 use kafka_sim::java;
-use kafka_sim::record::coordinator::{CurrentAssignment, MemberState, Owned};
+use kafka_sim::record::coordinator::{CurrentAssignment, OwnedPartitions, ReconciliationState};
 use kafka_sim::record::{Topic, TopicPartition};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -84,17 +84,17 @@ pub(crate) fn assignors(facts: &Value) -> Vec<Case> {
     cases
 }
 
-const STATES: &[(&str, MemberState)] = &[
-    ("STABLE", MemberState::Stable),
-    ("UNREVOKED_PARTITIONS", MemberState::UnrevokedPartitions),
-    ("UNRELEASED_PARTITIONS", MemberState::UnreleasedPartitions),
-    ("UNKNOWN", MemberState::Unknown),
+const STATES: &[(&str, ReconciliationState)] = &[
+    ("STABLE", ReconciliationState::Stable),
+    ("UNREVOKED_PARTITIONS", ReconciliationState::UnrevokedPartitions),
+    ("UNRELEASED_PARTITIONS", ReconciliationState::UnreleasedPartitions),
+    ("UNKNOWN", ReconciliationState::Unknown),
 ];
 
 fn step(fact: &Value) -> (Value, Value) {
     let member = &fact["member"];
     let number = |value: &Value| value.as_i64().expect("a number") as i32;
-    let owned = |value: &Value| partitions(value).into_iter().map(|partition| (partition, 0)).collect::<Owned>();
+    let owned = |value: &Value| partitions(value).into_iter().map(|partition| (partition, 0)).collect::<OwnedPartitions>();
     let current = CurrentAssignment {
         epoch: number(&member["memberEpoch"]),
         previous_epoch: number(&member["previousMemberEpoch"]),
@@ -110,7 +110,7 @@ fn step(fact: &Value) -> (Value, Value) {
         subscribes: &|topic| fact["subscribed"].is_null() || texts(&fact["subscribed"]).contains(&&**topic),
         subscription_changed: boolean(fact, "subscriptionChanged"),
         owned: reported.as_deref(),
-        is_taken: &|partition| !taken[partition.to_string()].is_null(),
+        is_owned: &|partition| !taken[partition.to_string()].is_null(),
     };
     match reconciliation.step(&current) {
         Ok(next) => {

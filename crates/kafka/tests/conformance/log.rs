@@ -64,7 +64,7 @@ pub(crate) fn producer_state(facts: &Value) -> Vec<Case> {
                 AppendCheck::Refused(error) => json!({ "result": error.name() }),
             };
             // A new leader has only the log, so replaying the log must give the same producer state.
-            assert_eq!(ProducerStates::rebuilt(&in_log), states, "rebuilt from the log");
+            assert_eq!(ProducerStates::from_batches(&in_log), states, "rebuilt from the log");
             if let Some(state) = states.get(PRODUCER_ID) {
                 found["stateEpoch"] = json!(state.epoch);
                 let cached = state.batches.iter().map(|b| json!([b.first_sequence, b.last_sequence, b.last_offset]));

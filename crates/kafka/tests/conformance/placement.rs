@@ -2,7 +2,7 @@
 
 use super::Case;
 use super::value::{array, each, int, int32, ints, steps};
-use kafka_sim::controller::placement::{Chance, LegacyStart, StripedReplicaPlacer, UsableBroker, place_legacy};
+use kafka_sim::controller::placement::{LegacyStart, RandomSource, StripedReplicaPlacer, UsableBroker, place_legacy};
 use kafka_sim::errors::ErrorCode;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
@@ -18,7 +18,7 @@ impl MockRandom {
     }
 }
 
-impl Chance for MockRandom {
+impl RandomSource for MockRandom {
     fn below(&mut self, n: u32) -> u32 {
         let n = n as i32;
         loop {
@@ -35,12 +35,12 @@ impl Chance for MockRandom {
 }
 
 /// A random source that returns the recorded offsets first. It then continues with [`MockRandom`], which has advanced by as many draws.
-struct Recorded {
+struct ReplayedRandom {
     offsets: VecDeque<u32>,
     then: MockRandom,
 }
 
-impl Chance for Recorded {
+impl RandomSource for ReplayedRandom {
     fn below(&mut self, n: u32) -> u32 {
         let drawn = self.then.below(n);
         self.offsets.pop_front().unwrap_or(drawn)
@@ -76,7 +76,7 @@ pub(crate) fn striped(facts: &Value) -> Vec<Case> {
         let order = StripedReplicaPlacer::draw_order(offsets_of.keys().cloned());
         let mut offsets: VecDeque<u32> = order.iter().flat_map(|name| offsets_of[name].clone()).collect();
         offsets.push_back(int(fact, "rackOffset") as u32);
-        let mut chance = Recorded { offsets, then: MockRandom(17) };
+        let mut chance = ReplayedRandom { offsets, then: MockRandom(17) };
         let mut placer = StripedReplicaPlacer::new(&brokers, &mut chance);
         steps(array(fact, "placements"), |placement| {
             let found = match placer.place(int32(placement, "rf"), &mut chance) {

@@ -1,8 +1,8 @@
 //! Parses the output of `kafka-dump-log.sh --cluster-metadata-decoder`: one line per batch, and one line per record with its fields as
 //! JSON.
 
-use super::record::{BrokerChange, Record, Resource, Uuid, directory, fencing, leader, recovery};
-use super::source::{Entry, Fault};
+use super::record::{BrokerChange, DecodedRecord, Resource, Uuid, directory_id, fencing, leader, recovery};
+use super::source::{DamageKind, MetadataEntry};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{PartitionChange, PartitionRegistration};
 use crate::kafka::record::DirectoryId;
@@ -11,94 +11,98 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::Value;
 use std::rc::Rc;
 
-const BATCH: &str = "baseOffset: ";
-const PAYLOAD: &str = "payload: {";
+const BATCH_PREFIX: &str = "baseOffset: ";
+const PAYLOAD_PREFIX: &str = "payload: {";
 /// Limits the placeholder entries for a batch whose records are not printed, so that a corrupt offset cannot exhaust memory. Real batches
 /// are smaller.
-const MOST_UNPRINTED: i64 = 100_000;
+const MAX_UNPRINTED_RECORDS: i64 = 100_000;
 
 /// Parses the batch at the start of `text` into `entries`. Returns its size in bytes, or `None` if no batch is left.
-pub(super) fn batch(text: &str, entries: &mut Vec<Entry>) -> Result<Option<usize>, Fault> {
+pub(super) fn read_batch(text: &str, entries: &mut Vec<MetadataEntry>) -> Result<Option<usize>, DamageKind> {
     let (mut size, mut open) = (0, None);
     for line in text.split_inclusive('\n') {
         // Skip unrecognized lines: the tool prints other lines around the batches, and the user may have copied a shell prompt.
-        if line.starts_with(BATCH) {
+        if line.starts_with(BATCH_PREFIX) {
             if open.is_some() {
                 break;
             }
             if line.contains(" isvalid: false") {
-                return Err(Fault::Checksum);
+                return Err(DamageKind::Checksum);
             }
-            open = Some((line, number(line, BATCH).ok_or(Fault::NoBatch)?, number(line, " CreateTime: ").unwrap_or(0)));
+            open = Some((
+                line,
+                number_after(line, BATCH_PREFIX).ok_or(DamageKind::NoBatch)?,
+                number_after(line, " CreateTime: ").unwrap_or(0),
+            ));
         } else if line.starts_with("Found ") && line.contains(" invalid bytes at the end of ") {
             if open.is_some() {
                 break;
             }
-            return Err(Fault::CutOff);
+            return Err(DamageKind::CutOff);
         } else if let Some(record) = record_line(line) {
-            let (_, base_offset, time) = open.ok_or(Fault::NoBatch)?;
+            let (_, base_offset, time) = open.ok_or(DamageKind::NoBatch)?;
             // With `--skip-record-metadata`, records have neither an offset nor a time.
-            let offset = number(record, " offset: ").unwrap_or(base_offset + entries.len() as i64);
-            let time = number(record, " CreateTime: ").unwrap_or(time);
+            let offset = number_after(record, " offset: ").unwrap_or(base_offset + entries.len() as i64);
+            let time = number_after(record, " CreateTime: ").unwrap_or(time);
             if !line.ends_with('\n') && !record.trim_end().ends_with(['}', ')']) {
-                return Err(Fault::CutOff);
+                return Err(DamageKind::CutOff);
             }
-            entries.push(Entry { offset, time, batch: base_offset, record: record_of(record) });
+            entries.push(MetadataEntry { offset, time, batch: base_offset, record: parse_record_line(record) });
         }
         size += line.len();
     }
     let Some((header, batch, time)) = open else { return Ok(None) };
     if entries.is_empty() {
         // The tool omits control records with `--skip-record-metadata`, and all records without `--cluster-metadata-decoder`.
-        let record = if header.contains(" isControl: true") { Record::Control } else { Record::Unknown };
-        let last = number(header, " lastOffset: ").unwrap_or(batch).min(batch + MOST_UNPRINTED);
-        entries.extend((batch..=last).map(|offset| Entry { offset, time, batch, record: record.clone() }));
+        let record = if header.contains(" isControl: true") { DecodedRecord::Control } else { DecodedRecord::Unknown };
+        let last = number_after(header, " lastOffset: ").unwrap_or(batch).min(batch + MAX_UNPRINTED_RECORDS);
+        entries.extend((batch..=last).map(|offset| MetadataEntry { offset, time, batch, record: record.clone() }));
     }
     Ok(Some(size))
 }
 
 /// Returns a record line without its leading `|`, or `None` for any other line. Kafka 2.8 omits the `|` when it prints only the payload.
 fn record_line(line: &str) -> Option<&str> {
-    line.strip_prefix('|').or_else(|| line.trim_start().starts_with(PAYLOAD).then_some(line))
+    line.strip_prefix('|').or_else(|| line.trim_start().starts_with(PAYLOAD_PREFIX).then_some(line))
 }
 
 /// Whether the text contains record lines, as the output of `grep` on a dump does.
 pub(super) fn has_records(text: &str) -> bool {
-    text.lines().any(|line| line.contains(PAYLOAD) && line.contains("_RECORD\""))
+    text.lines().any(|line| line.contains(PAYLOAD_PREFIX) && line.contains("_RECORD\""))
 }
 
 /// Parses the number that follows `name` in the line.
-pub(super) fn number(line: &str, name: &str) -> Option<i64> {
+pub(super) fn number_after(line: &str, name: &str) -> Option<i64> {
     let rest = &line[line.find(name)? + name.len()..];
     let end = rest.find(|c: char| !c.is_ascii_digit() && c != '-').unwrap_or(rest.len());
     rest[..end].parse().ok()
 }
 
-fn record_of(line: &str) -> Record {
+fn parse_record_line(line: &str) -> DecodedRecord {
     let Some((before, json)) = line.find('{').map(|at| line.split_at(at)) else {
         // Older versions print only the type of a control record. A record that the tool could not decode has no fields either.
-        return if line.contains(" controlType: ") { Record::Other } else { Record::Unknown };
+        return if line.contains(" controlType: ") { DecodedRecord::Other } else { DecodedRecord::Unknown };
     };
     let value: Value = serde_json::from_str(json.trim_end()).unwrap_or_default();
     let known = match before.split_whitespace().last().unwrap_or_default().trim_end_matches(':') {
-        "payload" => read(&value),
-        "LeaderChange" => int(&value, "leaderId").map(|leader| Record::LeaderChange { leader }),
-        "SnapshotHeader" => value["lastContainedLogTimestamp"].as_i64().map(|last_time| Record::SnapshotHeader { last_time }),
-        "SnapshotFooter" => Some(Record::SnapshotFooter),
-        _ => Some(Record::Other),
+        "payload" => parse_payload(&value),
+        "LeaderChange" => int(&value, "leaderId").map(|leader| DecodedRecord::LeaderChange { leader }),
+        "SnapshotHeader" => value["lastContainedLogTimestamp"].as_i64().map(|last_time| DecodedRecord::SnapshotHeader { last_time }),
+        "SnapshotFooter" => Some(DecodedRecord::SnapshotFooter),
+        _ => Some(DecodedRecord::Other),
     };
-    known.unwrap_or(Record::Unknown)
+    known.unwrap_or(DecodedRecord::Unknown)
 }
 
 /// Converts a record's JSON payload. The dump omits fields that have their default value.
-fn read(record: &Value) -> Option<Record> {
+fn parse_payload(record: &Value) -> Option<DecodedRecord> {
     let data = &record["data"];
     let topic = || uuid(&data["topicId"]);
     Some(match record["type"].as_str()? {
-        "REGISTER_BROKER_RECORD" => Record::RegisterBroker {
+        "REGISTER_BROKER_RECORD" => DecodedRecord::RegisterBroker {
             broker: int(data, "brokerId")?,
             registration: BrokerRegistration {
-                incarnation: directory(uuid(&data["incarnationId"])?).0,
+                incarnation: directory_id(uuid(&data["incarnationId"])?).0,
                 epoch: data["brokerEpoch"].as_i64()?,
                 rack: data["rack"].as_str().map(Rc::from),
                 fenced: data["fenced"].as_bool().unwrap_or(true),
@@ -106,20 +110,20 @@ fn read(record: &Value) -> Option<Record> {
                 directories: uuids(&data["logDirs"]).unwrap_or_default().into(),
             },
         },
-        "UNREGISTER_BROKER_RECORD" => Record::UnregisterBroker { broker: int(data, "brokerId")? },
+        "UNREGISTER_BROKER_RECORD" => DecodedRecord::UnregisterBroker { broker: int(data, "brokerId")? },
         kind @ ("FENCE_BROKER_RECORD" | "UNFENCE_BROKER_RECORD") => {
             let fenced = Some(kind.starts_with('F'));
-            Record::BrokerChange(BrokerChange { broker: int(data, "id")?, fenced, ..BrokerChange::default() })
+            DecodedRecord::BrokerChange(BrokerChange { broker: int(data, "id")?, fenced, ..BrokerChange::default() })
         }
-        "BROKER_REGISTRATION_CHANGE_RECORD" => Record::BrokerChange(BrokerChange {
+        "BROKER_REGISTRATION_CHANGE_RECORD" => DecodedRecord::BrokerChange(BrokerChange {
             broker: int(data, "brokerId")?,
             fenced: data["fenced"].as_i64().and_then(fencing),
             in_controlled_shutdown: data["inControlledShutdown"].as_i64().is_some_and(|value| value > 0),
             directories: uuids(&data["logDirs"]).map(Rc::from),
         }),
-        "TOPIC_RECORD" => Record::Topic { id: topic()?, name: text(data, "name")? },
-        "REMOVE_TOPIC_RECORD" => Record::RemoveTopic { id: topic()? },
-        "PARTITION_RECORD" => Record::Partition {
+        "TOPIC_RECORD" => DecodedRecord::Topic { id: topic()?, name: text(data, "name")? },
+        "REMOVE_TOPIC_RECORD" => DecodedRecord::RemoveTopic { id: topic()? },
+        "PARTITION_RECORD" => DecodedRecord::Partition {
             topic: topic()?,
             partition: int(data, "partitionId")?,
             registration: Box::new(PartitionRegistration {
@@ -136,7 +140,7 @@ fn read(record: &Value) -> Option<Record> {
                 leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(recovery).unwrap_or_default(),
             }),
         },
-        "PARTITION_CHANGE_RECORD" => Record::PartitionChange {
+        "PARTITION_CHANGE_RECORD" => DecodedRecord::PartitionChange {
             topic: topic()?,
             partition: int(data, "partitionId")?,
             change: Box::new(PartitionChange {
@@ -151,23 +155,23 @@ fn read(record: &Value) -> Option<Record> {
                 leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(recovery),
             }),
         },
-        "CONFIG_RECORD" => Record::Config {
+        "CONFIG_RECORD" => DecodedRecord::Config {
             resource: Resource::new(data["resourceType"].as_i64()?, data["resourceName"].as_str()?),
             name: text(data, "name")?,
             value: data["value"].as_str().map(Rc::from),
         },
-        "FEATURE_LEVEL_RECORD" => Record::Feature { name: text(data, "name")?, level: int(data, "featureLevel")?.try_into().ok()? },
-        "CLEAR_ELR_RECORD" => Record::ClearElr { topic: text(data, "topicName").filter(|topic| !topic.is_empty()) },
-        "NO_OP_RECORD" => Record::NoOp,
-        "BEGIN_TRANSACTION_RECORD" => Record::BeginTransaction,
-        "END_TRANSACTION_RECORD" => Record::EndTransaction,
-        "ABORT_TRANSACTION_RECORD" => Record::AbortTransaction,
-        kind if OTHERS.contains(&kind) => Record::Other,
+        "FEATURE_LEVEL_RECORD" => DecodedRecord::Feature { name: text(data, "name")?, level: int(data, "featureLevel")?.try_into().ok()? },
+        "CLEAR_ELR_RECORD" => DecodedRecord::ClearElr { topic: text(data, "topicName").filter(|topic| !topic.is_empty()) },
+        "NO_OP_RECORD" => DecodedRecord::NoOp,
+        "BEGIN_TRANSACTION_RECORD" => DecodedRecord::BeginTransaction,
+        "END_TRANSACTION_RECORD" => DecodedRecord::EndTransaction,
+        "ABORT_TRANSACTION_RECORD" => DecodedRecord::AbortTransaction,
+        kind if IGNORED_RECORD_TYPES.contains(&kind) => DecodedRecord::Other,
         _ => return None,
     })
 }
 
-const OTHERS: &[&str] = &[
+const IGNORED_RECORD_TYPES: &[&str] = &[
     "PRODUCER_IDS_RECORD",
     "REGISTER_CONTROLLER_RECORD",
     "UNREGISTER_CONTROLLER_RECORD",
@@ -200,5 +204,5 @@ fn uuid(value: &Value) -> Option<Uuid> {
 }
 
 fn uuids(value: &Value) -> Option<Vec<DirectoryId>> {
-    value.as_array()?.iter().map(|id| uuid(id).map(directory)).collect()
+    value.as_array()?.iter().map(|id| uuid(id).map(directory_id)).collect()
 }

@@ -1,12 +1,12 @@
 //! Summarizes the metadata log as a list of events. Changes in quick succession form one event, which records what happened to each broker
 //! and how many partitions were affected.
 
-use super::past::{Incident, Subject, Versions, is_active};
+use super::past::{ChangeSubject, Incident, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::NO_LEADER;
 
 /// Changes that are less than this far apart belong to the same event.
-const QUIET: i64 = 1_000;
+const EVENT_GAP_MS: i64 = 1_000;
 
 /// A change in a broker's registration state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,7 +24,7 @@ pub enum BrokerEvent {
 
 /// The number of partition and configuration changes in an event, by kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct ChangeCounts {
     pub lost_leader: usize,
     pub unclean: usize,
     pub elected: usize,
@@ -38,7 +38,7 @@ pub struct Counts {
 
 /// A group of metadata changes that happened in quick succession.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Event {
+pub struct IncidentEvent {
     /// The event covers the moments `from..to`, starting with its first notable change.
     pub from: usize,
     pub to: usize,
@@ -50,17 +50,17 @@ pub struct Event {
     /// The indices of the topics that were created.
     pub created: Vec<u32>,
     pub deleted: Vec<u32>,
-    pub counts: Counts,
+    pub counts: ChangeCounts,
     /// The first moment with a notable change to something other than a broker.
     began: Option<usize>,
 }
 
 /// Returns all events in the log, excluding its initial state.
-pub fn events(incident: &Incident) -> Vec<Event> {
-    let mut events: Vec<Event> = Vec::new();
-    for (moment, change) in incident.moments.iter().enumerate().skip(incident.given) {
-        if events.last().is_none_or(|last| change.time - last.times.1 >= QUIET) {
-            events.push(Event { from: moment, times: (change.time, change.time), ..Event::default() });
+pub fn events(incident: &Incident) -> Vec<IncidentEvent> {
+    let mut events: Vec<IncidentEvent> = Vec::new();
+    for (moment, change) in incident.moments.iter().enumerate().skip(incident.initial_moments) {
+        if events.last().is_none_or(|last| change.time - last.times.1 >= EVENT_GAP_MS) {
+            events.push(IncidentEvent { from: moment, times: (change.time, change.time), ..IncidentEvent::default() });
         }
         if let Some(event) = events.last_mut() {
             event.to = moment + 1;
@@ -80,27 +80,28 @@ pub fn events(incident: &Incident) -> Vec<Event> {
     events
 }
 
-impl Event {
-    fn add(&mut self, incident: &Incident, moment: usize, subject: Subject) {
-        let said = |event: &Event| (event.controller, event.created.len() + event.deleted.len(), event.counts);
+impl IncidentEvent {
+    fn add(&mut self, incident: &Incident, moment: usize, subject: ChangeSubject) {
+        let said = |event: &IncidentEvent| (event.controller, event.created.len() + event.deleted.len(), event.counts);
         let before = said(self);
-        self.note(incident, moment, subject);
+        self.record_change(incident, moment, subject);
         if said(self) != before {
             self.began.get_or_insert(moment);
         }
     }
 
-    fn note(&mut self, incident: &Incident, moment: usize, subject: Subject) {
+    fn record_change(&mut self, incident: &Incident, moment: usize, subject: ChangeSubject) {
         let counts = &mut self.counts;
         match subject {
-            Subject::Controller => self.controller = incident.controllers.after(moment + 1).map(|controller| controller.id),
-            Subject::Config(_) => counts.configured += 1,
-            Subject::Topic(topic) => {
+            ChangeSubject::Controller => self.controller = incident.controllers.after(moment + 1).map(|controller| controller.id),
+            ChangeSubject::Config(_) => counts.configured += 1,
+            ChangeSubject::Topic(topic) => {
                 let is_new = incident.topics.get(topic as usize).is_some_and(|topic| topic.created == moment);
                 if is_new { &mut self.created } else { &mut self.deleted }.push(topic);
             }
-            Subject::Broker(id) => {
-                let mut earlier = incident.brokers.get(&id).into_iter().flat_map(Versions::iter).take_while(|(other, _)| *other < moment);
+            ChangeSubject::Broker(id) => {
+                let mut earlier =
+                    incident.brokers.get(&id).into_iter().flat_map(StateHistory::iter).take_while(|(other, _)| *other < moment);
                 let is_known = earlier.any(|(_, state)| is_active(state));
                 let event = match broker_event(incident.broker(id, moment), incident.broker(id, moment + 1)) {
                     Some(BrokerEvent::Active) if !is_known => Some(BrokerEvent::Joined),
@@ -111,7 +112,7 @@ impl Event {
                     self.brokers.push((id, event, moment));
                 }
             }
-            Subject::Partition(topic, partition) => {
+            ChangeSubject::Partition(topic, partition) => {
                 let Some(past) = incident.partition(topic, partition) else { return };
                 let Some(after) = past.after(moment + 1) else { return };
                 let Some(before) = past.after(moment) else {

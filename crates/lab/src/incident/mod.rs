@@ -16,6 +16,6 @@ pub mod source;
 pub mod why;
 mod wire;
 
-pub use past::{Incident, Moment, Subject};
-pub use reader::{Reader, Refused};
-pub use source::{Damage, Fault, File};
+pub use past::{ChangeSubject, Incident, MetadataChange};
+pub use reader::{MetadataLogReader, ReadLogError};
+pub use source::{DamageKind, File, FileDamage};

@@ -1,7 +1,7 @@
 //! The history that a metadata log records: every state that each broker, partition and configuration has had.
 
-use super::record::{BrokerChange, Record, Resource, Uuid};
-use super::source::{Damage, Entry};
+use super::record::{BrokerChange, DecodedRecord, Resource, Uuid};
+use super::source::{FileDamage, MetadataEntry};
 use crate::kafka::metadata::registration::{PartitionChange, PartitionRegistration};
 use crate::kafka::metadata::{BrokerRegistration, ConfigResource, MetadataImage, TopicImage};
 use crate::kafka::record::{TopicId, is_internal};
@@ -12,15 +12,15 @@ use std::rc::Rc;
 /// The successive states of one object, each with the index of the moment that produced it. "After n moments" means the state after the
 /// first n changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Versions<T>(Vec<(u32, T)>);
+pub struct StateHistory<T>(Vec<(u32, T)>);
 
-impl<T> Default for Versions<T> {
+impl<T> Default for StateHistory<T> {
     fn default() -> Self {
-        Versions(Vec::new())
+        StateHistory(Vec::new())
     }
 }
 
-impl<T> Versions<T> {
+impl<T> StateHistory<T> {
     pub fn after(&self, moments: usize) -> Option<&T> {
         let known = self.0.partition_point(|(moment, _)| (*moment as usize) < moments);
         self.0.get(known.checked_sub(1)?).map(|(_, state)| state)
@@ -42,7 +42,7 @@ impl<T> Versions<T> {
 
 /// The object that a metadata record changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Subject {
+pub enum ChangeSubject {
     Broker(i32),
     /// The topic's index and the partition number.
     Partition(u32, i32),
@@ -56,26 +56,26 @@ pub enum Subject {
 
 /// One change to a broker, partition, topic, configuration or the active controller. This module calls such a change a "moment".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Moment {
+pub struct MetadataChange {
     pub offset: i64,
     /// Milliseconds since the Unix epoch.
     pub time: i64,
     /// The base offset of the record's batch. Changes in the same batch belong together.
     pub batch: i64,
-    pub subject: Subject,
+    pub subject: ChangeSubject,
 }
 
 /// The history of a topic. A topic that is recreated under the same name counts as a different topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Topic {
+pub struct TopicHistory {
     pub name: Rc<str>,
-    pub partitions: BTreeMap<i32, Versions<Rc<PartitionRegistration>>>,
+    pub partitions: BTreeMap<i32, StateHistory<Rc<PartitionRegistration>>>,
     /// The index of the moment that created the topic.
     pub created: usize,
     pub removed: Option<usize>,
 }
 
-impl Topic {
+impl TopicHistory {
     pub fn exists_after(&self, moments: usize) -> bool {
         self.created < moments && self.removed.is_none_or(|removed| removed >= moments)
     }
@@ -83,35 +83,35 @@ impl Topic {
 
 /// The history of one configuration key on one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Config {
+pub struct ConfigHistory {
     pub resource: Resource,
     pub name: Rc<str>,
-    pub past: Versions<Option<Rc<str>>>,
+    pub past: StateHistory<Option<Rc<str>>>,
 }
 
 /// An active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Controller {
+pub struct ElectedController {
     pub id: i32,
     /// When the previous controller wrote its last record. `None` if the gap may have been ordinary idle time rather than an outage.
-    pub after: Option<i64>,
+    pub silent_since: Option<i64>,
 }
 
 /// The timing of the NoOpRecords that an idle controller writes. Not every Kafka version writes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct NoOps {
+struct NoOpTiming {
     /// An upper bound on the time between two NoOpRecords.
-    every: i64,
+    interval_ms: i64,
     /// When the current controller wrote its last NoOpRecord, or when it was elected if it has written none.
     last: i64,
 }
 
 /// The default of `metadata.max.idle.interval.ms`.
-const IDLE: i64 = 500;
+const DEFAULT_MAX_IDLE_INTERVAL_MS: i64 = 500;
 
 /// A range of offsets that none of the files contains. Their effect is known only from a later snapshot, if there is one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Missing {
+pub struct MissingRange {
     pub from: i64,
     pub to: i64,
 }
@@ -119,28 +119,28 @@ pub struct Missing {
 /// The history of a cluster, reconstructed from its metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Incident {
-    pub moments: Vec<Moment>,
+    pub moments: Vec<MetadataChange>,
     /// The number of leading moments that make up the initial state, which comes from a snapshot.
-    pub given: usize,
-    pub brokers: BTreeMap<i32, Versions<Option<BrokerRegistration>>>,
-    pub topics: Vec<Topic>,
-    pub configs: Vec<Config>,
-    pub features: BTreeMap<Rc<str>, Versions<i16>>,
-    pub controllers: Versions<Controller>,
+    pub initial_moments: usize,
+    pub brokers: BTreeMap<i32, StateHistory<Option<BrokerRegistration>>>,
+    pub topics: Vec<TopicHistory>,
+    pub configs: Vec<ConfigHistory>,
+    pub features: BTreeMap<Rc<str>, StateHistory<i16>>,
+    pub controllers: StateHistory<ElectedController>,
     /// The first and last offset for which the state is known. `times` has their timestamps.
     pub offsets: Option<(i64, i64)>,
     pub times: (i64, i64),
     pub records: u64,
     /// The number of records that are damaged or come from a newer Kafka version.
     pub unknown: u64,
-    pub damage: Vec<Damage>,
-    pub missing: Vec<Missing>,
+    pub damage: Vec<FileDamage>,
+    pub missing: Vec<MissingRange>,
     by_id: BTreeMap<Uuid, u32>,
     by_config: BTreeMap<(Resource, Rc<str>), u32>,
-    transaction: Option<Vec<Record>>,
+    transaction: Option<Vec<DecodedRecord>>,
     /// The timestamp of the second-to-last record.
     last_time: i64,
-    no_ops: Option<NoOps>,
+    no_ops: Option<NoOpTiming>,
 }
 
 impl Incident {
@@ -199,7 +199,7 @@ impl Incident {
     }
 
     /// Returns the history of the configuration `name` on `resource`.
-    pub fn config(&self, resource: Resource, name: &str) -> Option<&Versions<Option<Rc<str>>>> {
+    pub fn config(&self, resource: Resource, name: &str) -> Option<&StateHistory<Option<Rc<str>>>> {
         let index = *self.by_config.get(&(resource, name.into()))?;
         self.configs.get(index as usize).map(|config| &config.past)
     }
@@ -214,17 +214,17 @@ impl Incident {
         self.broker(broker, moments).is_some_and(BrokerRegistration::is_active)
     }
 
-    pub fn partition(&self, topic: u32, partition: i32) -> Option<&Versions<Rc<PartitionRegistration>>> {
+    pub fn partition(&self, topic: u32, partition: i32) -> Option<&StateHistory<Rc<PartitionRegistration>>> {
         self.topics.get(topic as usize)?.partitions.get(&partition)
     }
 
     /// Formats a partition name as Kafka does: `orders-0`.
-    pub fn name(&self, topic: u32, partition: i32) -> String {
+    pub fn partition_name(&self, topic: u32, partition: i32) -> String {
         format!("{}-{partition}", self.topics.get(topic as usize).map_or("", |topic| &topic.name))
     }
 
     /// Replaces topic, rack and file names with generic ones. No other data in the history identifies the cluster.
-    pub fn neutral(mut self) -> Incident {
+    pub fn anonymized(mut self) -> Incident {
         let mut topics: BTreeMap<Rc<str>, Rc<str>> = BTreeMap::new();
         for topic in self.topics.iter_mut().filter(|topic| !is_internal(&topic.name)) {
             let next = topics.len();
@@ -251,55 +251,55 @@ impl Incident {
 
     // ---- building
 
-    fn moment(&mut self, entry: &Entry, subject: Subject) -> usize {
-        self.moments.push(Moment { offset: entry.offset, time: entry.time, batch: entry.batch, subject });
+    fn push_moment(&mut self, entry: &MetadataEntry, subject: ChangeSubject) -> usize {
+        self.moments.push(MetadataChange { offset: entry.offset, time: entry.time, batch: entry.batch, subject });
         self.moments.len() - 1
     }
 
     /// Appends a record of the log to the history.
-    pub(super) fn add(&mut self, entry: Entry) {
+    pub(super) fn add(&mut self, entry: MetadataEntry) {
         let (offset, time) = (entry.offset, entry.time);
         self.records += 1;
         self.offsets = Some((self.offsets.map_or(offset, |(first, _)| first), offset));
         self.last_time = self.times.1;
-        self.times = (if self.records == 1 && self.given == 0 { time } else { self.times.0 }, time.max(self.times.1));
+        self.times = (if self.records == 1 && self.initial_moments == 0 { time } else { self.times.0 }, time.max(self.times.1));
         match (&entry.record, &mut self.transaction) {
             // A transaction's records become visible only when it ends (MetadataBatchLoader). A new controller aborts a transaction that
             // its predecessor left open.
-            (Record::BeginTransaction, _) => self.transaction = Some(Vec::new()),
-            (Record::AbortTransaction, _) => self.transaction = None,
-            (Record::EndTransaction, _) => {
+            (DecodedRecord::BeginTransaction, _) => self.transaction = Some(Vec::new()),
+            (DecodedRecord::AbortTransaction, _) => self.transaction = None,
+            (DecodedRecord::EndTransaction, _) => {
                 for record in self.transaction.take().unwrap_or_default() {
-                    self.apply(&Entry { offset, time, batch: entry.batch, record });
+                    self.apply(&MetadataEntry { offset, time, batch: entry.batch, record });
                 }
             }
-            (Record::LeaderChange { .. }, _) | (_, None) => self.apply(&entry),
+            (DecodedRecord::LeaderChange { .. }, _) | (_, None) => self.apply(&entry),
             (_, Some(records)) => records.push(entry.record),
         }
     }
 
     /// Replaces the current state with a snapshot. All of its changes are recorded at `offset`, the last offset that the snapshot covers.
-    pub(super) fn replace(&mut self, records: Vec<Record>, offset: i64, time: i64) {
+    pub(super) fn load_snapshot(&mut self, records: Vec<DecodedRecord>, offset: i64, time: i64) {
         self.transaction = None;
-        let mut left: BTreeSet<Subject> = self.now().collect();
+        let mut left: BTreeSet<ChangeSubject> = self.current_subjects().collect();
         for record in records {
-            let entry = Entry { offset, time, batch: offset, record };
+            let entry = MetadataEntry { offset, time, batch: offset, record };
             if let Some(subject) = self.subject(&entry.record) {
                 left.remove(&subject);
             }
             self.apply(&entry);
         }
         for subject in left {
-            let entry = Entry { offset, time, batch: offset, record: Record::Other };
+            let entry = MetadataEntry { offset, time, batch: offset, record: DecodedRecord::Other };
             match subject {
-                Subject::Broker(id) => self.set_broker(&entry, id, None),
-                Subject::Topic(topic) => self.remove_topic(&entry, topic),
-                Subject::Config(config) => self.set_config(&entry, config, None),
-                Subject::Partition(..) | Subject::Controller => {}
+                ChangeSubject::Broker(id) => self.set_broker(&entry, id, None),
+                ChangeSubject::Topic(topic) => self.remove_topic(&entry, topic),
+                ChangeSubject::Config(config) => self.set_config(&entry, config, None),
+                ChangeSubject::Partition(..) | ChangeSubject::Controller => {}
             }
         }
         if self.records == 0 {
-            self.given = self.moments.len();
+            self.initial_moments = self.moments.len();
             self.times.0 = time;
         }
         self.offsets = Some((self.offsets.map_or(offset, |(first, _)| first), offset));
@@ -307,95 +307,98 @@ impl Incident {
     }
 
     /// Returns the brokers, topics and configurations that currently exist, as a snapshot would list them.
-    fn now(&self) -> impl Iterator<Item = Subject> {
-        let brokers = self.brokers.iter().filter(|(_, past)| past.last().is_some_and(Option::is_some)).map(|(id, _)| Subject::Broker(*id));
-        let topics = (0..).zip(&self.topics).filter(|(_, topic)| topic.removed.is_none()).map(|(index, _)| Subject::Topic(index));
-        let is_set = |config: &Config| config.past.last().is_some_and(Option::is_some);
-        let configs = (0..).zip(&self.configs).filter(move |(_, config)| is_set(config)).map(|(index, _)| Subject::Config(index));
+    fn current_subjects(&self) -> impl Iterator<Item = ChangeSubject> {
+        let brokers =
+            self.brokers.iter().filter(|(_, past)| past.last().is_some_and(Option::is_some)).map(|(id, _)| ChangeSubject::Broker(*id));
+        let topics = (0..).zip(&self.topics).filter(|(_, topic)| topic.removed.is_none()).map(|(index, _)| ChangeSubject::Topic(index));
+        let is_set = |config: &ConfigHistory| config.past.last().is_some_and(Option::is_some);
+        let configs = (0..).zip(&self.configs).filter(move |(_, config)| is_set(config)).map(|(index, _)| ChangeSubject::Config(index));
         brokers.chain(topics).chain(configs)
     }
 
     /// Returns the object that a snapshot record declares, or `None` for a topic or configuration not seen before and for other record
     /// types.
-    fn subject(&self, record: &Record) -> Option<Subject> {
+    fn subject(&self, record: &DecodedRecord) -> Option<ChangeSubject> {
         match record {
-            Record::RegisterBroker { broker, .. } => Some(Subject::Broker(*broker)),
-            Record::Topic { id, .. } => self.by_id.get(id).map(|index| Subject::Topic(*index)),
-            Record::Config { resource, name, .. } => {
-                self.by_config.get(&(resource.clone(), name.clone())).map(|index| Subject::Config(*index))
+            DecodedRecord::RegisterBroker { broker, .. } => Some(ChangeSubject::Broker(*broker)),
+            DecodedRecord::Topic { id, .. } => self.by_id.get(id).map(|index| ChangeSubject::Topic(*index)),
+            DecodedRecord::Config { resource, name, .. } => {
+                self.by_config.get(&(resource.clone(), name.clone())).map(|index| ChangeSubject::Config(*index))
             }
             _ => None,
         }
     }
 
-    fn apply(&mut self, entry: &Entry) {
+    fn apply(&mut self, entry: &MetadataEntry) {
         match &entry.record {
-            Record::RegisterBroker { broker, registration } => self.set_broker(entry, *broker, Some(registration.clone())),
-            Record::UnregisterBroker { broker } => self.set_broker(entry, *broker, None),
-            Record::BrokerChange(change) => self.change_broker(entry, change),
-            Record::Topic { id, name } => {
+            DecodedRecord::RegisterBroker { broker, registration } => self.set_broker(entry, *broker, Some(registration.clone())),
+            DecodedRecord::UnregisterBroker { broker } => self.set_broker(entry, *broker, None),
+            DecodedRecord::BrokerChange(change) => self.change_broker(entry, change),
+            DecodedRecord::Topic { id, name } => {
                 if self.by_id.contains_key(id) {
                     return;
                 }
                 let index = self.topics.len() as u32;
-                let created = self.moment(entry, Subject::Topic(index));
+                let created = self.push_moment(entry, ChangeSubject::Topic(index));
                 self.by_id.insert(*id, index);
-                self.topics.push(Topic { name: name.clone(), partitions: BTreeMap::new(), created, removed: None });
+                self.topics.push(TopicHistory { name: name.clone(), partitions: BTreeMap::new(), created, removed: None });
             }
-            Record::RemoveTopic { id } => {
+            DecodedRecord::RemoveTopic { id } => {
                 if let Some(index) = self.by_id.get(id).copied() {
                     self.remove_topic(entry, index);
                 }
             }
-            Record::Partition { topic, partition, registration } => {
+            DecodedRecord::Partition { topic, partition, registration } => {
                 self.set_partition(entry, *topic, *partition, |_| Some((**registration).clone()));
             }
-            Record::PartitionChange { topic, partition, change } => {
+            DecodedRecord::PartitionChange { topic, partition, change } => {
                 self.set_partition(entry, *topic, *partition, |now| now.map(|now| now.merge(change)));
             }
-            Record::Config { resource, name, value } => {
+            DecodedRecord::Config { resource, name, value } => {
                 let key = (resource.clone(), name.clone());
                 let index = *self.by_config.entry(key).or_insert_with(|| {
-                    self.configs.push(Config { resource: resource.clone(), name: name.clone(), past: Versions::default() });
+                    self.configs.push(ConfigHistory { resource: resource.clone(), name: name.clone(), past: StateHistory::default() });
                     self.configs.len() as u32 - 1
                 });
                 self.set_config(entry, index, value.clone());
             }
-            Record::ClearElr { topic } => self.clear_elr(entry, topic.as_deref()),
-            Record::Feature { name, level } => {
+            DecodedRecord::ClearElr { topic } => self.clear_elr(entry, topic.as_deref()),
+            DecodedRecord::Feature { name, level } => {
                 let moment = self.moments.len();
                 self.features.entry(name.clone()).or_default().push(moment, *level);
             }
-            Record::LeaderChange { leader } => {
-                let (moment, last) = (self.moment(entry, Subject::Controller), self.last_time);
-                let is_silence = |no_ops: &NoOps| last - no_ops.last <= 2 * no_ops.every && entry.time - last > no_ops.every;
+            DecodedRecord::LeaderChange { leader } => {
+                let (moment, last) = (self.push_moment(entry, ChangeSubject::Controller), self.last_time);
+                let is_silence =
+                    |no_ops: &NoOpTiming| last - no_ops.last <= 2 * no_ops.interval_ms && entry.time - last > no_ops.interval_ms;
                 let after = self.no_ops.filter(is_silence).map(|_| last);
-                self.controllers.push(moment, Controller { id: *leader, after });
+                self.controllers.push(moment, ElectedController { id: *leader, silent_since: after });
                 if let Some(no_ops) = &mut self.no_ops {
                     no_ops.last = entry.time;
                 }
             }
-            Record::NoOp => {
-                let every = self.no_ops.map_or(IDLE, |no_ops| (entry.time - no_ops.last).max(IDLE));
-                self.no_ops = Some(NoOps { every, last: entry.time });
+            DecodedRecord::NoOp => {
+                let every =
+                    self.no_ops.map_or(DEFAULT_MAX_IDLE_INTERVAL_MS, |no_ops| (entry.time - no_ops.last).max(DEFAULT_MAX_IDLE_INTERVAL_MS));
+                self.no_ops = Some(NoOpTiming { interval_ms: every, last: entry.time });
             }
-            Record::Unknown => self.unknown += 1,
-            Record::BeginTransaction | Record::EndTransaction | Record::AbortTransaction => {}
-            Record::SnapshotHeader { .. } | Record::SnapshotFooter | Record::Control | Record::Other => {}
+            DecodedRecord::Unknown => self.unknown += 1,
+            DecodedRecord::BeginTransaction | DecodedRecord::EndTransaction | DecodedRecord::AbortTransaction => {}
+            DecodedRecord::SnapshotHeader { .. } | DecodedRecord::SnapshotFooter | DecodedRecord::Control | DecodedRecord::Other => {}
         }
     }
 
-    fn set_broker(&mut self, entry: &Entry, id: i32, registration: Option<BrokerRegistration>) {
-        let now = self.brokers.get(&id).and_then(Versions::last);
+    fn set_broker(&mut self, entry: &MetadataEntry, id: i32, registration: Option<BrokerRegistration>) {
+        let now = self.brokers.get(&id).and_then(StateHistory::last);
         if now.is_some_and(|now| *now == registration) || (now.is_none() && registration.is_none()) {
             return;
         }
-        let moment = self.moment(entry, Subject::Broker(id));
+        let moment = self.push_moment(entry, ChangeSubject::Broker(id));
         self.brokers.entry(id).or_default().push(moment, registration);
     }
 
-    fn change_broker(&mut self, entry: &Entry, change: &BrokerChange) {
-        let Some(Some(now)) = self.brokers.get(&change.broker).and_then(Versions::last) else { return };
+    fn change_broker(&mut self, entry: &MetadataEntry, change: &BrokerChange) {
+        let Some(Some(now)) = self.brokers.get(&change.broker).and_then(StateHistory::last) else { return };
         let mut next = now.clone();
         next.fenced = change.fenced.unwrap_or(now.fenced);
         next.in_controlled_shutdown |= change.in_controlled_shutdown;
@@ -405,22 +408,22 @@ impl Incident {
         self.set_broker(entry, change.broker, Some(next));
     }
 
-    fn remove_topic(&mut self, entry: &Entry, index: u32) {
+    fn remove_topic(&mut self, entry: &MetadataEntry, index: u32) {
         let moment = self.moments.len();
         let Some(topic) = self.topics.get_mut(index as usize).filter(|topic| topic.removed.is_none()) else { return };
         topic.removed = Some(moment);
         let name = topic.name.clone();
-        self.moment(entry, Subject::Topic(index));
+        self.push_moment(entry, ChangeSubject::Topic(index));
         // Deleting a topic also deletes its configurations (ConfigurationControlManager.deleteTopicConfigs).
         let of_topic =
-            |config: &Config| config.resource == Resource::Topic(name.clone()) && config.past.last().is_some_and(Option::is_some);
+            |config: &ConfigHistory| config.resource == Resource::Topic(name.clone()) && config.past.last().is_some_and(Option::is_some);
         let configs: Vec<u32> = (0..).zip(&self.configs).filter(|(_, config)| of_topic(config)).map(|(index, _)| index).collect();
         configs.into_iter().for_each(|config| self.set_config(entry, config, None));
     }
 
     fn set_partition(
         &mut self,
-        entry: &Entry,
+        entry: &MetadataEntry,
         topic: Uuid,
         partition: i32,
         next: impl FnOnce(Option<&PartitionRegistration>) -> Option<PartitionRegistration>,
@@ -428,31 +431,31 @@ impl Incident {
         let Some(index) = self.by_id.get(&topic).copied() else { return };
         let moment = self.moments.len();
         let Some(topic) = self.topics.get_mut(index as usize) else { return };
-        let now = topic.partitions.get(&partition).and_then(Versions::last);
+        let now = topic.partitions.get(&partition).and_then(StateHistory::last);
         let Some(next) = next(now.map(|now| &**now)).filter(|next| now.is_none_or(|now| **now != *next)) else { return };
         topic.partitions.entry(partition).or_default().push(moment, Rc::new(next));
-        self.moment(entry, Subject::Partition(index, partition));
+        self.push_moment(entry, ChangeSubject::Partition(index, partition));
     }
 
-    fn set_config(&mut self, entry: &Entry, index: u32, value: Option<Rc<str>>) {
+    fn set_config(&mut self, entry: &MetadataEntry, index: u32, value: Option<Rc<str>>) {
         let moment = self.moments.len();
         let Some(config) = self.configs.get_mut(index as usize) else { return };
         if config.past.last().unwrap_or(&None) == &value {
             return;
         }
         config.past.push(moment, value);
-        self.moment(entry, Subject::Config(index));
+        self.push_moment(entry, ChangeSubject::Config(index));
     }
 
     /// Clears the ELR and the last known ELR of each affected partition, like TopicDelta.replay(ClearElrRecord).
-    fn clear_elr(&mut self, entry: &Entry, name: Option<&str>) {
+    fn clear_elr(&mut self, entry: &MetadataEntry, name: Option<&str>) {
         let mut found = Vec::new();
         for (id, index) in &self.by_id {
             let Some(topic) = self.topics.get(*index as usize) else { continue };
             if topic.removed.is_some() || name.is_some_and(|name| *name != *topic.name) {
                 continue;
             }
-            let has_elr = |past: &Versions<Rc<PartitionRegistration>>| {
+            let has_elr = |past: &StateHistory<Rc<PartitionRegistration>>| {
                 past.last().is_some_and(|now| !now.elr.is_empty() || !now.last_known_elr.is_empty())
             };
             found.extend(topic.partitions.iter().filter(|(_, past)| has_elr(past)).map(|(partition, _)| (*id, *partition)));

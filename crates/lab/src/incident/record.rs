@@ -6,7 +6,7 @@
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{LeaderRecoveryState, PartitionChange, PartitionRegistration};
 use crate::kafka::record::DirectoryId;
-use crate::kafka::record::format::Fields;
+use crate::kafka::record::format::FieldReader;
 use std::rc::Rc;
 
 /// The id of a topic.
@@ -14,7 +14,7 @@ pub type Uuid = u128;
 
 /// A decoded metadata record, independent of its schema version.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Record {
+pub enum DecodedRecord {
     RegisterBroker {
         broker: i32,
         registration: BrokerRegistration,
@@ -109,31 +109,31 @@ impl Resource {
 }
 
 /// Folds a UUID into the simulation's 64-bit directory id. Kafka's reserved ids (unassigned, lost, migrating) keep their values.
-pub(super) fn directory(uuid: Uuid) -> DirectoryId {
+pub(super) fn directory_id(uuid: Uuid) -> DirectoryId {
     DirectoryId((uuid >> 64) as u64 ^ uuid as u64)
 }
 
 /// Decodes a control record. Its key holds the type (ControlRecordType).
-pub(super) fn control(key: &[u8], value: &[u8]) -> Option<Record> {
-    let (mut key, mut value) = (Fields(key), Fields(value));
+pub(super) fn decode_control(key: &[u8], value: &[u8]) -> Option<DecodedRecord> {
+    let (mut key, mut value) = (FieldReader(key), FieldReader(value));
     key.int16()?;
     Some(match key.int16()? {
         2 => {
             value.int16()?;
-            Record::LeaderChange { leader: value.int32()? }
+            DecodedRecord::LeaderChange { leader: value.int32()? }
         }
         3 => {
             value.int16()?;
-            Record::SnapshotHeader { last_time: value.int64()? }
+            DecodedRecord::SnapshotHeader { last_time: value.int64()? }
         }
-        4 => Record::SnapshotFooter,
-        _ => Record::Other,
+        4 => DecodedRecord::SnapshotFooter,
+        _ => DecodedRecord::Other,
     })
 }
 
 /// Decodes the value of a metadata record: frame version, record type, record version, then the fields (MetadataRecordSerde).
-pub(super) fn read(value: &[u8]) -> Option<Record> {
-    let fields = &mut Fields(value);
+pub(super) fn decode(value: &[u8]) -> Option<DecodedRecord> {
+    let fields = &mut FieldReader(value);
     let (frame, kind, version) = (fields.unsigned_varint()?, fields.unsigned_varint()?, fields.unsigned_varint()?);
     if frame != 1 {
         return None;
@@ -143,42 +143,42 @@ pub(super) fn read(value: &[u8]) -> Option<Record> {
         1 => {
             let broker = fields.int32()?;
             fields.int64()?;
-            Record::UnregisterBroker { broker }
+            DecodedRecord::UnregisterBroker { broker }
         }
-        2 => Record::Topic { name: fields.string()?.into(), id: fields.uuid()? },
+        2 => DecodedRecord::Topic { name: fields.string()?.into(), id: fields.uuid()? },
         3 => return partition(fields, version),
         4 => {
             let kind = fields.int8()?;
             let resource = Resource::new(kind.into(), fields.string()?);
-            Record::Config { resource, name: fields.string()?.into(), value: fields.nullable_string()?.map(Rc::from) }
+            DecodedRecord::Config { resource, name: fields.string()?.into(), value: fields.nullable_string()?.map(Rc::from) }
         }
         5 => return partition_change(fields),
         7 | 8 => {
             let broker = fields.int32()?;
             fields.int64()?;
-            Record::BrokerChange(BrokerChange { broker, fenced: Some(kind == 7), ..BrokerChange::default() })
+            DecodedRecord::BrokerChange(BrokerChange { broker, fenced: Some(kind == 7), ..BrokerChange::default() })
         }
-        9 => Record::RemoveTopic { id: fields.uuid()? },
-        12 => Record::Feature { name: fields.string()?.into(), level: fields.int16()? },
+        9 => DecodedRecord::RemoveTopic { id: fields.uuid()? },
+        12 => DecodedRecord::Feature { name: fields.string()?.into(), level: fields.int16()? },
         17 => return broker_change(fields),
-        20 => Record::NoOp,
-        23 => return Some(Record::BeginTransaction),
-        24 => return Some(Record::EndTransaction),
-        25 => return Some(Record::AbortTransaction),
-        28 => Record::ClearElr { topic: Some(fields.string()?).filter(|topic| !topic.is_empty()).map(Rc::from) },
+        20 => DecodedRecord::NoOp,
+        23 => return Some(DecodedRecord::BeginTransaction),
+        24 => return Some(DecodedRecord::EndTransaction),
+        25 => return Some(DecodedRecord::AbortTransaction),
+        28 => DecodedRecord::ClearElr { topic: Some(fields.string()?).filter(|topic| !topic.is_empty()).map(Rc::from) },
         // Delegation tokens, SCRAM credentials, quotas, producer ids, ACLs, ZooKeeper migration and controller registrations.
-        10 | 11 | 14 | 15 | 18 | 19 | 21 | 22 | 26 | 27 | 29 => return Some(Record::Other),
+        10 | 11 | 14 | 15 | 18 | 19 | 21 | 22 | 26 | 27 | 29 => return Some(DecodedRecord::Other),
         _ => return None,
     };
     fields.tagged(|_, _| Some(()))?;
-    whole(fields, record)
+    if_fully_consumed(fields, record)
 }
 
-fn whole(fields: &Fields, record: Record) -> Option<Record> {
+fn if_fully_consumed(fields: &FieldReader, record: DecodedRecord) -> Option<DecodedRecord> {
     fields.0.is_empty().then_some(record)
 }
 
-fn register_broker(fields: &mut Fields, version: u64) -> Option<Record> {
+fn register_broker(fields: &mut FieldReader, version: u64) -> Option<DecodedRecord> {
     let broker = fields.int32()?;
     if version >= 2 {
         fields.boolean()?; // Whether the broker is migrating from ZooKeeper.
@@ -206,17 +206,17 @@ fn register_broker(fields: &mut Fields, version: u64) -> Option<Record> {
         Some(())
     })?;
     let registration = BrokerRegistration {
-        incarnation: directory(incarnation).0,
+        incarnation: directory_id(incarnation).0,
         epoch,
         rack,
         fenced,
         in_controlled_shutdown,
         directories: directories.into(),
     };
-    whole(fields, Record::RegisterBroker { broker, registration })
+    if_fully_consumed(fields, DecodedRecord::RegisterBroker { broker, registration })
 }
 
-fn broker_change(fields: &mut Fields) -> Option<Record> {
+fn broker_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
     let mut change = BrokerChange { broker: fields.int32()?, ..BrokerChange::default() };
     fields.int64()?;
     fields.tagged(|tag, field| {
@@ -228,7 +228,7 @@ fn broker_change(fields: &mut Fields) -> Option<Record> {
         }
         Some(())
     })?;
-    whole(fields, Record::BrokerChange(change))
+    if_fully_consumed(fields, DecodedRecord::BrokerChange(change))
 }
 
 /// Decodes a BrokerRegistrationFencingChange. `None` means no change.
@@ -236,7 +236,7 @@ pub(super) fn fencing(value: i64) -> Option<bool> {
     (value != 0).then_some(value > 0)
 }
 
-fn partition(fields: &mut Fields, version: u64) -> Option<Record> {
+fn partition(fields: &mut FieldReader, version: u64) -> Option<DecodedRecord> {
     let (partition, topic) = (fields.int32()?, fields.uuid()?);
     let mut registration = PartitionRegistration {
         replicas: ids(fields)?,
@@ -260,10 +260,10 @@ fn partition(fields: &mut Fields, version: u64) -> Option<Record> {
         }
         Some(())
     })?;
-    whole(fields, Record::Partition { topic, partition, registration: Box::new(registration) })
+    if_fully_consumed(fields, DecodedRecord::Partition { topic, partition, registration: Box::new(registration) })
 }
 
-fn partition_change(fields: &mut Fields) -> Option<Record> {
+fn partition_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
     let (partition, topic) = (fields.int32()?, fields.uuid()?);
     let mut change = PartitionChange::default();
     fields.tagged(|tag, field| {
@@ -281,7 +281,7 @@ fn partition_change(fields: &mut Fields) -> Option<Record> {
         }
         Some(())
     })?;
-    whole(fields, Record::PartitionChange { topic, partition, change: Box::new(change) })
+    if_fully_consumed(fields, DecodedRecord::PartitionChange { topic, partition, change: Box::new(change) })
 }
 
 /// Decodes the leader of a partition change. -2 means no change (PartitionRegistration.NO_LEADER_CHANGE).
@@ -298,10 +298,10 @@ pub(super) fn recovery(value: i64) -> Option<LeaderRecoveryState> {
     }
 }
 
-fn ids(fields: &mut Fields) -> Option<Vec<i32>> {
-    fields.list(Fields::int32)
+fn ids(fields: &mut FieldReader) -> Option<Vec<i32>> {
+    fields.list(FieldReader::int32)
 }
 
-fn uuids(fields: &mut Fields) -> Option<Vec<DirectoryId>> {
-    fields.list(|field| field.uuid().map(directory))
+fn uuids(fields: &mut FieldReader) -> Option<Vec<DirectoryId>> {
+    fields.list(|field| field.uuid().map(directory_id))
 }

@@ -1,13 +1,13 @@
 //! Derives replica roles and cluster health over time, for drawing a history that has metadata but no topic records.
 
-use super::past::{Incident, Subject, Topic};
+use super::past::{ChangeSubject, Incident, TopicHistory};
 use super::record::Resource;
-use super::report::{Id, MIN_ISR, MinIsr};
+use super::report::{IndexedPartition, MIN_ISR, MinIsr};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
 /// The role of a replica in its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum IncidentReplicaRole {
     Leader,
     InSync,
     OutOfSync,
@@ -18,27 +18,27 @@ pub enum Role {
 }
 
 /// Returns the role of the broker's replica, or `None` if the broker has no replica of this partition.
-pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Option<Role> {
+pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Option<IncidentReplicaRole> {
     if !state.replicas.contains(&broker) {
         return None;
     }
     Some(match is_active {
-        _ if state.leader == broker => Role::Leader,
-        _ if state.isr.contains(&broker) => Role::InSync,
-        _ if state.elr.contains(&broker) => Role::Eligible,
-        true => Role::OutOfSync,
-        false => Role::Away,
+        _ if state.leader == broker => IncidentReplicaRole::Leader,
+        _ if state.isr.contains(&broker) => IncidentReplicaRole::InSync,
+        _ if state.elr.contains(&broker) => IncidentReplicaRole::Eligible,
+        true => IncidentReplicaRole::OutOfSync,
+        false => IncidentReplicaRole::Away,
     })
 }
 
 /// Returns a replica's roles over time, each with its start time. The role is `None` while the replica does not exist.
-pub fn roles(incident: &Incident, id: Id, broker: i32) -> Vec<(i64, Option<Role>)> {
+pub fn roles(incident: &Incident, id: IndexedPartition, broker: i32) -> Vec<(i64, Option<IncidentReplicaRole>)> {
     let Some(partition) = incident.partition(id.0, id.1) else { return Vec::new() };
     let registrations = incident.brokers.get(&broker).into_iter().flat_map(|past| past.iter().map(|(moment, _)| moment));
     let removed = incident.topics.get(id.0 as usize).and_then(|topic| topic.removed);
     let mut moments: Vec<usize> = partition.iter().map(|(moment, _)| moment).chain(registrations).chain(removed).collect();
     moments.sort();
-    let mut roles: Vec<(i64, Option<Role>)> = Vec::new();
+    let mut roles: Vec<(i64, Option<IncidentReplicaRole>)> = Vec::new();
     for moment in moments {
         let after = moment + 1;
         let state = partition.after(after).filter(|_| removed.is_none_or(|removed| moment < removed));
@@ -78,7 +78,7 @@ impl ClusterHealth {
 }
 
 /// Returns the cluster's health after each batch, paired with the number of moments up to that point.
-pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
+pub fn health_history(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
     let least: Vec<MinIsr> = incident.topics.iter().map(|topic| MinIsr::new(incident, topic.name.clone())).collect();
     let (mut standings, mut now) = (Vec::new(), ClusterHealth::default());
     for (moment, change) in incident.moments.iter().enumerate() {
@@ -90,7 +90,7 @@ pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
             }
         };
         match change.subject {
-            Subject::Partition(topic, partition) => {
+            ChangeSubject::Partition(topic, partition) => {
                 let Some(past) = incident.partition(topic, partition) else { continue };
                 for (moments, is_added) in [(moment, false), (after, true)] {
                     if let Some(state) = past.after(moments) {
@@ -98,10 +98,10 @@ pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
                     }
                 }
             }
-            Subject::Topic(topic) if incident.topics[topic as usize].removed == Some(moment) => count(topic as usize, moment, false),
-            Subject::Config(config) if &*incident.configs[config as usize].name == MIN_ISR => {
+            ChangeSubject::Topic(topic) if incident.topics[topic as usize].removed == Some(moment) => count(topic as usize, moment, false),
+            ChangeSubject::Config(config) if &*incident.configs[config as usize].name == MIN_ISR => {
                 let resource = &incident.configs[config as usize].resource;
-                let is_of = |topic: &Topic| match resource {
+                let is_of = |topic: &TopicHistory| match resource {
                     Resource::Topic(name) => *name == topic.name,
                     _ => true,
                 };
@@ -112,8 +112,8 @@ pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
                     count(topic, after, true);
                 }
             }
-            Subject::Broker(_) => now.active_brokers = incident.brokers.keys().filter(|id| incident.is_active(**id, after)).count(),
-            Subject::Topic(_) | Subject::Config(_) | Subject::Controller => {}
+            ChangeSubject::Broker(_) => now.active_brokers = incident.brokers.keys().filter(|id| incident.is_active(**id, after)).count(),
+            ChangeSubject::Topic(_) | ChangeSubject::Config(_) | ChangeSubject::Controller => {}
         }
         if incident.moments.get(after).is_none_or(|next| next.batch != change.batch) {
             standings.push((after, now));

@@ -1,18 +1,18 @@
 //! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, partitions below min ISR, and
 //! absent brokers.
 
-use super::past::{Incident, Versions, is_active};
+use super::past::{Incident, StateHistory, is_active};
 use super::record::Resource;
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::rc::Rc;
 
 /// A topic's index and a partition number.
-pub type Id = (u32, i32);
+pub type IndexedPartition = (u32, i32);
 
 /// A period during which a condition held. `from` and `to` are milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Span {
+pub struct Period {
     pub from: i64,
     pub to: i64,
     /// The moment that started the period; `None` if the condition already held at the start of the log.
@@ -21,7 +21,7 @@ pub struct Span {
     pub ended: Option<usize>,
 }
 
-impl Span {
+impl Period {
     pub fn length(&self) -> i64 {
         self.to - self.from
     }
@@ -30,8 +30,8 @@ impl Span {
 /// Partitions that had the same problem during the same period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outage {
-    pub partitions: Vec<Id>,
-    pub span: Span,
+    pub partitions: Vec<IndexedPartition>,
+    pub span: Period,
 }
 
 /// How an election may have lost acknowledged records.
@@ -46,8 +46,8 @@ pub enum Risk {
 
 /// An election that may have lost acknowledged records.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Election {
-    pub partitions: Vec<Id>,
+pub struct RiskyElection {
+    pub partitions: Vec<IndexedPartition>,
     pub moment: usize,
     pub time: i64,
     pub leader: i32,
@@ -56,7 +56,7 @@ pub struct Election {
 
 /// Why a broker became inactive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Gone {
+pub enum AbsenceReason {
     /// The controller got no heartbeats for `broker.session.timeout.ms`.
     Silent,
     /// The controller fenced the broker while it led no partition. This may be a crash or a shutdown, because the controller grants such a
@@ -75,15 +75,15 @@ pub enum Gone {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absence {
     pub broker: i32,
-    pub span: Span,
-    pub gone: Gone,
+    pub span: Period,
+    pub reason: AbsenceReason,
     /// Whether the same process returned, which means that it was paused or disconnected. `None` if the broker did not return.
     pub same_process: Option<bool>,
 }
 
 /// A change of the active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Handover {
+pub struct ControllerFailover {
     pub from: i32,
     pub to: i32,
     pub moment: usize,
@@ -94,23 +94,23 @@ pub struct Handover {
 
 /// All problems found in a cluster's history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Report {
-    pub elections: Vec<Election>,
+pub struct IncidentReport {
+    pub elections: Vec<RiskyElection>,
     pub offline: Vec<Outage>,
     /// Partitions that had a leader but fewer in-sync replicas than `min.insync.replicas`.
-    pub short: Vec<Outage>,
+    pub under_min_isr: Vec<Outage>,
     /// Replicated partitions with a single in-sync replica, which was enough because `min.insync.replicas` was 1.
-    pub alone: Vec<Outage>,
+    pub single_in_sync: Vec<Outage>,
     /// Whether some of `single_in_sync` may have been below min ISR, because the log does not record their `min.insync.replicas`.
-    pub may_be_short: bool,
+    pub may_be_under_min_isr: bool,
     pub absences: Vec<Absence>,
     /// Racks whose brokers were all down at once while some other broker was up.
     pub racks: Vec<(Rc<str>, Vec<i32>)>,
     /// Topics whose `min.insync.replicas` required every replica, so that losing one blocked `acks=all` writes.
-    pub brittle: Vec<Rc<str>>,
+    pub topics_needing_all_replicas: Vec<Rc<str>>,
     /// Periods during which no broker was active.
-    pub dark: Vec<Span>,
-    pub handovers: Vec<Handover>,
+    pub total_outages: Vec<Period>,
+    pub controller_failovers: Vec<ControllerFailover>,
     /// `min.insync.replicas` is not in the log for some topic, so Kafka's default is assumed.
     pub assumes_min_isr: bool,
 }
@@ -118,8 +118,8 @@ pub struct Report {
 /// `min.insync.replicas` of a topic over time.
 #[derive(Clone, Copy, Debug)]
 pub struct MinIsr<'a> {
-    topic: Option<&'a Versions<Option<Rc<str>>>>,
-    default: Option<&'a Versions<Option<Rc<str>>>>,
+    topic: Option<&'a StateHistory<Option<Rc<str>>>>,
+    default: Option<&'a StateHistory<Option<Rc<str>>>>,
 }
 
 pub(super) const MIN_ISR: &str = "min.insync.replicas";
@@ -131,7 +131,7 @@ impl MinIsr<'_> {
     }
 
     fn after(&self, moments: usize) -> Option<usize> {
-        let value = |past: Option<&Versions<Option<Rc<str>>>>| past?.after(moments)?.as_ref()?.parse().ok();
+        let value = |past: Option<&StateHistory<Option<Rc<str>>>>| past?.after(moments)?.as_ref()?.parse().ok();
         value(self.topic).or_else(|| value(self.default))
     }
 
@@ -141,23 +141,23 @@ impl MinIsr<'_> {
     }
 }
 
-impl Report {
-    pub fn new(incident: &Incident) -> Report {
-        let mut report = Report::default();
+impl IncidentReport {
+    pub fn new(incident: &Incident) -> IncidentReport {
+        let mut report = IncidentReport::default();
         let (mut offline, mut short, mut alone) = (Vec::new(), Vec::new(), Vec::new());
         // Configurations change rarely, so it is cheap to recheck every partition of the topic at each such change.
         for (index, topic) in (0..).zip(&incident.topics) {
             let min_isr = MinIsr::new(incident, topic.name.clone());
             report.assumes_min_isr |= min_isr.after(topic.removed.unwrap_or(incident.moments.len())).is_none();
             let configured: Vec<usize> =
-                [min_isr.topic, min_isr.default].into_iter().flatten().flat_map(Versions::iter).map(|(m, _)| m).collect();
+                [min_isr.topic, min_isr.default].into_iter().flatten().flat_map(StateHistory::iter).map(|(m, _)| m).collect();
             for (partition, past) in &topic.partitions {
                 let id = (index, *partition);
                 let end = topic.removed;
                 let mut moments: Vec<usize> = past.iter().map(|(moment, _)| moment).chain(configured.iter().copied()).collect();
                 moments.sort();
                 moments.dedup();
-                let find = |found: &mut Vec<(Span, Id)>, is_so: &dyn Fn(&PartitionRegistration, usize) -> bool| {
+                let find = |found: &mut Vec<(Period, IndexedPartition)>, is_so: &dyn Fn(&PartitionRegistration, usize) -> bool| {
                     let states =
                         moments.iter().map(|moment| (*moment, past.after(moment + 1).is_some_and(|state| is_so(state, moment + 1))));
                     found.extend(spans(incident, states, end).into_iter().map(|span| (span, id)));
@@ -165,42 +165,44 @@ impl Report {
                 find(&mut offline, &|state, _| state.leader == NO_LEADER);
                 let known = short.len();
                 find(&mut short, &|state, moments| state.leader != NO_LEADER && !min_isr.is_met(state, moments));
-                let needs_all = |(span, _): &(Span, Id)| {
-                    let moments = span.began.map_or(incident.given, |began| began + 1);
+                let needs_all = |(span, _): &(Period, IndexedPartition)| {
+                    let moments = span.began.map_or(incident.initial_moments, |began| began + 1);
                     past.after(moments)
                         .is_some_and(|state| state.replicas.len() > 1 && min_isr.after(moments) >= Some(state.replicas.len()))
                 };
-                if report.brittle.last() != Some(&topic.name) && short[known..].iter().any(needs_all) {
-                    report.brittle.push(topic.name.clone());
+                if report.topics_needing_all_replicas.last() != Some(&topic.name) && short[known..].iter().any(needs_all) {
+                    report.topics_needing_all_replicas.push(topic.name.clone());
                 }
                 let before = alone.len();
                 find(&mut alone, &|state, moments| {
                     state.leader != NO_LEADER && state.isr.len() == 1 && state.replicas.len() > 1 && min_isr.is_met(state, moments)
                 });
-                let is_known = |(span, _): &(Span, Id)| min_isr.after(span.began.map_or(incident.given, |began| began + 1)).is_some();
-                report.may_be_short |= !alone[before..].iter().all(is_known);
-                elections(incident, id, past, &min_isr, &mut report.elections);
+                let is_known = |(span, _): &(Period, IndexedPartition)| {
+                    min_isr.after(span.began.map_or(incident.initial_moments, |began| began + 1)).is_some()
+                };
+                report.may_be_under_min_isr |= !alone[before..].iter().all(is_known);
+                find_risky_elections(incident, id, past, &min_isr, &mut report.elections);
             }
         }
-        report.offline = grouped(offline);
-        report.short = grouped(short);
-        report.alone = grouped(alone);
-        report.elections = together(report.elections);
+        report.offline = group_outages(offline);
+        report.under_min_isr = group_outages(short);
+        report.single_in_sync = group_outages(alone);
+        report.elections = group_elections(report.elections);
         for (id, past) in &incident.brokers {
-            absences(incident, *id, past, &mut report.absences);
+            find_absences(incident, *id, past, &mut report.absences);
         }
-        report.racks = racks(incident, &report.absences);
+        report.racks = failed_racks(incident, &report.absences);
         report.absences.sort_by_cached_key(|absence| (-absence.span.length(), absence.broker));
-        report.dark = dark(incident);
-        report.handovers = handovers(incident);
+        report.total_outages = total_outages(incident);
+        report.controller_failovers = controller_failovers(incident);
         report
     }
 
     /// Returns the worst affected partition and the time of its problem, or `None` if no partition had one.
-    pub fn worst(&self) -> Option<(Id, i64)> {
+    pub fn worst(&self) -> Option<(IndexedPartition, i64)> {
         let lost = self.elections.iter().filter(|election| election.risk != Risk::Crashed);
         let lost = lost.map(|election| (election.partitions[0], election.time));
-        let outages = [&self.offline, &self.short, &self.alone].into_iter().flatten();
+        let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync].into_iter().flatten();
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
     }
 
@@ -222,12 +224,12 @@ impl Report {
 }
 
 /// Returns the periods during which a condition held, given its value after each moment. Periods of zero length are dropped.
-fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<Span> {
+fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<Period> {
     let time = |moment: usize| incident.moments.get(moment).map_or(incident.times.1, |moment| moment.time);
-    let (mut spans, mut open): (Vec<Span>, Option<usize>) = (Vec::new(), None);
+    let (mut spans, mut open): (Vec<Period>, Option<usize>) = (Vec::new(), None);
     let mut close = |from: usize, ended: Option<usize>| {
-        let began = (from >= incident.given).then_some(from);
-        let span = Span {
+        let began = (from >= incident.initial_moments).then_some(from);
+        let span = Period {
             from: if began.is_some() { time(from) } else { incident.times.0 },
             to: ended.map_or(incident.times.1, time),
             began,
@@ -241,7 +243,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
         match open {
             None if is_so => open = Some(moment),
             // A state from the initial snapshot can be overridden by the snapshot's next record, so only later moments end a period.
-            Some(from) if !is_so && moment >= incident.given => {
+            Some(from) if !is_so && moment >= incident.initial_moments => {
                 close(from, Some(moment));
                 open = None;
             }
@@ -256,8 +258,8 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
 }
 
 /// Groups partitions whose periods start together and end in the same tenth of a second. The longest outage comes first.
-fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
-    let times = |span: &Span| (span.from, span.to / 100);
+fn group_outages(mut found: Vec<(Period, IndexedPartition)>) -> Vec<Outage> {
+    let times = |span: &Period| (span.from, span.to / 100);
     found.sort_by_cached_key(|(span, id)| (times(span), *id));
     let mut outages: Vec<Outage> = Vec::new();
     for (span, id) in found {
@@ -270,14 +272,20 @@ fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
     outages
 }
 
-fn elections(incident: &Incident, id: Id, past: &Versions<Rc<PartitionRegistration>>, min_isr: &MinIsr, found: &mut Vec<Election>) {
+fn find_risky_elections(
+    incident: &Incident,
+    id: IndexedPartition,
+    past: &StateHistory<Rc<PartitionRegistration>>,
+    min_isr: &MinIsr,
+    found: &mut Vec<RiskyElection>,
+) {
     let mut before: Option<&PartitionRegistration> = None;
     for (moment, state) in past.iter() {
         let time = incident.moments[moment].time;
-        if let Some(before) = before.filter(|before| before.leader_epoch != state.leader_epoch && moment >= incident.given)
+        if let Some(before) = before.filter(|before| before.leader_epoch != state.leader_epoch && moment >= incident.initial_moments)
             && let Some(risk) = risk(incident, past, before, (moment, state), min_isr)
         {
-            found.push(Election { partitions: vec![id], moment, time, leader: state.leader, risk });
+            found.push(RiskyElection { partitions: vec![id], moment, time, leader: state.leader, risk });
         }
         before = Some(state);
     }
@@ -285,7 +293,7 @@ fn elections(incident: &Incident, id: Id, past: &Versions<Rc<PartitionRegistrati
 
 fn risk(
     incident: &Incident,
-    past: &Versions<Rc<PartitionRegistration>>,
+    past: &StateHistory<Rc<PartitionRegistration>>,
     before: &PartitionRegistration,
     (moment, state): (usize, &PartitionRegistration),
     min_isr: &MinIsr,
@@ -318,7 +326,7 @@ fn risk(
 }
 
 /// Whether the broker has restarted without a controlled shutdown since the partition went offline.
-fn has_crashed(incident: &Incident, broker: i32, past: &Versions<Rc<PartitionRegistration>>, moment: usize) -> bool {
+fn has_crashed(incident: &Incident, broker: i32, past: &StateHistory<Rc<PartitionRegistration>>, moment: usize) -> bool {
     let offline = past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last();
     let Some((offline, _)) = offline else { return false };
     let (then, now) = (incident.broker(broker, offline), incident.broker(broker, moment + 1));
@@ -326,13 +334,13 @@ fn has_crashed(incident: &Incident, broker: i32, past: &Versions<Rc<PartitionReg
 }
 
 /// Merges elections with the same time, leader and risk. The worst risk comes first.
-fn together(mut found: Vec<Election>) -> Vec<Election> {
-    let rank = |election: &Election| match election.risk {
+fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElection> {
+    let rank = |election: &RiskyElection| match election.risk {
         Risk::Unclean { from, to, all } => (0, !all, from, to),
         Risk::Crashed => (1, false, 0, 0),
     };
     found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
-    let mut elections: Vec<Election> = Vec::new();
+    let mut elections: Vec<RiskyElection> = Vec::new();
     for election in found {
         match elections.last_mut() {
             Some(last) if (last.time, last.leader, last.risk) == (election.time, election.leader, election.risk) => {
@@ -344,48 +352,49 @@ fn together(mut found: Vec<Election>) -> Vec<Election> {
     elections
 }
 
-fn absences(incident: &Incident, broker: i32, past: &Versions<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
+fn find_absences(incident: &Incident, broker: i32, past: &StateHistory<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
     // A new broker does not count as absent before it first becomes active.
-    let known = past.iter().skip_while(|(moment, state)| *moment >= incident.given && !is_active(state));
+    let known = past.iter().skip_while(|(moment, state)| *moment >= incident.initial_moments && !is_active(state));
     let states: Vec<(usize, &Option<BrokerRegistration>)> = known.collect();
     for span in spans(incident, states.iter().map(|(moment, state)| (*moment, !is_active(state))), None) {
         let before = span.began.and_then(|began| incident.broker(broker, began));
         let then = span.began.and_then(|began| incident.broker(broker, began + 1));
         let gone = match (before, then) {
-            (None, _) => Gone::Before,
-            (_, None) => Gone::Unregistered,
-            (Some(before), Some(then)) if before.epoch != then.epoch => Gone::Restarted,
-            (_, Some(then)) if then.in_controlled_shutdown => Gone::Stopped,
-            _ => Gone::Silent,
+            (None, _) => AbsenceReason::Before,
+            (_, None) => AbsenceReason::Unregistered,
+            (Some(before), Some(then)) if before.epoch != then.epoch => AbsenceReason::Restarted,
+            (_, Some(then)) if then.in_controlled_shutdown => AbsenceReason::Stopped,
+            _ => AbsenceReason::Silent,
         };
         let back = span.ended.and_then(|ended| incident.broker(broker, ended + 1));
         let same_process = back.map(|back| before.is_some_and(|before| before.incarnation == back.incarnation));
         let gone = match span.began {
-            Some(began) if gone == Gone::Silent => fenced(incident, broker, began, same_process),
+            Some(began) if gone == AbsenceReason::Silent => classify_fencing(incident, broker, began, same_process),
             _ => gone,
         };
-        found.push(Absence { broker, span, gone, same_process });
+        found.push(Absence { broker, span, reason: gone, same_process });
     }
 }
 
 /// Classifies a fencing at `moment`. It may have been a shutdown only if the broker led no partition, because a leader enters controlled
 /// shutdown first.
-pub(super) fn fenced(incident: &Incident, broker: i32, moment: usize, same_process: Option<bool>) -> Gone {
+pub(super) fn classify_fencing(incident: &Incident, broker: i32, moment: usize, same_process: Option<bool>) -> AbsenceReason {
     let before = incident.batch(moment).start;
     let topics = incident.topics.iter().filter(|topic| topic.exists_after(before));
-    let leads = |past: &Versions<Rc<PartitionRegistration>>| past.after(before).is_some_and(|state| state.leader == broker);
+    let leads = |past: &StateHistory<Rc<PartitionRegistration>>| past.after(before).is_some_and(|state| state.leader == broker);
     let may_have_stopped = same_process != Some(true) && !topics.flat_map(|topic| topic.partitions.values()).any(leads);
-    if may_have_stopped { Gone::Fenced } else { Gone::Silent }
+    if may_have_stopped { AbsenceReason::Fenced } else { AbsenceReason::Silent }
 }
 
 /// Finds racks with several brokers that were all down at once, which suggests a common cause.
-fn racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> {
+fn failed_racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> {
     let mut racks: std::collections::BTreeMap<Rc<str>, Vec<i32>> = Default::default();
-    let now = |past: &Versions<Option<BrokerRegistration>>| past.after(incident.moments.len())?.as_ref()?.rack.clone();
+    let now = |past: &StateHistory<Option<BrokerRegistration>>| past.after(incident.moments.len())?.as_ref()?.rack.clone();
     for (id, rack) in incident.brokers.iter().filter_map(|(id, past)| Some((*id, now(past)?))) {
         racks.entry(rack).or_default().push(id);
     }
-    let failed = |absence: &&Absence| matches!(absence.gone, Gone::Silent | Gone::Fenced) && absence.span.began.is_some();
+    let failed =
+        |absence: &&Absence| matches!(absence.reason, AbsenceReason::Silent | AbsenceReason::Fenced) && absence.span.began.is_some();
     let away = |id: i32, at: i64| absences.iter().filter(failed).any(|a| a.broker == id && (a.span.from..a.span.to).contains(&at));
     let is_outage = |ids: &Vec<i32>| {
         let begins = absences.iter().filter(failed).filter(|absence| ids.contains(&absence.broker)).map(|absence| absence.span.from);
@@ -397,7 +406,7 @@ fn racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> 
 }
 
 /// Returns the periods in which no broker was active, ignoring the time before the first broker became active.
-fn dark(incident: &Incident) -> Vec<Span> {
+fn total_outages(incident: &Incident) -> Vec<Period> {
     let mut changes: Vec<(usize, i32, bool)> =
         incident.brokers.iter().flat_map(|(id, past)| past.iter().map(|(moment, state)| (moment, *id, is_active(state)))).collect();
     changes.sort();
@@ -414,15 +423,18 @@ fn dark(incident: &Incident) -> Vec<Span> {
     spans(incident, states, None)
 }
 
-fn handovers(incident: &Incident) -> Vec<Handover> {
+fn controller_failovers(incident: &Incident) -> Vec<ControllerFailover> {
     let controllers = || incident.controllers.iter();
     let pairs = controllers().zip(controllers().skip(1));
-    let handover = |((_, before), (moment, controller)): ((usize, &super::past::Controller), (usize, &super::past::Controller))| Handover {
-        from: before.id,
-        to: controller.id,
-        moment,
-        time: incident.moments[moment].time,
-        silent_since: controller.after,
-    };
+    let handover =
+        |((_, before), (moment, controller)): ((usize, &super::past::ElectedController), (usize, &super::past::ElectedController))| {
+            ControllerFailover {
+                from: before.id,
+                to: controller.id,
+                moment,
+                time: incident.moments[moment].time,
+                silent_since: controller.silent_since,
+            }
+        };
     pairs.map(handover).collect()
 }

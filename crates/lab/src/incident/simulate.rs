@@ -1,9 +1,9 @@
 //! Builds a simulation of a real cluster, at a chosen instant or just before an outage. The simulated cluster has the same brokers,
 //! partitions, leaders, ISRs and configurations, but empty logs.
 
-use super::past::{Incident, Topic, Versions};
+use super::past::{Incident, StateHistory, TopicHistory};
 use super::record::Resource;
-use super::report::Report;
+use super::report::IncidentReport;
 use crate::kafka::config::{self, Configs, Scope};
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::record::is_internal;
@@ -12,17 +12,17 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// More partitions would make the simulation slow.
-pub const MOST_PARTITIONS: usize = 100;
+pub const MAX_SIMULATED_PARTITIONS: usize = 100;
 
 /// Scenario lines that let the setup and its captions finish before the user sees the cluster.
-const SETTLE: &str = "wait 5s\nwait 1s\n";
+const SETTLE_COMMANDS: &str = "wait 5s\nwait 1s\n";
 
 /// A scenario that builds the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Simulation {
     pub scenario: String,
     /// The number of topics that were omitted because they did not fit.
-    pub left_out: usize,
+    pub omitted_topics: usize,
     /// The real time at which the simulation starts, in milliseconds since the Unix epoch.
     pub time: i64,
     /// When replaying an outage, the brokers that failed after `time`, in order, with the ids that the scenario uses.
@@ -33,14 +33,14 @@ pub struct Simulation {
 /// `None` if no broker is known.
 pub fn simulation(incident: &Incident, moments: usize, first: Option<u32>) -> Option<Simulation> {
     let (mut paste, left_out) = cluster(incident, moments, first);
-    paste.number_anew();
+    paste.renumber_brokers();
     let time = moments.checked_sub(1).and_then(|last| incident.moments.get(last)).map_or(incident.times.0, |moment| moment.time);
-    Some(Simulation { scenario: paste.scenario()? + SETTLE, left_out, time, failing: Vec::new() })
+    Some(Simulation { scenario: paste.scenario()? + SETTLE_COMMANDS, omitted_topics: left_out, time, failing: Vec::new() })
 }
 
 /// Builds a simulation of the cluster just before its worst outage, with a producer for the affected partition. Returns `None` if no broker
 /// failed or there was no topic.
-pub fn outage(incident: &Incident, report: &Report) -> Option<Simulation> {
+pub fn outage(incident: &Incident, report: &IncidentReport) -> Option<Simulation> {
     let worst = report.worst();
     let failures = report.failures(worst.map(|(_, time)| time));
     let began = failures.first()?.span;
@@ -50,7 +50,7 @@ pub fn outage(incident: &Incident, report: &Report) -> Option<Simulation> {
         let broker = paste.brokers.iter().position(|broker| broker.id == failure.broker);
         failing.extend(broker.filter(|broker| !failing.contains(broker)));
     }
-    paste.number_anew();
+    paste.renumber_brokers();
     let hurt = worst.and_then(|((topic, partition), _)| Some((incident.topics.get(topic as usize)?.name.clone(), partition)));
     let is_there = |(name, partition): &(Rc<str>, i32)| {
         paste.topics.iter().any(|topic| topic.name == *name && topic.partitions.iter().any(|other| other.number == *partition))
@@ -58,21 +58,21 @@ pub fn outage(incident: &Incident, report: &Report) -> Option<Simulation> {
     let (topic, partition) = hurt.filter(is_there).or_else(|| Some((paste.topics.first()?.name.clone(), 0)))?;
     let producer = format!("producer p1\nrate p1 {topic} 1/s partition={partition}\n");
     let failing = failing.into_iter().map(|broker| paste.brokers[broker].id).collect();
-    Some(Simulation { scenario: paste.scenario()? + &producer + SETTLE, left_out, time: began.from, failing })
+    Some(Simulation { scenario: paste.scenario()? + &producer + SETTLE_COMMANDS, omitted_topics: left_out, time: began.from, failing })
 }
 
 /// Returns the cluster after the first `moments` changes, with its original ids and topic order, and the number of omitted topics.
 fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, usize) {
     let brokers = incident.brokers.iter().filter_map(|(id, past)| Some((*id, past.after(moments)?.as_ref()?)));
     let mut paste = Paste { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..Paste::default() };
-    paste.brokers = brokers.map(|(id, broker)| paste::Broker { id, rack: broker.rack.clone() }).collect();
+    paste.brokers = brokers.map(|(id, broker)| paste::PastedBroker { id, rack: broker.rack.clone() }).collect();
     paste.running = paste.brokers.iter().map(|broker| broker.id).filter(|id| incident.is_active(*id, moments)).collect();
     paste.has_elr =
         incident.features.get("eligible.leader.replicas.version").and_then(|past| past.after(moments)).is_some_and(|level| *level > 0);
-    let now = |(_, topic): &(u32, &Topic)| topic.exists_after(moments) && !is_internal(&topic.name) && !topic.partitions.is_empty();
-    let mut topics: Vec<(u32, &Topic)> = (0..).zip(&incident.topics).filter(now).collect();
+    let now = |(_, topic): &(u32, &TopicHistory)| topic.exists_after(moments) && !is_internal(&topic.name) && !topic.partitions.is_empty();
+    let mut topics: Vec<(u32, &TopicHistory)> = (0..).zip(&incident.topics).filter(now).collect();
     topics.sort_by_cached_key(|(index, topic)| (Some(*index) != first, topic.partitions.len()));
-    let (mut room, mut left_out, mut chosen) = (MOST_PARTITIONS, 0, Vec::new());
+    let (mut room, mut left_out, mut chosen) = (MAX_SIMULATED_PARTITIONS, 0, Vec::new());
     for (index, topic) in topics {
         let partitions = partitions(topic, moments);
         if partitions.is_empty() || partitions.len() > room {
@@ -81,21 +81,21 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
         }
         room -= partitions.len();
         let configs = configs(incident, Scope::Topic, &Resource::Topic(topic.name.clone()), moments);
-        chosen.push((index, paste::Topic { name: topic.name.clone(), count: None, configs, partitions }));
+        chosen.push((index, paste::PastedTopic { name: topic.name.clone(), count: None, configs, partitions }));
     }
     chosen.sort_by_cached_key(|(index, _)| *index);
     paste.topics = chosen.into_iter().map(|(_, topic)| topic).collect();
     // An unregistered broker can still be listed as a replica.
     for id in paste.states().flat_map(|state| state.replicas.clone()).collect::<BTreeSet<i32>>() {
         if !paste.brokers.iter().any(|broker| broker.id == id) {
-            paste.brokers.push(paste::Broker { id, rack: None });
+            paste.brokers.push(paste::PastedBroker { id, rack: None });
         }
     }
     paste.brokers.sort_by_cached_key(|broker| broker.id);
     (paste, left_out)
 }
 
-fn partitions(topic: &Topic, moments: usize) -> Vec<paste::Partition> {
+fn partitions(topic: &TopicHistory, moments: usize) -> Vec<paste::PastedPartition> {
     let known = (0..).zip(topic.partitions.values().map_while(|past| past.after(moments)));
     // Reset epochs and directories, because the simulated logs start empty.
     let state = |state: &PartitionRegistration| PartitionRegistration {
@@ -104,7 +104,7 @@ fn partitions(topic: &Topic, moments: usize) -> Vec<paste::Partition> {
         partition_epoch: 0,
         ..state.clone()
     };
-    known.map(|(number, now)| paste::Partition { number, line: 0, state: Some(state(now)) }).collect()
+    known.map(|(number, now)| paste::PastedPartition { number, line: 0, state: Some(state(now)) }).collect()
 }
 
 /// Returns the resource's configurations that the simulation supports. Others are omitted because they can contain addresses and passwords.
@@ -112,7 +112,7 @@ fn configs(incident: &Incident, scope: Scope, resource: &Resource, moments: usiz
     let of_resource = incident.configs.iter().filter(|config| config.resource == *resource);
     let is_simulated =
         |name: &str, value: &str| config::lookup(scope, name).is_some_and(|key| key.simulated) && config::check(scope, name, value).is_ok();
-    let value = |past: &Versions<Option<Rc<str>>>| past.after(moments)?.clone();
+    let value = |past: &StateHistory<Option<Rc<str>>>| past.after(moments)?.clone();
     of_resource
         .filter_map(|config| Some((config.name.clone(), value(&config.past)?)))
         .filter(|(name, value)| is_simulated(name, value))

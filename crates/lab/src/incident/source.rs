@@ -1,23 +1,23 @@
 //! Selects and orders the files of a metadata log, or the sections of a dump, and reads their records batch by batch.
 
-use super::record::Record;
+use super::record::DecodedRecord;
 use super::{dump, wire};
 use std::rc::Rc;
 
 /// A metadata record with its offset, timestamp and batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct MetadataEntry {
     pub offset: i64,
     /// The record's CreateTime, in milliseconds since the Unix epoch.
     pub time: i64,
     /// The base offset of the record's batch. The controller commits a batch atomically.
     pub batch: i64,
-    pub record: Record,
+    pub record: DecodedRecord,
 }
 
 /// The reason why a file cannot be read any further.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum DamageKind {
     /// The file ends in the middle of a batch.
     CutOff,
     /// A batch does not match its checksum.
@@ -31,10 +31,10 @@ pub enum Fault {
 
 /// Where and how a file is damaged.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Damage {
+pub struct FileDamage {
     pub file: Rc<str>,
     pub byte: usize,
-    pub fault: Fault,
+    pub fault: DamageKind,
     /// The offset of the last record that could be read before the damage.
     pub after: Option<i64>,
 }
@@ -57,12 +57,12 @@ pub(super) fn is_excerpt(file: &File) -> bool {
 }
 
 /// The name of the directory that holds the metadata log.
-pub const FOLDER: &str = "__cluster_metadata-0";
+pub const METADATA_LOG_DIR: &str = "__cluster_metadata-0";
 
 /// Returns, for each path, whether it belongs to a metadata log. If any path is inside the metadata log's directory, paths outside it are
 /// ignored, because brokers keep their other logs next to it. A single file is accepted whatever its name.
-pub fn of_metadata_log(paths: &[String]) -> Vec<bool> {
-    let in_folder = |path: &String| path.split(['/', '\\']).rev().nth(1) == Some(FOLDER);
+pub fn select_metadata_files(paths: &[String]) -> Vec<bool> {
+    let in_folder = |path: &String| path.split(['/', '\\']).rev().nth(1) == Some(METADATA_LOG_DIR);
     let any = paths.iter().any(in_folder);
     let is_read = |path: &String| paths.len() == 1 || path.ends_with(".log") || path.ends_with(".txt") || snapshot_end(path).is_some();
     paths.iter().map(|path| (!any || in_folder(path)) && is_read(path)).collect()
@@ -88,17 +88,17 @@ enum Data {
 
 /// A segment or a snapshot, with the current read position.
 #[derive(Clone, Debug)]
-pub(super) struct Part {
+pub(super) struct LogFile {
     pub(super) name: Rc<str>,
     /// The exclusive end offset if this is a snapshot; `None` for a segment.
-    pub(super) snapshot: Option<i64>,
+    pub(super) snapshot_end: Option<i64>,
     /// The offset of its first batch.
     pub(super) base_offset: i64,
     data: Data,
     pub(super) at: usize,
 }
 
-impl Part {
+impl LogFile {
     pub(super) fn size(&self) -> usize {
         match &self.data {
             Data::Wire(data) => data.len(),
@@ -107,11 +107,11 @@ impl Part {
     }
 
     /// Reads the next batch into `entries`. Returns `false` at the end of the file.
-    pub(super) fn batch(&mut self, entries: &mut Vec<Entry>) -> Result<bool, Damage> {
+    pub(super) fn read_batch(&mut self, entries: &mut Vec<MetadataEntry>) -> Result<bool, FileDamage> {
         entries.clear();
         let size = match &self.data {
-            Data::Wire(data) => wire::batch(&data[self.at..], entries),
-            Data::Dump(text, range) => dump::batch(&text[range.start + self.at..range.end], entries),
+            Data::Wire(data) => wire::read_batch(&data[self.at..], entries),
+            Data::Dump(text, range) => dump::read_batch(&text[range.start + self.at..range.end], entries),
         };
         match size {
             Ok(size) => {
@@ -122,51 +122,51 @@ impl Part {
         }
     }
 
-    pub(super) fn damage(&self, fault: Fault) -> Damage {
-        Damage { file: self.name.clone(), byte: self.at, fault, after: None }
+    pub(super) fn damage(&self, fault: DamageKind) -> FileDamage {
+        FileDamage { file: self.name.clone(), byte: self.at, fault, after: None }
     }
 
     /// Returns `None` if the data contains no batch.
-    fn new(name: &str, snapshot: Option<i64>, data: Data) -> Option<Part> {
+    fn new(name: &str, snapshot: Option<i64>, data: Data) -> Option<LogFile> {
         let base_offset = match &data {
             Data::Wire(data) => i64::from_be_bytes(data.get(..8)?.try_into().ok()?),
             Data::Dump(text, range) => {
                 let text = &text[range.clone()];
-                dump::number(&text[text.find("baseOffset: ")?..], "baseOffset: ")?
+                dump::number_after(&text[text.find("baseOffset: ")?..], "baseOffset: ")?
             }
         };
-        Some(Part { name: name.into(), snapshot, base_offset, data, at: 0 })
+        Some(LogFile { name: name.into(), snapshot_end: snapshot, base_offset, data, at: 0 })
     }
 }
 
 /// Splits the input files into snapshots and segments, sorted by offset.
-pub(super) fn parts(files: Vec<File>) -> Vec<Part> {
+pub(super) fn log_files(files: Vec<File>) -> Vec<LogFile> {
     let paths: Vec<String> = files.iter().map(|file| file.path.clone()).collect();
     let mut parts = Vec::new();
-    for (file, is_read) in files.into_iter().zip(of_metadata_log(&paths)) {
+    for (file, is_read) in files.into_iter().zip(select_metadata_files(&paths)) {
         if !is_read {
             continue;
         }
         let name = file_name(&file.path);
-        match text(file.data) {
-            Ok(text) => parts.extend(parts_of_dump(name, &text.into())),
-            Err(data) => parts.extend(Part::new(name, snapshot_end(&file.path), Data::Wire(data))),
+        match into_text(file.data) {
+            Ok(text) => parts.extend(split_dump(name, &text.into())),
+            Err(data) => parts.extend(LogFile::new(name, snapshot_end(&file.path), Data::Wire(data))),
         }
     }
-    parts.sort_by_cached_key(|part| (part.snapshot.unwrap_or(part.base_offset), part.snapshot.is_some()));
+    parts.sort_by_cached_key(|part| (part.snapshot_end.unwrap_or(part.base_offset), part.snapshot_end.is_some()));
     parts
 }
 
 /// Returns the data as text if it can be a dump, or else returns the bytes. A binary log never passes as text, because its offsets and
 /// lengths contain zero bytes.
-fn text(data: Vec<u8>) -> Result<String, Vec<u8>> {
+fn into_text(data: Vec<u8>) -> Result<String, Vec<u8>> {
     if data.iter().take(64).any(|byte| *byte == 0) {
         return Err(data);
     }
     String::from_utf8(data).map_err(std::string::FromUtf8Error::into_bytes)
 }
 
-fn parts_of_dump(name: &str, text: &Rc<str>) -> Vec<Part> {
+fn split_dump(name: &str, text: &Rc<str>) -> Vec<LogFile> {
     const START: &str = "Dumping ";
     let mut starts = vec![0];
     starts.extend(text.match_indices("\nDumping ").map(|(at, _)| at + 1));
@@ -175,8 +175,8 @@ fn parts_of_dump(name: &str, text: &Rc<str>) -> Vec<Part> {
         let lines = &text[range[0]..range[1]];
         let first = lines.lines().next().unwrap_or_default();
         let name = first.strip_prefix(START).map_or(name, file_name);
-        let end = lines.lines().take(4).find_map(|line| dump::number(line, "Snapshot end offset: "));
-        Part::new(name, end, Data::Dump(text.clone(), range[0]..range[1]))
+        let end = lines.lines().take(4).find_map(|line| dump::number_after(line, "Snapshot end offset: "));
+        LogFile::new(name, end, Data::Dump(text.clone(), range[0]..range[1]))
     };
     starts.windows(2).filter_map(part).collect()
 }

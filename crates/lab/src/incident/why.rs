@@ -1,16 +1,16 @@
 //! Explains a partition's state: lists the changes since it was last fully in sync, each with the cause that can be inferred from the log.
 
-use super::past::{Incident, Subject, is_active};
+use super::past::{ChangeSubject, Incident, is_active};
 use super::record::Resource;
-use super::report::{Gone, Id, fenced};
+use super::report::{AbsenceReason, IndexedPartition, classify_fencing};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
 /// Why a partition changed. Where the log cannot distinguish two causes, one variant covers both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
+pub enum ChangeCause {
     Created,
     /// A broker was fenced. Holds the broker's id, the reason, and whether the same process returned, as in [`super::report::Absence`].
-    Fenced(i32, Gone, Option<bool>),
+    Fenced(i32, AbsenceReason, Option<bool>),
     /// A broker did a controlled shutdown.
     Stopped(i32),
     /// A broker registered again after a crash.
@@ -42,16 +42,16 @@ pub enum Cause {
 
 /// One change of a partition, with its cause and the states before and after it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct ExplainedChange {
     pub moment: usize,
     pub time: i64,
-    pub cause: Cause,
+    pub cause: ChangeCause,
     pub before: Option<PartitionRegistration>,
     pub after: PartitionRegistration,
 }
 
 /// Explains a partition's state after the first `moments` changes by listing every change since all of its replicas were last in sync.
-pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
+pub fn why(incident: &Incident, id: IndexedPartition, moments: usize) -> Vec<ExplainedChange> {
     let Some(past) = incident.partition(id.0, id.1) else { return Vec::new() };
     let is_whole = |state: &PartitionRegistration| state.leader != NO_LEADER && state.isr.len() == state.replicas.len();
     let mut changes: Vec<usize> = Vec::new();
@@ -62,23 +62,23 @@ pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
         }
         changes.push(moment);
     }
-    let mut steps: Vec<Step> = changes.into_iter().rev().filter_map(|moment| step(incident, id, moment)).collect();
+    let mut steps: Vec<ExplainedChange> = changes.into_iter().rev().filter_map(|moment| explain_change(incident, id, moment)).collect();
     let Some(first) = steps.first().map(|step| step.moment) else { return steps };
     // Also list replicas that came back without being elected, although the partition itself did not change.
     for broker in steps[steps.len() - 1].after.replicas.clone() {
         let Some(registrations) = incident.brokers.get(&broker) else { continue };
         for (moment, state) in registrations.iter().filter(|(moment, _)| (first..moments).contains(moment)) {
-            let told = |step: &Step| step.cause == Cause::Back(broker) && incident.batch(moment).contains(&step.moment);
+            let told = |step: &ExplainedChange| step.cause == ChangeCause::Back(broker) && incident.batch(moment).contains(&step.moment);
             if is_active(state)
                 && !incident.is_active(broker, moment)
                 && !steps.iter().any(told)
                 && let Some(now) = past.after(moment + 1)
             {
                 let now = (**now).clone();
-                steps.push(Step {
+                steps.push(ExplainedChange {
                     moment,
                     time: incident.moments[moment].time,
-                    cause: Cause::Back(broker),
+                    cause: ChangeCause::Back(broker),
                     before: Some(now.clone()),
                     after: now,
                 });
@@ -90,24 +90,30 @@ pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
 }
 
 /// Returns the partition's change at `moment`, with its cause.
-pub fn step(incident: &Incident, id: Id, moment: usize) -> Option<Step> {
+pub fn explain_change(incident: &Incident, id: IndexedPartition, moment: usize) -> Option<ExplainedChange> {
     let past = incident.partition(id.0, id.1)?;
     let (before, after) = (past.after(moment), past.after(moment + 1)?);
-    let cause = before.map_or(Cause::Created, |before| cause(incident, id, moment, before, after));
+    let cause = before.map_or(ChangeCause::Created, |before| cause(incident, id, moment, before, after));
     let time = incident.moments.get(moment)?.time;
-    Some(Step { moment, time, cause, before: before.map(|before| (**before).clone()), after: (**after).clone() })
+    Some(ExplainedChange { moment, time, cause, before: before.map(|before| (**before).clone()), after: (**after).clone() })
 }
 
-fn cause(incident: &Incident, id: Id, moment: usize, before: &PartitionRegistration, after: &PartitionRegistration) -> Cause {
+fn cause(
+    incident: &Incident,
+    id: IndexedPartition,
+    moment: usize,
+    before: &PartitionRegistration,
+    after: &PartitionRegistration,
+) -> ChangeCause {
     let has_new_leader = before.leader != after.leader && after.leader != NO_LEADER;
     let left = |broker: &i32| {
         (before.isr.contains(broker) && !after.isr.contains(broker)) || (before.elr.contains(broker) && !after.elr.contains(broker))
     };
     // A partition change that results from a broker change is in the same batch.
     for other in &incident.moments[incident.batch(moment)] {
-        let Subject::Broker(broker) = other.subject else { continue };
+        let ChangeSubject::Broker(broker) = other.subject else { continue };
         if let Some(cause) = broker_change(incident, broker, moment)
-            && (if let Cause::Back(_) = cause {
+            && (if let ChangeCause::Back(_) = cause {
                 has_new_leader && after.leader == broker
             } else {
                 left(&broker) || before.leader == broker
@@ -120,41 +126,41 @@ fn cause(incident: &Incident, id: Id, moment: usize, before: &PartitionRegistrat
         let is_undone = before.removing_replicas.iter().any(|id| after.replicas.contains(id))
             || before.adding_replicas.iter().any(|id| !after.replicas.contains(id));
         return match after.adding_replicas.is_empty() && after.removing_replicas.is_empty() {
-            true if is_undone => Cause::Cancelled,
-            true => Cause::Reassigned,
-            false => Cause::Reassigning,
+            true if is_undone => ChangeCause::Cancelled,
+            true => ChangeCause::Reassigned,
+            false => ChangeCause::Reassigning,
         };
     }
     if has_new_leader {
         let was_in_sync = before.isr.contains(&after.leader) || before.elr.contains(&after.leader);
         return match was_in_sync {
-            false if has_equal_without_leader(incident, id, moment) => Cause::Ordered,
-            false => Cause::Unclean,
-            true if after.replicas.first() == Some(&after.leader) => Cause::Preferred,
-            true => Cause::Other,
+            false if similar_partition_stayed_offline(incident, id, moment) => ChangeCause::Ordered,
+            false => ChangeCause::Unclean,
+            true if after.replicas.first() == Some(&after.leader) => ChangeCause::Preferred,
+            true => ChangeCause::Other,
         };
     }
     if after.isr.len() < before.isr.len() {
-        Cause::FellBehind
+        ChangeCause::FellBehind
     } else if after.isr.iter().any(|broker| !before.isr.contains(broker)) {
-        Cause::CaughtUp
+        ChangeCause::CaughtUp
     } else if (&before.elr, &before.last_known_elr) != (&after.elr, &after.last_known_elr) {
-        Cause::Configured
+        ChangeCause::Configured
     } else {
-        Cause::Other
+        ChangeCause::Other
     }
 }
 
 /// Returns how the broker's registration changed in the batch that contains `moment`.
-fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Cause> {
+fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<ChangeCause> {
     let (past, batch) = (incident.brokers.get(&broker)?, incident.batch(moment));
     let (before, after) = (past.after(batch.start)?, past.after(batch.end)?);
     let Some(before) = before else { return None };
-    let Some(after) = after else { return Some(Cause::Unregistered(broker)) };
+    let Some(after) = after else { return Some(ChangeCause::Unregistered(broker)) };
     if before.epoch != after.epoch {
-        Some(Cause::Registered(broker))
+        Some(ChangeCause::Registered(broker))
     } else if after.in_controlled_shutdown && !before.in_controlled_shutdown {
-        Some(Cause::Stopped(broker))
+        Some(ChangeCause::Stopped(broker))
     } else if after.fenced && !before.fenced {
         let back = past
             .iter()
@@ -162,13 +168,13 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Caus
             .find_map(|(_, state)| state.as_ref().filter(|state| state.is_active()));
         let same_process = back.map(|back| back.incarnation == before.incarnation);
         Some(match before.in_controlled_shutdown {
-            true => Cause::Stopped(broker),
-            false => Cause::Fenced(broker, fenced(incident, broker, moment, same_process), same_process),
+            true => ChangeCause::Stopped(broker),
+            false => ChangeCause::Fenced(broker, classify_fencing(incident, broker, moment, same_process), same_process),
         })
     } else if !after.fenced && before.fenced {
-        Some(Cause::Back(broker))
+        Some(ChangeCause::Back(broker))
     } else if after.directories.len() < before.directories.len() {
-        Some(Cause::Directory(broker))
+        Some(ChangeCause::Directory(broker))
     } else {
         None
     }
@@ -176,7 +182,7 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Caus
 
 /// Whether another partition stayed offline although an active replica was available for an unclean election, while neither topic overrides
 /// `unclean.leader.election.enable`. If so, that setting cannot have caused this election.
-fn has_equal_without_leader(incident: &Incident, id: Id, moment: usize) -> bool {
+fn similar_partition_stayed_offline(incident: &Incident, id: IndexedPartition, moment: usize) -> bool {
     const UNCLEAN: &str = "unclean.leader.election.enable";
     let moments = incident.batch(moment).end;
     let is_set = |topic: u32| {

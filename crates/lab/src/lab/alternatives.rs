@@ -1,22 +1,22 @@
 //! Lists alternatives to a run (other settings, user actions, Kafka versions and seeds) and simulates them incrementally.
 
 use super::change::Change;
-use super::comparison::{Comparison, Heard, Outcome};
-use super::twin::{Stopped, Twin};
-use super::{Lab, Recorded, is_act};
+use super::comparison::{Comparison, RunDigest, RunMetrics};
+use super::twin::{Twin, TwinStopReason};
+use super::{Lab, RecordedCommand, is_user_action};
 use crate::kafka::protocol::Placement;
 use crate::world::command::{Command, NodeName};
 use crate::world::grammar::{PROFILES, TRUNCATIONS};
 use std::rc::Rc;
 
 /// How many of the user's most recent actions are each omitted in an alternative.
-const MOST_ACTS: usize = 8;
+const MAX_OMITTED_ACTIONS: usize = 8;
 /// How many other seeds are tried.
-const SEEDS: u64 = 8;
+const ALTERNATIVE_SEED_COUNT: u64 = 8;
 
 /// The category of a [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Sort {
+pub enum ChangeKind {
     Setting,
     Act,
     Version,
@@ -25,35 +25,35 @@ pub enum Sort {
 
 /// One change to the run, and its result.
 #[derive(Clone, Debug)]
-pub struct Row {
-    pub sort: Sort,
+pub struct Alternative {
+    pub sort: ChangeKind,
     pub change: Change,
     /// The comparison with the original run, or the reason why the twin stopped. `None` until the change has been simulated.
-    pub result: Option<Result<Rc<Comparison>, Stopped>>,
+    pub result: Option<Result<Rc<Comparison>, TwinStopReason>>,
 }
 
 /// The alternatives to one run, which [`Alternatives::advance`] simulates one after another.
 #[derive(Clone, Debug)]
 pub struct Alternatives {
-    pub rows: Vec<Row>,
+    pub rows: Vec<Alternative>,
     /// The original run, truncated at its playhead.
     run: Lab,
-    heard: Heard,
+    digest: RunDigest,
     /// The simulation in progress, which belongs to the first row without a result.
-    trying: Option<(Twin, Heard)>,
+    in_progress: Option<(Twin, RunDigest)>,
 }
 
 impl Alternatives {
     pub fn new(run: &Lab) -> Alternatives {
         let mut run = run.clone();
         run.branch();
-        let rows = changes(&run).into_iter().map(|(sort, change)| Row { sort, change, result: None }).collect();
-        Alternatives { rows, run, heard: Heard::default(), trying: None }
+        let rows = changes(&run).into_iter().map(|(sort, change)| Alternative { sort, change, result: None }).collect();
+        Alternatives { rows, run, digest: RunDigest::default(), in_progress: None }
     }
 
     /// The metrics of the original run. They are zero until [`Alternatives::advance`] has processed all of its facts.
-    pub fn outcome(&self) -> &Outcome {
-        self.heard.outcome()
+    pub fn metrics(&self) -> &RunMetrics {
+        self.digest.metrics()
     }
 
     /// The original run.
@@ -63,46 +63,46 @@ impl Alternatives {
 
     /// Simulates at most `steps` further steps. Returns false once every alternative has a result.
     pub fn advance(&mut self, steps: usize) -> bool {
-        if self.heard.listen(&self.run, steps) {
+        if self.digest.update(&self.run, steps) {
             return true;
         }
         let Some(row) = self.rows.iter_mut().find(|row| row.result.is_none()) else { return false };
-        let begin = || Some((Twin::new(&self.run, row.change.clone())?, Heard::default()));
-        let Some((twin, heard)) = self.trying.take().or_else(begin) else {
+        let begin = || Some((Twin::new(&self.run, row.change.clone())?, RunDigest::default()));
+        let Some((twin, heard)) = self.in_progress.take().or_else(begin) else {
             // The change applies to no command of the run.
-            row.result = Some(Ok(Rc::new(Comparison::new([&self.heard; 2], &Default::default()))));
+            row.result = Some(Ok(Rc::new(Comparison::new([&self.digest; 2], &Default::default()))));
             return true;
         };
-        let (twin, heard) = self.trying.insert((twin, heard));
-        if twin.follow(&self.run, steps) || (twin.stopped.is_none() && heard.listen(&twin.lab, steps)) {
+        let (twin, heard) = self.in_progress.insert((twin, heard));
+        if twin.follow(&self.run, steps) || (twin.stopped.is_none() && heard.update(&twin.lab, steps)) {
             return true;
         }
-        let compared = || Rc::new(Comparison::new([&self.heard, &*heard], &twin.changed));
+        let compared = || Rc::new(Comparison::new([&self.digest, &*heard], &twin.changed));
         row.result = Some(twin.stopped.clone().map_or_else(|| Ok(compared()), Err));
-        self.trying = None;
+        self.in_progress = None;
         true
     }
 }
 
 /// The changes worth simulating for this run.
-fn changes(run: &Lab) -> Vec<(Sort, Change)> {
+fn changes(run: &Lab) -> Vec<(ChangeKind, Change)> {
     let commands = run.commands();
     let cluster = run.world().created.clone().unwrap_or_default();
-    let settings = settings(commands).into_iter().map(|setting| (Sort::Setting, Change::setting(setting)));
-    let acts = acts(run).into_iter().map(|change| (Sort::Act, change));
+    let settings = settings(commands).into_iter().map(|setting| (ChangeKind::Setting, Change::setting(setting)));
+    let acts = action_changes(run).into_iter().map(|change| (ChangeKind::Act, change));
     let profiles = PROFILES.iter().filter(|(_, profile)| *profile != cluster.profile).map(|(name, _)| format!("profile={name}"));
     let truncations = TRUNCATIONS.iter().filter(|(_, other)| *other != cluster.truncate).map(|(name, _)| format!("truncate={name}"));
     // The eligible leader replicas of KIP-966.
     let elr = format!("elr={}", if cluster.elr.unwrap_or(cluster.profile.has_elr()) { "off" } else { "on" });
-    let versions = profiles.chain(truncations).chain([elr]).map(|setting| (Sort::Version, Change::setting(setting)));
-    let seeds = (1..).filter(|seed| cluster.seed != Some(*seed)).take(SEEDS as usize);
-    let seeds = seeds.map(|seed| (Sort::Chance, Change::setting(format!("seed={seed}"))));
+    let versions = profiles.chain(truncations).chain([elr]).map(|setting| (ChangeKind::Version, Change::setting(setting)));
+    let seeds = (1..).filter(|seed| cluster.seed != Some(*seed)).take(ALTERNATIVE_SEED_COUNT as usize);
+    let seeds = seeds.map(|seed| (ChangeKind::Chance, Change::setting(format!("seed={seed}"))));
     let all = settings.chain(acts).chain(versions).chain(seeds);
-    all.filter(|(_, change)| change.first(commands).is_some()).collect()
+    all.filter(|(_, change)| change.first_affected(commands).is_some()).collect()
 }
 
 /// Alternative values for the settings that decide which records are lost, rejected or read.
-fn settings(commands: &[Recorded]) -> Vec<String> {
+fn settings(commands: &[RecordedCommand]) -> Vec<String> {
     let value = |name: &str| commands.iter().rev().find_map(|recorded| recorded.command.setting(name));
     let has = |is_it: fn(&Command) -> bool| commands.iter().any(|recorded| is_it(&recorded.command));
     let mut settings = Vec::new();
@@ -115,7 +115,7 @@ fn settings(commands: &[Recorded]) -> Vec<String> {
     offer("acks", "", &acks);
     offer("enable.idempotence", "true", &["true", "false"]);
     let min: usize = value("min.insync.replicas").and_then(|min| min.parse().ok()).unwrap_or(1);
-    let replicas = commands.iter().filter_map(|recorded| replicas(&recorded.command)).max().unwrap_or(0);
+    let replicas = commands.iter().filter_map(|recorded| replication_factor(&recorded.command)).max().unwrap_or(0);
     for other in [min + 1, min.saturating_sub(1)].into_iter().filter(|other| (1..=replicas).contains(other)) {
         offer("min.insync.replicas", "", &[other.to_string().as_str()]);
     }
@@ -131,7 +131,7 @@ fn settings(commands: &[Recorded]) -> Vec<String> {
 }
 
 /// The replication factor if the command creates a topic.
-pub fn replicas(command: &Command) -> Option<usize> {
+pub fn replication_factor(command: &Command) -> Option<usize> {
     let Command::Topic { placement, .. } = command else { return None };
     Some(match placement {
         Placement::Automatic { replication_factor, .. } => usize::try_from(*replication_factor).unwrap_or(0),
@@ -141,24 +141,24 @@ pub fn replicas(command: &Command) -> Option<usize> {
 }
 
 /// Changes that omit one of the user's most recent commands, or swap `kill` and `stop`.
-fn acts(run: &Lab) -> Vec<Change> {
+fn action_changes(run: &Lab) -> Vec<Change> {
     use Command::{Broker, Close, Cluster, Config, Consumer, Kill, Produce, Producer, Rate, Send, Share, Stop, Topic, World};
     let commands = run.commands();
     // A scenario without timestamps consists only of setup, but omitting its faults is still useful.
-    let first = if run.opening() < commands.len() { run.opening() } else { 0 };
+    let first = if run.setup_len() < commands.len() { run.setup_len() } else { 0 };
     let at = |index: Option<usize>| Some(&*commands.get(index?)?.command);
     let is_client = |command: Option<&Command>| matches!(command, Some(Producer { .. } | Consumer { .. } | Share { .. }));
     // Changing a client's setting closes the client, opens it and restarts its stream.
     let reopens = |index: Option<usize>| matches!(at(index), Some(Close { .. })) && is_client(at(index.map(|index| index + 1)));
     let is_set_up = |index: usize, command: &Command| match command {
         Cluster(_) | World(_) | Broker { .. } | Topic { .. } | Config { .. } => true,
-        Send { .. } | Produce { .. } => index < run.opening(),
-        Rate { .. } => index < run.opening() || reopens(index.checked_sub(2)),
+        Send { .. } | Produce { .. } => index < run.setup_len(),
+        Rate { .. } => index < run.setup_len() || reopens(index.checked_sub(2)),
         _ => is_client(Some(command)) || reopens(Some(index)),
     };
     let mut acts: Vec<&Rc<Command>> = Vec::new();
-    for (index, Recorded { command, .. }) in commands.iter().enumerate().skip(first).rev() {
-        if acts.len() < MOST_ACTS && is_act(command) && !is_set_up(index, command) && !acts.contains(&command) {
+    for (index, RecordedCommand { command, .. }) in commands.iter().enumerate().skip(first).rev() {
+        if acts.len() < MAX_OMITTED_ACTIONS && is_user_action(command) && !is_set_up(index, command) && !acts.contains(&command) {
             acts.push(command);
         }
     }

@@ -1,6 +1,6 @@
 //! A single change to a run, written as a line: `acks=all`, `p1 acks=0`, `without stop 1`, `kill 1 instead of stop 1`.
 
-use super::Recorded;
+use super::RecordedCommand;
 use super::group_protocol::GroupProtocol;
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
@@ -37,7 +37,7 @@ impl Change {
     ///
     /// # Errors
     /// Fails if the line is malformed, if the change applies to no command of the run, or if it produces an invalid configuration.
-    pub fn parse(line: &str, run: &[Recorded]) -> Result<Change, LineError> {
+    pub fn parse(line: &str, run: &[RecordedCommand]) -> Result<Change, LineError> {
         let line = line.trim();
         // Replace the preceding text with spaces, so that errors report the right column.
         let padded = |part: &str, before: usize| " ".repeat(before) + part;
@@ -53,8 +53,8 @@ impl Change {
             (Change::Setting { of: of.map(Rc::from), setting: setting.into() }, line, 0, Expected::Change)
         };
         let unknown = || ParseError { column: at + 1, found: found.to_owned(), expected, nearest: None };
-        let first = change.first(run).and_then(|first| run.get(first)).ok_or_else(|| LineError::Unreadable(unknown()))?;
-        match change.of(&first.command) {
+        let first = change.first_affected(run).and_then(|first| run.get(first)).ok_or_else(|| LineError::Unreadable(unknown()))?;
+        match change.apply_to(&first.command) {
             // The error's column refers to the rewritten command, not to the line that the user typed.
             Err(error) => Err(LineError::Unreadable(ParseError { column: 1, ..error })),
             Ok(other) => match other.and_then(|command| command.config_error()) {
@@ -65,19 +65,21 @@ impl Change {
     }
 
     /// The index of the first command that this change affects.
-    pub(super) fn first(&self, run: &[Recorded]) -> Option<usize> {
+    pub(super) fn first_affected(&self, run: &[RecordedCommand]) -> Option<usize> {
         match self {
-            Change::Setting { of, setting } => run.iter().position(|recorded| recorded.command.with(of.as_deref(), setting).is_some()),
-            Change::Protocol { group, protocol } => run.iter().position(|recorded| protocol.given_to(group, &recorded.command).is_some()),
+            Change::Setting { of, setting } => {
+                run.iter().position(|recorded| recorded.command.with_setting(of.as_deref(), setting).is_some())
+            }
+            Change::Protocol { group, protocol } => run.iter().position(|recorded| protocol.apply_to(group, &recorded.command).is_some()),
             Change::Without(command) | Change::Instead { of: command, .. } => run.iter().rposition(|recorded| recorded.command == *command),
         }
     }
 
     /// The changed setting as `name=value` in the original run, if the run sets it explicitly.
-    pub fn before(&self, run: &[Recorded]) -> Option<String> {
+    pub fn original_setting(&self, run: &[RecordedCommand]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
         let (name, _) = setting.split_once('=')?;
-        let value = run.get(self.first(run)?)?.command.setting(name)?;
+        let value = run.get(self.first_affected(run)?)?.command.setting(name)?;
         Some(format!("{name}={value}"))
     }
 
@@ -87,10 +89,10 @@ impl Change {
     }
 
     /// Applies the change to a command. Returns the same command, a replacement, or `None` if the command is omitted.
-    pub(crate) fn of(&self, command: &Rc<Command>) -> Result<Option<Rc<Command>>, ParseError> {
+    pub(crate) fn apply_to(&self, command: &Rc<Command>) -> Result<Option<Rc<Command>>, ParseError> {
         let other = match self {
-            Change::Setting { of, setting } => command.with(of.as_deref(), setting).transpose()?,
-            Change::Protocol { group, protocol } => protocol.given_to(group, command),
+            Change::Setting { of, setting } => command.with_setting(of.as_deref(), setting).transpose()?,
+            Change::Protocol { group, protocol } => protocol.apply_to(group, command),
             Change::Without(without) if without == command => return Ok(None),
             Change::Instead { of, command: other } if of == command => return Ok(Some(other.clone())),
             Change::Without(_) | Change::Instead { .. } => None,

@@ -3,22 +3,22 @@
 mod records;
 
 use super::Lab;
-use super::group_protocol::client_of;
-use super::why::explains;
-use crate::kafka::fact::{Fact, Kind, Subject};
+use super::group_protocol::client_id_of;
+use super::why::is_informative;
+use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::account::{Account, Client, Report, Wait};
-use crate::world::trace::{Cause, Entry};
+use crate::world::account::{Account, AccountReport, ClientWait, ReportedClient};
+use crate::world::trace::{TraceCause, TraceEntry};
 use crate::world::{Cluster, FIRST_CLIENT, World, canon};
-use records::Records;
-pub use records::SentAgain;
+use records::RecordIndex;
+pub use records::ResentRecord;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
 /// A fact this close to the end of the other run is not a difference yet, because it may still occur there.
-const LATE: Micros = SECOND;
+const GRACE_DURATION: Micros = SECOND;
 
 /// One of two compared runs: `A` is the main run, and `B` is its twin or another recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,7 +35,7 @@ impl Side {
 
 /// The summary metrics by which two runs are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Outcome {
+pub struct RunMetrics {
     pub acknowledged: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
@@ -48,35 +48,43 @@ pub struct Outcome {
     pub slowest_ack: Micros,
 }
 
-impl Outcome {
-    pub fn of(report: &Report) -> Outcome {
-        let groups = report.clients.iter().filter(|client| matches!(client.client, Client::Group(_)));
-        Outcome {
-            acknowledged: report.all(|tally| tally.acknowledged),
+impl RunMetrics {
+    pub fn of(report: &AccountReport) -> RunMetrics {
+        let groups = report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_)));
+        RunMetrics {
+            acknowledged: report.total(|tally| tally.acknowledged),
             lost: report.lost(),
-            stored_twice: report.all(|tally| tally.stored_twice),
+            stored_twice: report.total(|tally| tally.stored_twice),
             read_twice: groups.map(|client| client.tally.read_twice).sum(),
             leaderless: report.leaderless,
-            slowest_ack: report.clients.iter().filter_map(|client| client.tally.unanswered.as_ref()).map(Wait::lasts).max().unwrap_or(0),
+            slowest_ack: report
+                .clients
+                .iter()
+                .filter_map(|client| client.tally.longest_ack_wait.as_ref())
+                .map(ClientWait::duration)
+                .max()
+                .unwrap_or(0),
         }
     }
 
     /// Whether both have equal counts and no significantly different duration.
-    pub fn is_like(&self, other: &Outcome) -> bool {
-        let counts = |of: &Outcome| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
-        counts(self) == counts(other) && !differ(self.leaderless, other.leaderless) && !differ(self.slowest_ack, other.slowest_ack)
+    pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
+        let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
+        counts(self) == counts(other)
+            && !differ_significantly(self.leaderless, other.leaderless)
+            && !differ_significantly(self.slowest_ack, other.slowest_ack)
     }
 }
 
 /// Whether two durations differ by more than random variation: one is at least twice as long and at least 10 ms longer.
-pub fn differ(one: Micros, other: Micros) -> bool {
+pub fn differ_significantly(one: Micros, other: Micros) -> bool {
     let (short, long) = (one.min(other), one.max(other));
     long >= 2 * short && long - short >= SECOND / 100
 }
 
 /// How a fact of one run differs from the other run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Contrast {
+pub enum DifferenceKind {
     /// The other run has no such fact.
     OnlyHere,
     /// Both runs have this ack, but in this run the record was not committed yet.
@@ -88,31 +96,31 @@ pub enum Contrast {
         producer: NodeId,
         offset: i64,
         /// Whether the producer also sent the records in a different order.
-        is_sent_so: bool,
+        is_send_order_different: bool,
     },
     /// The producer resent this record in this run, and the other run lost it.
-    SentAgain(SentAgain),
+    SentAgain(ResentRecord),
 }
 
 /// A fact that occurs in only one of two runs.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Difference {
+pub struct RunDifference {
     pub side: Side,
     /// The number of the fact in the run of `side`.
     pub number: u64,
-    pub entry: Rc<Entry>,
-    pub contrast: Contrast,
+    pub entry: Rc<TraceEntry>,
+    pub kind: DifferenceKind,
     /// The corresponding fact of the other run, if any.
-    pub instead: Option<Rc<Entry>>,
+    pub instead: Option<Rc<TraceEntry>>,
 }
 
 /// The result of comparing two runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
     /// The metrics of run A and run B.
-    pub outcomes: [Outcome; 2],
+    pub metrics: [RunMetrics; 2],
     /// In chronological order. For facts about records, only the first of each kind is listed, because the others follow from it.
-    pub differences: Vec<Difference>,
+    pub differences: Vec<RunDifference>,
     /// Whether the change has only just taken effect. Its consequences are not differences yet, because the other run may still do the
     /// same.
     pub is_change_recent: bool,
@@ -127,7 +135,7 @@ impl Comparison {
     ///
     /// # Errors
     /// Otherwise returns the topics of both recordings.
-    pub fn is_possible(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
+    pub fn check_comparable(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
         let topics = runs.map(|run| {
             let topics = run.world().metadata().into_iter().flat_map(|image| image.topics.keys());
             topics.filter(|topic| !is_internal(topic)).cloned().collect::<Vec<Rc<str>>>()
@@ -137,15 +145,15 @@ impl Comparison {
     }
 
     /// Compares the digests of two runs. `changed` holds the ids of each run's changed commands, which are not reported as differences.
-    pub fn new(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Comparison {
+    pub fn new(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Comparison {
         let is_recent = |side: usize| {
             runs[side].occurrences.values().flatten().any(|Occurrence { entry, .. }| {
-                entry.at > runs[side].until - LATE && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
+                entry.at > runs[side].until - GRACE_DURATION && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
             })
         };
         Comparison {
             is_change_recent: is_recent(0) || is_recent(1),
-            outcomes: runs.map(|run| run.outcome),
+            metrics: runs.map(|run| run.metrics),
             differences: differences(runs, changed),
         }
     }
@@ -155,23 +163,23 @@ impl Comparison {
 #[derive(Clone, Debug)]
 struct Occurrence {
     number: u64,
-    entry: Rc<Entry>,
+    entry: Rc<TraceEntry>,
     /// The offsets of the fact's records, for facts that the other run may split into different ranges.
     offsets: Range<i64>,
     /// The kind of difference to report if the other run lacks this occurrence.
-    contrast: Contrast,
+    kind: DifferenceKind,
 }
 
 /// A digest of a run's facts, for comparing it with another run.
 #[derive(Clone, Debug, Default)]
-pub struct Heard {
-    outcome: Outcome,
+pub struct RunDigest {
+    metrics: RunMetrics,
     account: Account,
     /// Keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
-    records: Records,
+    records: RecordIndex,
     /// The acks of each partition since its high watermark last advanced.
-    acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<Entry>)>>,
+    acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<TraceEntry>)>>,
     /// The maximum high watermark of each partition so far. A new leader's high watermark starts lower and passes committed records a
     /// second time.
     committed: BTreeMap<TopicPartition, i64>,
@@ -180,43 +188,43 @@ pub struct Heard {
     until: Micros,
 }
 
-impl Heard {
+impl RunDigest {
     /// Digests all facts of a run up to its playhead.
-    pub fn of(run: &Lab) -> Heard {
-        let mut heard = Heard::default();
-        while heard.listen(run, usize::MAX) {}
+    pub fn of(run: &Lab) -> RunDigest {
+        let mut heard = RunDigest::default();
+        while heard.update(run, usize::MAX) {}
         heard
     }
 
-    pub fn outcome(&self) -> &Outcome {
-        &self.outcome
+    pub fn metrics(&self) -> &RunMetrics {
+        &self.metrics
     }
 
     /// Processes at most `limit` further facts of a run, up to its playhead. Returns true if more facts remain.
-    pub fn listen(&mut self, run: &Lab, limit: usize) -> bool {
+    pub fn update(&mut self, run: &Lab, limit: usize) -> bool {
         let (facts, world) = (run.facts(), run.world());
         if self.next < facts.first() {
-            run.remember(|number, entry| self.hear(world, number, entry));
+            run.replay_dropped_facts(|number, entry| self.on_fact(world, number, entry));
             self.next = facts.first();
         }
         let new = facts.range(self.next..self.next.saturating_add(limit as u64));
-        new.for_each(|(number, entry)| self.hear(world, number, entry));
+        new.for_each(|(number, entry)| self.on_fact(world, number, entry));
         if self.next < facts.end() {
             return true;
         }
         if self.until != world.now {
-            (self.until, self.outcome) = (world.now, Outcome::of(&self.account.report(world)));
-            self.records.look(world);
+            (self.until, self.metrics) = (world.now, RunMetrics::of(&self.account.report(world)));
+            self.records.update_lost(world);
         }
         false
     }
 
-    fn hear(&mut self, world: &World, number: u64, entry: &Rc<Entry>) {
+    fn on_fact(&mut self, world: &World, number: u64, entry: &Rc<TraceEntry>) {
         self.next = number + 1;
-        self.account.hear(number, entry);
-        self.records.hear(world, number, entry);
+        self.account.on_fact(number, entry);
+        self.records.on_fact(world, number, entry);
         if let Fact::BatchAcknowledged { acks, .. } = entry.fact {
-            let first = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::Acks(acks) };
+            let first = Occurrence { number, entry: entry.clone(), offsets: 0..1, kind: DifferenceKind::Acks(acks) };
             self.add(format!("acks={acks} {}", world.name(entry.node)), first, true);
         }
         match &entry.fact {
@@ -229,22 +237,26 @@ impl Heard {
                 let new = (*from).max(*committed)..*to;
                 *committed = (*to).max(*committed);
                 for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| new.contains(ack)) {
-                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, contrast: Contrast::EarlyAck };
+                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, kind: DifferenceKind::EarlyAck };
                     self.add(format!("early {}", world.name(ack.node)), early, true);
                 }
             }
             // Retries can end up in other batches.
             Fact::Appended { partition, records, client: None, .. } => {
                 for record in records.iter() {
-                    let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::OnlyHere };
+                    let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, kind: DifferenceKind::OnlyHere };
                     self.add(format!("Appended {partition} {}", self.records.name(&canon::record(world, record))), one, false);
                 }
                 return;
             }
             _ => {}
         }
-        if let Some((words, offsets)) = without_time(world, entry, &self.records) {
-            self.add(words, Occurrence { number, entry: entry.clone(), offsets, contrast: Contrast::OnlyHere }, happens_again(&entry.fact));
+        if let Some((words, offsets)) = comparison_key(world, entry, &self.records) {
+            self.add(
+                words,
+                Occurrence { number, entry: entry.clone(), offsets, kind: DifferenceKind::OnlyHere },
+                is_recurring(&entry.fact),
+            );
         }
     }
 
@@ -260,25 +272,25 @@ impl Heard {
 }
 
 /// Whether a fact recurs, so that its count depends on timing.
-fn happens_again(fact: &Fact) -> bool {
-    let is_range = matches!(fact.subject(), Some(Subject::Records(..)));
+fn is_recurring(fact: &Fact) -> bool {
+    let is_range = matches!(fact.subject(), Some(FactSubject::Records(..)));
     let is_retry =
         matches!(fact, Fact::BatchRetried { .. } | Fact::ProduceRefused { .. } | Fact::DuplicateFound { .. } | Fact::RequestFailed { .. });
-    is_retry || (fact.kind() == Kind::Cluster && !is_range)
+    is_retry || (fact.kind() == FactKind::Cluster && !is_range)
 }
 
 /// A fact's text without times and counters, and the offsets that it covers. `None` for a fact that only follows from other facts.
-fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(String, Range<i64>)> {
+fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) -> Option<(String, Range<i64>)> {
     let fact = &entry.fact;
-    let follows = fact.kind() == Kind::Detail
-        || !explains(fact)
+    let follows = fact.kind() == FactKind::Detail
+        || !is_informative(fact)
         || matches!(fact, Fact::Replicated { .. } | Fact::HighWatermarkAdvanced { .. } | Fact::ConfigNotSimulated { .. });
     if follows {
         return None;
     }
     let offsets = match fact.subject() {
         // An ack is identified by its record, which may have a different offset in the other run.
-        Some(Subject::Records(_, offsets)) if !matches!(fact, Fact::RecordAcknowledged { .. }) => Some(offsets),
+        Some(FactSubject::Records(_, offsets)) if !matches!(fact, Fact::RecordAcknowledged { .. }) => Some(offsets),
         _ => None,
     };
     // Omit the node for facts that another leader, controller or coordinator could equally have emitted.
@@ -294,7 +306,7 @@ fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(
     | Fact::RebalanceOverdue { member, .. }
     | Fact::RecordsShared { member: Some(member), .. } = &mut identity
     {
-        *member = client_of(member).into();
+        *member = client_id_of(member).into();
     }
     let record = match fact {
         Fact::RecordSent { record, .. } | Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } => {
@@ -306,7 +318,7 @@ fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(
     Some((words, offsets.unwrap_or(0..1)))
 }
 
-fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
+fn differences(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Vec<RunDifference> {
     let mut all: Vec<(Side, &Occurrence)> = Vec::new();
     let words: BTreeSet<&String> = runs.iter().flat_map(|run| run.occurrences.keys()).collect();
     for words in words {
@@ -318,34 +330,34 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
     all.retain(|(side, Occurrence { entry, .. })| {
         let until = runs[side.other() as usize].until;
         // A command is applied at the same instant in both runs, so it needs no grace period.
-        let could_be_seen = entry.at <= if entry.cause == Cause::Command { until } else { until - LATE };
+        let could_be_seen = entry.at <= if entry.cause == TraceCause::Command { until } else { until - GRACE_DURATION };
         let is_changed = matches!(entry.origin, Origin::Command(id) if changed[*side as usize].contains(&id));
         // These facts only restate the change itself.
-        let repeats = is_changed && (entry.cause == Cause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
+        let repeats = is_changed && (entry.cause == TraceCause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
         could_be_seen && !repeats
     });
     all.sort_by_cached_key(|(side, one)| (one.entry.at, *side, one.number));
-    let mut told: Vec<Difference> = Vec::new();
-    let name = |entry: &Entry| <&'static str>::from(&entry.fact);
-    for (side, Occurrence { number, entry, contrast, .. }) in all {
-        let is_of_records = entry.fact.kind() == Kind::Records;
-        let is_alike = |known: &Difference| {
-            let is_same_sort = known.contrast == *contrast && known.entry.node == entry.node && name(&known.entry) == name(entry);
+    let mut told: Vec<RunDifference> = Vec::new();
+    let name = |entry: &TraceEntry| <&'static str>::from(&entry.fact);
+    for (side, Occurrence { number, entry, kind: contrast, .. }) in all {
+        let is_of_records = entry.fact.kind() == FactKind::Records;
+        let is_alike = |known: &RunDifference| {
+            let is_same_sort = known.kind == *contrast && known.entry.node == entry.node && name(&known.entry) == name(entry);
             is_of_records && known.side == side && is_same_sort
         };
         // Both runs made a decision about the same subject, with different results.
-        let is_counterpart = |known: &&mut Difference| {
+        let is_counterpart = |known: &&mut RunDifference| {
             let is_same_thing = known.entry.subject() == entry.subject() && name(&known.entry) == name(entry);
             !is_of_records && known.side != side && known.instead.is_none() && is_same_thing
         };
         if let Some(counterpart) = told.iter_mut().find(is_counterpart) {
             counterpart.instead = Some(entry.clone());
         } else if !told.iter().any(is_alike) {
-            told.push(Difference { side, number: *number, entry: entry.clone(), contrast: contrast.clone(), instead: None });
+            told.push(RunDifference { side, number: *number, entry: entry.clone(), kind: contrast.clone(), instead: None });
         }
     }
     let records = runs.map(|run| &run.records);
-    for found in [records::order(records), records::sent_again(records)].into_iter().flatten() {
+    for found in [records::find_reordered(records), records::find_resent(records)].into_iter().flatten() {
         // This difference is more specific than an existing one for the same fact.
         told.retain(|known| (known.side, known.number) != (found.side, found.number));
         let place = told.partition_point(|known| known.entry.at <= found.entry.at);

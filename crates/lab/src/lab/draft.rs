@@ -1,11 +1,11 @@
 //! Builds the scenario of a new cluster from the values of a form.
 
 use crate::sim::SECOND;
-use crate::world::command::{Command, NewCluster, Placement, Rate, Send, Subscription};
+use crate::world::command::{Command, NewCluster, Placement, Rate, Send, SubscriptionSpec};
 use crate::world::grammar;
 use std::rc::Rc;
 
-pub const MOST_BROKERS: i32 = grammar::MOST_BROKERS as i32;
+pub const MAX_BROKERS: i32 = grammar::MAX_BROKERS as i32;
 /// The record keys that the producers cycle through.
 const KEYS: &str = "apple,lime,lemon,cherry,plum,fig,mango";
 
@@ -20,7 +20,7 @@ pub struct DraftTopic {
 
 /// The values of the form for a new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Draft {
+pub struct ClusterDraft {
     pub brokers: i32,
     /// The number of racks over which the brokers are spread.
     pub racks: i32,
@@ -30,17 +30,17 @@ pub struct Draft {
     pub consumers: i32,
 }
 
-impl Default for Draft {
-    fn default() -> Draft {
+impl Default for ClusterDraft {
+    fn default() -> ClusterDraft {
         let topics = vec![DraftTopic { name: "orders".into(), partitions: 4, replication: 3 }];
-        Draft { brokers: 3, racks: 3, controllers: 3, topics, producers: 1, consumers: 2 }
+        ClusterDraft { brokers: 3, racks: 3, controllers: 3, topics, producers: 1, consumers: 2 }
     }
 }
 
-impl Draft {
+impl ClusterDraft {
     /// The scenario text. Impossible values, such as more replicas than brokers, are clamped.
     pub fn scenario(&self) -> String {
-        let brokers = self.brokers.clamp(1, MOST_BROKERS);
+        let brokers = self.brokers.clamp(1, MAX_BROKERS);
         let racks = (b'a'..=b'z').take(self.racks.clamp(0, brokers) as usize).map(|letter| Rc::from(char::from(letter).to_string()));
         let racks: Vec<Rc<str>> = racks.collect();
         let cluster = NewCluster {
@@ -64,7 +64,7 @@ impl Draft {
         for number in (1..=self.consumers).filter(|_| !names.is_empty()) {
             commands.push(Command::Consumer {
                 consumer: format!("c{number}").into(),
-                subscription: Subscription::Topics(names.clone()),
+                subscription: SubscriptionSpec::Topics(names.clone()),
                 group: Some("g".into()),
                 process: None,
                 configs: Vec::new(),

@@ -1,17 +1,17 @@
 //! Exports a run for other tools: its facts as JSON lines, or the whole run as Chrome trace events, which Perfetto can open.
 
-use super::messages::{Message, Messages, Way};
+use super::messages::{DeliveryStatus, MessageTracker, TrackedMessage};
 use super::{Lab, Replay};
 use crate::kafka::protocol::{Request, Response};
 use crate::sim::{EPOCH, Micros, NodeId, SortedMap};
 use crate::world::print::Quoted;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use crate::world::{World, canon};
 
 /// A fact as a line of JSON, with its time in microseconds since the start.
 ///
 /// `{"time":3004512,"node":"broker-1","fact":"HighWatermarkAdvanced","text":"orders-0 from=0 to=1"}`
-pub fn json_line(world: &World, entry: &Entry) -> String {
+pub fn json_line(world: &World, entry: &TraceEntry) -> String {
     let (name, text) = name_and_text(world, entry);
     let (time, node) = (entry.at - EPOCH, world.name(entry.node));
     format!("{{\"time\":{time},\"node\":{},\"fact\":{},\"text\":{}}}\n", Quoted(&node), Quoted(&name), Quoted(&text))
@@ -28,8 +28,8 @@ pub fn trace(lab: &Lab) -> String {
             .events
             .push(format!("\"name\":{},\"pid\":1,\"tid\":0,\"ts\":{at},\"ph\":\"i\",\"s\":\"g\",\"cat\":\"command\"", Quoted(&name)));
     }
-    let (mut at, mut messages) = (Replay::default(), Messages::default());
-    while at.position() < lab.at.position() && at.step(commands) {
+    let (mut at, mut messages) = (Replay::default(), MessageTracker::default());
+    while at.position() < lab.playhead.position() && at.step(commands) {
         for entry in at.world.drain_facts() {
             let (name, text) = name_and_text(&at.world, &entry);
             let kind = format!("\"ph\":\"i\",\"s\":\"t\",\"cat\":\"fact\",\"args\":{{\"text\":{}}}", Quoted(&text));
@@ -38,16 +38,16 @@ pub fn trace(lab: &Lab) -> String {
         let name = |_: &_, request: &Request, response: Option<&Response>| {
             Some(format!("{} {}", request.api().name(), if response.is_some() { "response" } else { "request" }))
         };
-        for message in messages.look(&at.world, name) {
+        for message in messages.observe(&at.world, name) {
             trace.message(&at.world, &message);
         }
     }
-    messages.into_flying().for_each(|message| trace.message(&at.world, &message));
+    messages.into_in_flight().for_each(|message| trace.message(&at.world, &message));
     format!("{{\"traceEvents\":[\n{{{}}}\n]}}\n", trace.events.join("},\n{"))
 }
 
 /// A fact's name, and the rest of its canonical line.
-fn name_and_text(world: &World, entry: &Entry) -> (String, String) {
+fn name_and_text(world: &World, entry: &TraceEntry) -> (String, String) {
     let fact = canon::fact(world, &entry.fact);
     fact.split_once(' ').map_or((fact.clone(), String::new()), |(name, text)| (name.to_owned(), text.to_owned()))
 }
@@ -73,14 +73,14 @@ impl Trace {
     }
 
     /// Adds a message as an arrow between two slices. The arrow has an end only if the message arrived.
-    fn message(&mut self, world: &World, message: &Message<String>) {
-        let (id, name) = (message.id, &message.what);
+    fn message(&mut self, world: &World, message: &TrackedMessage<String>) {
+        let (id, name) = (message.id, &message.data);
         let mut end = |node: NodeId, at: Micros, arrow: &str| {
             self.add(world, node, at, name, "\"ph\":\"X\",\"dur\":1,\"cat\":\"message\"");
             self.add(world, node, at, name, &format!("{arrow},\"id\":{id},\"cat\":\"message\""));
         };
         end(message.from, message.sent_at, "\"ph\":\"s\"");
-        if matches!(message.way, Way::Arrived | Way::Unread) {
+        if matches!(message.status, DeliveryStatus::Arrived | DeliveryStatus::Unread) {
             end(message.to, message.seen_at, "\"ph\":\"f\",\"bp\":\"e\"");
         }
     }

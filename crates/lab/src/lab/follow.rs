@@ -1,21 +1,21 @@
 //! Follows a run that another process records, by replaying its commands locally regardless of where the playhead is.
 
 use super::player::Player;
-use super::runner::STEPS;
-use super::{Lab, Recorded, Replay};
+use super::runner::DEFAULT_STEP_BUDGET;
+use super::{Lab, RecordedCommand, Replay};
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, When};
 use crate::world::error::ScenarioError;
-use crate::world::script::{Script, Step};
+use crate::world::script::{Script, ScriptStep};
 use crate::world::store::pack;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// An update from the recording process.
 #[derive(Clone, Debug)]
-enum News {
+enum RemoteUpdate {
     /// The remote run applied a command.
     Command(Command),
     /// The remote run reached the instant of this update.
@@ -26,23 +26,23 @@ enum News {
 
 /// The local state of a run that another process records.
 #[derive(Clone, Debug)]
-pub(super) struct Followed {
+pub(super) struct RemoteRun {
     /// The furthest point of the remote run that has been simulated locally.
     pub(super) end: Replay,
     /// Updates that have not been simulated yet, oldest first.
-    news: VecDeque<(When, News)>,
+    pending: VecDeque<(When, RemoteUpdate)>,
     /// The first instant at which the remote state was found to differ from the local state.
     differs_since: Option<Micros>,
 }
 
 /// Converts script steps into updates, followed by an update for the instant `end`.
-fn news(steps: Vec<Step>, end: Option<When>) -> impl Iterator<Item = (When, News)> {
+fn remote_updates(steps: Vec<ScriptStep>, end: Option<When>) -> impl Iterator<Item = (When, RemoteUpdate)> {
     // Every command after the setup has a timestamp.
-    let commands = steps.into_iter().filter_map(|step| Some((step.when?, News::Command(step.command))));
-    commands.chain(end.map(|when| (when, News::Reached)))
+    let commands = steps.into_iter().filter_map(|step| Some((step.when?, RemoteUpdate::Command(step.command))));
+    commands.chain(end.map(|when| (when, RemoteUpdate::Reached)))
 }
 
-fn instant(text: &str) -> Option<When> {
+fn parse_instant(text: &str) -> Option<When> {
     Script::parse(text).ok()?.end
 }
 
@@ -53,10 +53,10 @@ impl Player {
     /// Returns the line number and the error if a line cannot be parsed or a setup command fails.
     pub fn follow(scenario: &str) -> Result<Player, ScenarioError> {
         let mut set_up = Script::parse(scenario)?;
-        let news = news(set_up.steps.split_off(set_up.opening()), set_up.end.take()).collect();
-        let (mut player, ran) = Player::run(&set_up, STEPS);
+        let news = remote_updates(set_up.steps.split_off(set_up.setup_len()), set_up.end.take()).collect();
+        let (mut player, ran) = Player::run(&set_up, DEFAULT_STEP_BUDGET);
         ran?;
-        player.lab.followed = Some(Followed { end: player.lab.at.clone(), news, differs_since: None });
+        player.lab.followed = Some(RemoteRun { end: player.lab.playhead.clone(), pending: news, differs_since: None });
         Ok(player)
     }
 
@@ -88,54 +88,54 @@ impl Lab {
     }
 
     /// Queues scenario lines that the remote process has recorded. [`Lab::catch_up`] simulates them.
-    pub fn hear(&mut self, lines: &str) {
+    pub fn on_remote_lines(&mut self, lines: &str) {
         let Some(followed) = &mut self.followed else { return };
         match Script::parse(lines) {
-            Ok(script) => followed.news.extend(news(script.steps, script.end)),
+            Ok(script) => followed.pending.extend(remote_updates(script.steps, script.end)),
             Err(_) => _ = followed.differs_since.get_or_insert(self.run.end_at),
         }
     }
 
     /// Queues an instant and the remote `state_hash` at that instant, such as `@12.5 0123456789abcdef`, for comparison with the local
     /// state.
-    pub fn hear_state(&mut self, line: &str) {
+    pub fn on_remote_state_hash(&mut self, line: &str) {
         let Some(followed) = &mut self.followed else { return };
         let (instant, hash) = line.trim().split_once(' ').unwrap_or_default();
-        match self::instant(instant).zip(u64::from_str_radix(hash, 16).ok()) {
-            Some((when, hash)) => followed.news.push_back((when, News::State(hash))),
+        match self::parse_instant(instant).zip(u64::from_str_radix(hash, 16).ok()) {
+            Some((when, hash)) => followed.pending.push_back((when, RemoteUpdate::State(hash))),
             None => _ = followed.differs_since.get_or_insert(self.run.end_at),
         }
     }
 
     /// Drops the history before an instant, such as `@12.5`, because the remote process has dropped it.
-    pub fn hear_forgotten(&mut self, instant: &str) {
-        if let Some(when) = self::instant(instant) {
-            self.forget_before(when.at);
+    pub fn on_remote_history_dropped(&mut self, instant: &str) {
+        if let Some(when) = self::parse_instant(instant) {
+            self.drop_history_before(when.at);
         }
     }
 
     /// Drops the history before `at`, but nothing after the playhead. Like the remote recording, the run then begins with a stored world.
-    fn forget_before(&mut self, at: Micros) {
-        let (at, run) = (at.min(self.at.world.now), &mut self.run);
+    fn drop_history_before(&mut self, at: Micros) {
+        let (at, run) = (at.min(self.playhead.world.now), &mut self.run);
         let Some(first) = run.snapshots.iter().rposition(|snapshot| snapshot.world.now <= at) else { return };
         let start = run.snapshots[first].clone();
         // The stored world replaces the last dropped command.
         let Some(gone) = start.applied.checked_sub(1).filter(|gone| *gone > 0) else { return };
         let world = Command::World(pack(&start.world.store()).into());
-        run.commands.splice(..=gone, [Recorded { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) }]);
-        (run.opening, run.in_turn) = (1, 1);
-        run.acts.retain(|index| *index > gone);
-        run.acts.iter_mut().for_each(|index| *index -= gone);
-        run.together.clear();
+        run.commands.splice(..=gone, [RecordedCommand { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) }]);
+        (run.setup_len, run.sequential_len) = (1, 1);
+        run.user_actions.retain(|index| *index > gone);
+        run.user_actions.iter_mut().for_each(|index| *index -= gone);
+        run.undo_groups.clear();
         run.snapshots.drain(..first);
         run.snapshots.iter_mut().for_each(|snapshot| Rc::make_mut(snapshot).applied -= gone);
-        self.at.applied -= gone;
+        self.playhead.applied -= gone;
         self.followed.iter_mut().for_each(|followed| followed.end.applied -= gone);
     }
 
     /// The latest instant that the remote run is known to have reached.
-    pub fn heard_until(&self) -> Micros {
-        let last = self.followed.as_ref().and_then(|followed| followed.news.back());
+    pub fn remote_end_at(&self) -> Micros {
+        let last = self.followed.as_ref().and_then(|followed| followed.pending.back());
         last.map_or(self.run.end_at, |(when, _)| when.at)
     }
 
@@ -146,7 +146,7 @@ impl Lab {
 
     /// Simulates at most `limit` steps of the remote run's pending updates, without moving the playhead.
     pub fn catch_up(&mut self, mut limit: usize) {
-        let Some(Followed { end, news, differs_since }) = &mut self.followed else { return };
+        let Some(RemoteRun { end, pending: news, differs_since }) = &mut self.followed else { return };
         while let Some((when, new)) = news.front().filter(|_| limit > 0) {
             limit -= 1;
             if end.world.is_due_before(*when) {
@@ -156,9 +156,9 @@ impl Lab {
             }
             end.world.idle_to(when.at);
             let is_same = match new {
-                News::Command(command) => self.run.apply(end, command).is_ok(),
-                News::Reached => true,
-                News::State(hash) => end.world.state_hash() == *hash,
+                RemoteUpdate::Command(command) => self.run.apply(end, command).is_ok(),
+                RemoteUpdate::Reached => true,
+                RemoteUpdate::State(hash) => end.world.state_hash() == *hash,
             };
             if !is_same {
                 differs_since.get_or_insert(when.at);
@@ -171,12 +171,12 @@ impl Lab {
     /// Moves the playhead to the end of the remote run. Returns false if no remote run is followed.
     pub(super) fn go_to_followed_end(&mut self) -> bool {
         let Some(followed) = &self.followed else { return false };
-        self.at = followed.end.clone();
+        self.playhead = followed.end.clone();
         true
     }
 
     /// Whether the playhead is at the end of a remote run, so that only the remote process can extend the run.
     pub(super) fn is_at_followed_end(&self) -> bool {
-        self.followed.as_ref().is_some_and(|followed| self.at.position() == followed.end.position())
+        self.followed.as_ref().is_some_and(|followed| self.playhead.position() == followed.end.position())
     }
 }

@@ -2,10 +2,10 @@
 
 use super::Lab;
 use crate::kafka::clients::consumer::assignor::Assignor;
-use crate::kafka::fact::{Fact, Subject};
+use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::group::assignor::ServerAssignor;
-use crate::world::command::{Command, Subscription};
-use crate::world::trace::Entry;
+use crate::world::command::{Command, SubscriptionSpec};
+use crate::world::trace::TraceEntry;
 use crate::world::{ConsumerNode, World};
 
 /// A group's rebalance protocol and assignor.
@@ -58,17 +58,17 @@ impl GroupProtocol {
 
     /// Whether a consumer configuration must be removed, because Kafka rejects it with this protocol or it would select another protocol or
     /// assignor.
-    fn replaces(self, config: &str) -> bool {
+    fn conflicts_with(self, config: &str) -> bool {
         let classic = ["session.timeout.ms", "heartbeat.interval.ms"];
         matches!(config, "group.protocol" | "partition.assignment.strategy" | "group.remote.assignor")
             || (matches!(self, GroupProtocol::Consumer(_)) && classic.contains(&config))
     }
 
     /// Rewrites a command that opens a member of `group` to use this protocol. Returns `None` for any other command.
-    pub(super) fn given_to(self, group: &str, command: &Command) -> Option<Command> {
+    pub(super) fn apply_to(self, group: &str, command: &Command) -> Option<Command> {
         let mut command = Some(command).filter(|command| opens_member(command, group))?.clone();
         if let Command::Consumer { configs, .. } = &mut command {
-            configs.retain(|(name, _)| !self.replaces(name));
+            configs.retain(|(name, _)| !self.conflicts_with(name));
             configs.extend(self.configs().map(|(name, value)| (name.into(), value.into())));
         }
         Some(command)
@@ -81,19 +81,19 @@ pub fn first_member(lab: &Lab, group: &str) -> Option<usize> {
 }
 
 fn opens_member(command: &Command, of: &str) -> bool {
-    matches!(command, Command::Consumer { subscription: Subscription::Topics(_), group: Some(group), .. } if **group == *of)
+    matches!(command, Command::Consumer { subscription: SubscriptionSpec::Topics(_), group: Some(group), .. } if **group == *of)
 }
 
 /// The consumers that subscribe as members of a group, in the order of their nodes.
 pub fn members<'a>(world: &'a World, group: &str) -> impl Iterator<Item = &'a ConsumerNode> {
     let is_member = move |consumer: &&ConsumerNode| {
-        consumer.group.as_deref() == Some(group) && matches!(consumer.subscription, Subscription::Topics(_))
+        consumer.group.as_deref() == Some(group) && matches!(consumer.subscription, SubscriptionSpec::Topics(_))
     };
     world.consumers().map(|(_, consumer)| consumer).filter(is_member)
 }
 
 /// The client id within a member id. With the classic protocol, a member id is the client id followed by a UUID.
-pub fn client_of(member: &str) -> &str {
+pub fn client_id_of(member: &str) -> &str {
     match member.len().checked_sub(37).map(|cut| member.split_at_checked(cut)) {
         Some(Some((client, uuid))) if uuid.starts_with('-') && uuid.bytes().filter(|&b| b == b'-').count() == 5 => client,
         _ => member,
@@ -101,12 +101,12 @@ pub fn client_of(member: &str) -> &str {
 }
 
 /// Whether the member id belongs to the client called `name`.
-pub fn is_client(member: &str, name: &str) -> bool {
-    member == name || client_of(member) == name
+pub fn is_member_of_client(member: &str, name: &str) -> bool {
+    member == name || client_id_of(member) == name
 }
 
 /// Whether a fact changes or explains the group's partition assignment.
-pub fn is_about(world: &World, group: &str, entry: &Entry) -> bool {
+pub fn concerns_assignment(world: &World, group: &str, entry: &TraceEntry) -> bool {
     match &entry.fact {
         Fact::PollingStopped | Fact::PollingResumed | Fact::Paused | Fact::Resumed | Fact::Killed | Fact::Stopped => {
             world.consumer(entry.node).is_some_and(|consumer| consumer.group.as_deref() == Some(group))
@@ -117,6 +117,6 @@ pub fn is_about(world: &World, group: &str, entry: &Entry) -> bool {
         | Fact::RebalanceOverdue { .. }
         | Fact::TargetAssigned { .. }
         | Fact::ProtocolChanged { .. } => false,
-        fact => matches!(fact.subject(), Some(Subject::Group(of)) if **of == *group),
+        fact => matches!(fact.subject(), Some(FactSubject::Group(of)) if **of == *group),
     }
 }

@@ -7,7 +7,7 @@
 
 use super::Lab;
 use super::player::Player;
-use super::scenario::titled;
+use super::scenario::with_title;
 use crate::sim::{EPOCH, Micros};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
@@ -21,9 +21,9 @@ use std::fmt;
 
 const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
 /// The maximum size of an inflated scenario, so that a short link cannot exhaust memory.
-const MOST: usize = 1 << 20;
+const MAX_SCENARIO_BYTES: usize = 1 << 20;
 /// The maximum length of a linked run: about six hours of the default scenario. Links are untrusted and must not block the page for long.
-const STEPS: u64 = 2_000_000;
+const MAX_LINK_STEPS: u64 = 2_000_000;
 /// Allows trailing bits, because a truncated link may end in the middle of a byte.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
@@ -62,17 +62,17 @@ impl std::error::Error for LinkError {}
 
 /// The decoded contents of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Link {
+pub struct DecodedLink {
     pub scenario: String,
     /// The playhead, as returned by [`Lab::playhead_position`].
-    place: (Micros, Option<u64>),
+    playhead: (Micros, Option<u64>),
     view: String,
-    ending: u16,
+    end_state_checksum: u16,
 }
 
 /// A run that was opened from a link, paused at the linked playhead.
 #[derive(Clone, Debug)]
-pub struct Opened {
+pub struct OpenedLink {
     pub player: Player,
     /// The run's title, or empty if it has none.
     pub title: String,
@@ -84,11 +84,11 @@ pub struct Opened {
 
 /// Encodes a run, its optional title and the page's view state as a link.
 pub fn link(lab: &Lab, title: &str, view: &str) -> String {
-    let scenario = titled(title, lab.scenario());
-    let (at, done) = lab.place();
+    let scenario = with_title(title, lab.scenario());
+    let (at, done) = lab.playhead_position();
     let done = done.map_or(String::new(), |done| format!("-{done}"));
     let view = if view.is_empty() { String::new() } else { format!("~{}", BASE64.encode(view)) };
-    format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, ending(&lab.end())))
+    format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, end_state_checksum(&lab.world_at_end())))
 }
 
 /// Encodes a text and an accompanying number as the DATA part of a link.
@@ -104,37 +104,37 @@ pub fn pack(text: &str, number: u16) -> String {
 /// # Errors
 /// Fails if the link cannot be decoded or its scenario cannot be run. A command that is rejected after the cluster was created only ends
 /// the run early.
-pub fn open(link: &str) -> Result<Opened, LinkError> {
-    let Link { scenario, place, view, ending: linked } = read(link)?;
+pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
+    let DecodedLink { scenario, playhead: place, view, end_state_checksum: linked } = read(link)?;
     let script = Script::parse(&scenario).map_err(LinkError::Scenario)?;
-    let (mut player, ran) = Player::run(&script, STEPS);
+    let (mut player, ran) = Player::run(&script, MAX_LINK_STEPS);
     match &ran {
         // A newer version may reject a command that was once accepted. The run then ends at that command.
         Err(ScenarioError { cause: LineError::Refused(_), .. }) if player.lab.world().created.is_some() => {}
         Err(error) => return Err(LinkError::Scenario(error.clone())),
         Ok(()) => {}
     }
-    let ends_as_linked = ran.is_ok() && ending(player.lab.world()) == linked;
-    player.lab.seek_place(place);
+    let ends_as_linked = ran.is_ok() && end_state_checksum(player.lab.world()) == linked;
+    player.lab.seek_position(place);
     player.playing = false;
-    Ok(Opened { player, title: script.title().to_owned(), ends_as_linked, view })
+    Ok(OpenedLink { player, title: script.title().to_owned(), ends_as_linked, view })
 }
 
 /// Decodes a link without running it.
 ///
 /// # Errors
 /// Fails if the version is unknown, or if the link is damaged, truncated or too long.
-pub fn read(link: &str) -> Result<Link, LinkError> {
+pub fn read(link: &str) -> Result<DecodedLink, LinkError> {
     let Some(rest) = link.strip_prefix("1.") else {
         return Err(LinkError::Version { found: link.split('.').next().unwrap_or_default().chars().take(20).collect() });
     };
     let (playhead, data) = rest.split_once('.').ok_or_else(|| LinkError::CutShort { at: link.chars().count(), act: 0 })?;
     let (playhead, view) = playhead.split_once('~').unwrap_or((playhead, ""));
-    let place = place(playhead).ok_or(LinkError::Damaged { at: 3 })?;
+    let place = parse_playhead(playhead).ok_or(LinkError::Damaged { at: 3 })?;
     let view = BASE64.decode(view).ok().and_then(|view| String::from_utf8(view).ok());
     let view = view.ok_or(LinkError::Damaged { at: 4 + playhead.len() })?;
     let (scenario, ending) = unpack(link, link.len() - data.len())?;
-    Ok(Link { scenario, place, view, ending })
+    Ok(DecodedLink { scenario, playhead: place, view, end_state_checksum: ending })
 }
 
 /// Decodes the DATA part of a link, which starts at byte `data_at`. The inverse of [`pack`].
@@ -165,7 +165,7 @@ pub fn unpack(link: &str, data_at: usize) -> Result<(String, u16), LinkError> {
     Ok((text, u16::from_be_bytes([*c, *d])))
 }
 
-fn place(text: &str) -> Option<(Micros, Option<u64>)> {
+fn parse_playhead(text: &str) -> Option<(Micros, Option<u64>)> {
     let number = |digits: &str| digits.bytes().all(|b| b.is_ascii_digit()).then(|| digits.parse::<u32>().ok().map(u64::from))?;
     let (since, done) = text.split_once('-').map_or((text, None), |(since, done)| (since, Some(done)));
     let since = since.bytes().all(|b| b.is_ascii_digit()).then(|| since.parse::<Micros>().ok())??;
@@ -177,7 +177,7 @@ fn checksum(text: &str) -> u16 {
 }
 
 /// A checksum of the observable state in which a run ends.
-fn ending(world: &World) -> u16 {
+fn end_state_checksum(world: &World) -> u16 {
     checksum(&canon::state(world))
 }
 
@@ -194,7 +194,7 @@ fn deflate(text: &[u8], data: &mut Vec<u8>) {
 /// Returns the status, the number of input bytes read, and the text inflated so far.
 fn inflate(data: &[u8]) -> (TINFLStatus, usize, Vec<u8>) {
     let begin = DICTIONARY.len();
-    let mut text = vec![0; begin + MOST];
+    let mut text = vec![0; begin + MAX_SCENARIO_BYTES];
     text[..begin].copy_from_slice(DICTIONARY);
     let flags = TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF;
     let (status, read, written) = decompress(&mut DecompressorOxide::new(), data, &mut text, begin, flags);

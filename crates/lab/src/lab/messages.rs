@@ -1,16 +1,16 @@
 //! Tracks the delivery of a run's messages. Messages are not recorded, so the caller replays an interval and inspects the world after every
 //! step.
 
-use super::{Lab, Replay, Run};
+use super::{Lab, Replay, RunHistory};
 use crate::kafka::protocol::{Request, Response};
 use crate::sim::network::Flight;
 use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use crate::world::World;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 
 /// The delivery status of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum DeliveryStatus {
     /// The message is in flight, or held back by a cut link.
     Flying,
     Arrived,
@@ -22,7 +22,7 @@ pub enum Way {
 
 /// A tracked message, with the data extracted from it when it was first seen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Message<T> {
+pub struct TrackedMessage<T> {
     pub id: u64,
     pub from: NodeId,
     pub to: NodeId,
@@ -31,43 +31,43 @@ pub struct Message<T> {
     pub arrives_at: Micros,
     /// When the message was last seen in flight, or when it arrived or was lost.
     pub seen_at: Micros,
-    pub way: Way,
+    pub status: DeliveryStatus,
     /// The cause for which the message was sent.
     pub origin: Origin,
-    pub what: T,
+    pub data: T,
     is_held: bool,
     is_awaited: bool,
 }
 
 /// Tracks the messages in flight from step to step.
 #[derive(Clone, Debug)]
-pub struct Messages<T> {
-    flying: SortedMap<u64, Message<T>>,
+pub struct MessageTracker<T> {
+    in_flight: SortedMap<u64, TrackedMessage<T>>,
 }
 
-impl<T> Default for Messages<T> {
+impl<T> Default for MessageTracker<T> {
     fn default() -> Self {
-        Messages { flying: SortedMap::new() }
+        MessageTracker { in_flight: SortedMap::new() }
     }
 }
 
-impl<T> Messages<T> {
+impl<T> MessageTracker<T> {
     /// Inspects the world after a step, and returns the messages that arrived or were lost in that step. `read` extracts the data of a new
     /// message, or returns `None` to ignore it.
-    pub fn look(
+    pub fn observe(
         &mut self,
         world: &World,
         read: impl Fn(&Flight<Request, Response>, &Request, Option<&Response>) -> Option<T>,
-    ) -> Vec<Message<T>> {
-        let before = std::mem::take(&mut self.flying);
+    ) -> Vec<TrackedMessage<T>> {
+        let before = std::mem::take(&mut self.in_flight);
         let mut before = before.into_iter().peekable();
         let mut ended = Vec::new();
-        let mut end = |mut message: Message<T>| {
+        let mut end = |mut message: TrackedMessage<T>| {
             let is_due = !message.is_held && message.arrives_at <= world.now;
-            message.way = match (is_due, message.is_awaited) {
-                (true, true) => Way::Arrived,
-                (true, false) => Way::Unread,
-                (false, _) => Way::Lost,
+            message.status = match (is_due, message.is_awaited) {
+                (true, true) => DeliveryStatus::Arrived,
+                (true, false) => DeliveryStatus::Unread,
+                (false, _) => DeliveryStatus::Lost,
             };
             message.seen_at = world.now;
             ended.push(message);
@@ -81,35 +81,47 @@ impl<T> Messages<T> {
             let new = || {
                 let what = read(flight, request, response)?;
                 let Flight { id, from, to, sent_at, origin, .. } = *flight;
-                let (arrives_at, seen_at, way) = (flight.arrives_at, world.now, Way::Flying);
-                Some(Message { id, from, to, sent_at, arrives_at, seen_at, way, origin, what, is_held: false, is_awaited: true })
+                let (arrives_at, seen_at, way) = (flight.arrives_at, world.now, DeliveryStatus::Flying);
+                Some(TrackedMessage {
+                    id,
+                    from,
+                    to,
+                    sent_at,
+                    arrives_at,
+                    seen_at,
+                    status: way,
+                    origin,
+                    data: what,
+                    is_held: false,
+                    is_awaited: true,
+                })
             };
             if let Some(mut message) = known.or_else(new) {
                 (message.arrives_at, message.is_held) = (flight.arrives_at, flight.held);
                 (message.seen_at, message.is_awaited) = (world.now, world.network.is_awaited(flight));
-                self.flying.insert(flight.id, message);
+                self.in_flight.insert(flight.id, message);
             }
         }
         before.for_each(|(_, gone)| end(gone));
         ended
     }
 
-    pub fn flying(&self) -> impl Iterator<Item = &Message<T>> {
-        self.flying.iter().map(|(_, message)| message)
+    pub fn in_flight(&self) -> impl Iterator<Item = &TrackedMessage<T>> {
+        self.in_flight.iter().map(|(_, message)| message)
     }
 
     /// Consumes the tracker and returns the messages that are still in flight.
-    pub fn into_flying(self) -> impl Iterator<Item = Message<T>> {
-        self.flying.into_iter().map(|(_, message)| message)
+    pub fn into_in_flight(self) -> impl Iterator<Item = TrackedMessage<T>> {
+        self.in_flight.into_iter().map(|(_, message)| message)
     }
 }
 
 impl Lab {
     /// Replays an interval of the run. Calls `see` with the world at the start, and then after each step with that step's facts.
-    pub fn watch(&self, from: Micros, to: Micros, mut see: impl FnMut(&World, &[Entry])) {
-        let snapshot = self.nearest(|snapshot| snapshot.world.now <= from);
-        let mut at = if self.now() <= from && self.at.position() > snapshot.position() { self.at.clone() } else { snapshot };
-        let Run { commands, end_step, end_at, .. } = &self.run;
+    pub fn watch(&self, from: Micros, to: Micros, mut see: impl FnMut(&World, &[TraceEntry])) {
+        let snapshot = self.latest_snapshot(|snapshot| snapshot.world.now <= from);
+        let mut at = if self.now() <= from && self.playhead.position() > snapshot.position() { self.playhead.clone() } else { snapshot };
+        let RunHistory { commands, end_step, end_at, .. } = &self.run;
         let goes_on = |at: &Replay, until: Micros| {
             at.position() < end_step + commands.len() as u64 && at.next_at(commands).is_some_and(|next| next <= until.min(*end_at))
         };

@@ -24,16 +24,16 @@ pub mod twin;
 pub mod what_if;
 pub mod why;
 
-pub use prefix::Prefix;
-pub use scenario::{is_whole, scenario_of, titled};
+pub use prefix::CommandPrefix;
+pub use scenario::{is_complete_scenario, scenario_of, with_title};
 
 use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
 use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, Outside, When};
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use facts::Facts;
-use follow::Followed;
+use follow::RemoteRun;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
@@ -46,7 +46,7 @@ const MAX_FACTS: usize = 200_000;
 
 /// A recorded command, with the position in the run at which it was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recorded {
+pub struct RecordedCommand {
     pub id: CommandId,
     /// The number of simulation steps executed before this command.
     pub step: u64,
@@ -64,20 +64,20 @@ struct Replay {
 
 /// The commands and facts of a run, and the snapshots used for seeking.
 #[derive(Clone, Debug)]
-struct Run {
-    commands: Vec<Recorded>,
+struct RunHistory {
+    commands: Vec<RecordedCommand>,
     /// How many leading commands are the setup.
-    opening: usize,
+    setup_len: usize,
     /// How many leading commands were each applied as soon as the previous one completed.
-    in_turn: usize,
+    sequential_len: usize,
     /// The indexes of the commands that are user actions; see [`is_user_action`].
-    acts: Vec<usize>,
+    user_actions: Vec<usize>,
     /// Half-open index ranges of commands that are undone together as one user action.
-    together: Vec<(usize, usize)>,
+    undo_groups: Vec<(usize, usize)>,
     snapshots: Vec<Rc<Replay>>,
-    facts: VecDeque<Rc<Entry>>,
+    facts: VecDeque<Rc<TraceEntry>>,
     /// How many of the oldest facts have been dropped from `facts`.
-    forgotten: u64,
+    dropped_facts: u64,
     /// The furthest step and instant that the run has reached.
     end_step: u64,
     end_at: Micros,
@@ -87,10 +87,10 @@ struct Run {
 #[derive(Clone, Debug)]
 pub struct Lab {
     /// The world at the playhead.
-    at: Replay,
-    run: Run,
+    playhead: Replay,
+    run: RunHistory,
     /// Set while another process records the run and this lab only replays it.
-    followed: Option<Followed>,
+    followed: Option<RemoteRun>,
 }
 
 impl Default for Lab {
@@ -101,36 +101,36 @@ impl Default for Lab {
 
 impl Lab {
     pub fn new() -> Lab {
-        Lab::of(World::new())
+        Lab::from_world(World::new())
     }
 
     /// Starts recording a world to which no command has been applied yet.
-    pub fn of(world: World) -> Lab {
-        let run = Run {
+    pub fn from_world(world: World) -> Lab {
+        let run = RunHistory {
             commands: Vec::new(),
-            opening: 0,
-            in_turn: 0,
-            acts: Vec::new(),
-            together: Vec::new(),
+            setup_len: 0,
+            sequential_len: 0,
+            user_actions: Vec::new(),
+            undo_groups: Vec::new(),
             snapshots: Vec::new(),
             facts: VecDeque::new(),
-            forgotten: 0,
+            dropped_facts: 0,
             end_step: 0,
             end_at: EPOCH,
         };
-        Lab { at: Replay { world, applied: 0 }, run, followed: None }
+        Lab { playhead: Replay { world, applied: 0 }, run, followed: None }
     }
 
     // ---- getters
 
     /// The world at the playhead.
     pub fn world(&self) -> &World {
-        &self.at.world
+        &self.playhead.world
     }
 
     /// The time at the playhead.
     pub fn now(&self) -> Micros {
-        self.at.world.now
+        self.playhead.world.now
     }
 
     /// The furthest instant that the run has reached.
@@ -140,37 +140,39 @@ impl Lab {
 
     /// Whether the recording continues after the playhead.
     pub fn is_in_past(&self) -> bool {
-        self.at.world.step < self.run.end_step || self.at.world.now < self.run.end_at || self.at.applied < self.run.commands.len()
+        self.playhead.world.step < self.run.end_step
+            || self.playhead.world.now < self.run.end_at
+            || self.playhead.applied < self.run.commands.len()
     }
 
     /// All commands of the run, including those after the playhead.
-    pub fn commands(&self) -> &[Recorded] {
+    pub fn commands(&self) -> &[RecordedCommand] {
         &self.run.commands
     }
 
     /// The recorded command with this id.
-    pub fn command(&self, id: u64) -> Option<&Recorded> {
+    pub fn command(&self, id: u64) -> Option<&RecordedCommand> {
         let at = self.run.commands.binary_search_by_key(&id, |recorded| recorded.id.0).ok()?;
         self.run.commands.get(at)
     }
 
     /// How many of [`Lab::commands`] have been applied at the playhead.
     pub fn applied(&self) -> usize {
-        self.at.applied
+        self.playhead.applied
     }
 
     /// The user actions from command index `first` on, each with its index, including those after the playhead.
-    pub fn acts(&self, first: usize) -> impl DoubleEndedIterator<Item = (usize, &Recorded)> {
-        let before = self.run.acts.partition_point(|index| *index < first);
-        self.run.acts[before..].iter().map(|index| (*index, &self.run.commands[*index]))
+    pub fn user_actions(&self, first: usize) -> impl DoubleEndedIterator<Item = (usize, &RecordedCommand)> {
+        let before = self.run.user_actions.partition_point(|index| *index < first);
+        self.run.user_actions[before..].iter().map(|index| (*index, &self.run.commands[*index]))
     }
 
     /// The consumers of a group, each with the time since which it has been a member. A reopened consumer may change its group.
     pub fn members_since(&self, group: &str) -> BTreeMap<NodeId, Micros> {
         let mut since = BTreeMap::new();
-        for recorded in &self.commands()[..self.at.applied] {
+        for recorded in &self.commands()[..self.playhead.applied] {
             if let Command::Consumer { consumer, group: own, .. } = &*recorded.command
-                && let Some(node) = self.at.world.client(consumer)
+                && let Some(node) = self.playhead.world.client(consumer)
             {
                 if own.as_deref() == Some(group) {
                     since.entry(node).or_insert(recorded.when.at);
@@ -183,46 +185,46 @@ impl Lab {
     }
 
     /// How many of [`Lab::commands`] are the setup.
-    pub fn opening(&self) -> usize {
-        self.run.opening
+    pub fn setup_len(&self) -> usize {
+        self.run.setup_len
     }
 
     /// Marks the first `opening` commands as a setup in which each command was applied as soon as the previous one completed. Later
     /// commands are the user's.
-    pub fn opened(&mut self, opening: usize) {
-        self.run.in_turn = opening.min(self.run.commands.len());
-        self.run.opening = self.run.in_turn;
+    pub fn mark_sequential_setup(&mut self, opening: usize) {
+        self.run.sequential_len = opening.min(self.run.commands.len());
+        self.run.setup_len = self.run.sequential_len;
     }
 
     /// Marks the first `opening` commands as the setup, regardless of when they were applied.
-    pub fn prepared(&mut self, opening: usize) {
-        self.run.opening = opening.min(self.run.commands.len());
+    pub fn mark_setup(&mut self, opening: usize) {
+        self.run.setup_len = opening.min(self.run.commands.len());
     }
 
     /// How many leading commands were each applied as soon as the previous one completed. These need no timestamp in a scenario.
-    pub fn in_turn(&self) -> usize {
-        self.run.in_turn
+    pub fn sequential_len(&self) -> usize {
+        self.run.sequential_len
     }
 
     /// All facts of the run, oldest first, including those after the playhead.
-    pub fn all_facts(&self) -> &VecDeque<Rc<Entry>> {
+    pub fn all_facts(&self) -> &VecDeque<Rc<TraceEntry>> {
         &self.run.facts
     }
 
     /// How many of [`Lab::all_facts`] have happened at the playhead.
-    pub fn happened(&self) -> usize {
-        let collected = self.at.world.fact_count - self.at.world.facts.len() as u64;
-        (collected.saturating_sub(self.run.forgotten) as usize).min(self.run.facts.len())
+    pub fn fact_count_at_playhead(&self) -> usize {
+        let collected = self.playhead.world.fact_count - self.playhead.world.facts.len() as u64;
+        (collected.saturating_sub(self.run.dropped_facts) as usize).min(self.run.facts.len())
     }
 
     /// The facts up to the playhead.
     pub fn facts(&self) -> Facts<'_> {
-        self.first_facts(self.happened())
+        self.first_facts(self.fact_count_at_playhead())
     }
 
     /// The first `count` of [`Lab::all_facts`].
     pub fn first_facts(&self, count: usize) -> Facts<'_> {
-        Facts::new(&self.run.facts, self.run.forgotten, count)
+        Facts::new(&self.run.facts, self.run.dropped_facts, count)
     }
 
     // ---- acting
@@ -234,18 +236,18 @@ impl Lab {
     pub fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         if self.is_in_past() || self.is_followed() {
             // Try the command on a clone first, so that a rejected command does not truncate the run.
-            self.at.world.clone().apply(command)?;
-            self.cut();
-            let id = self.run.apply(&mut self.at, command)?;
+            self.playhead.world.clone().apply(command)?;
+            self.truncate_at_playhead();
+            let id = self.run.apply(&mut self.playhead, command)?;
             self.close_connections();
             return Ok(id);
         }
-        self.run.apply(&mut self.at, command)
+        self.run.apply(&mut self.playhead, command)
     }
 
     /// Takes a command's output, or returns `None` if it is not available yet.
     pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
-        self.at.world.take_answer(id)
+        self.playhead.world.take_answer(id)
     }
 
     /// Starts a new run at the playhead and discards the recording after it. To return to the old run, keep a clone of the lab or its
@@ -253,46 +255,46 @@ impl Lab {
     ///
     /// External clients stay with the old run, so their connections are closed.
     pub fn branch(&mut self) {
-        self.cut();
+        self.truncate_at_playhead();
         self.close_connections();
     }
 
     /// Discards the recording after the playhead.
-    fn cut(&mut self) {
+    fn truncate_at_playhead(&mut self) {
         self.followed = None;
-        let happened = self.happened();
-        let (step, applied) = (self.at.world.step, self.at.applied);
+        let happened = self.fact_count_at_playhead();
+        let (step, applied) = (self.playhead.world.step, self.playhead.applied);
         self.run.facts.truncate(happened);
         self.run.commands.truncate(applied);
-        self.run.opening = self.run.opening.min(applied);
-        self.run.in_turn = self.run.in_turn.min(applied);
-        self.run.acts.retain(|index| *index < applied);
-        self.run.together.retain(|(_, end)| *end <= applied);
+        self.run.setup_len = self.run.setup_len.min(applied);
+        self.run.sequential_len = self.run.sequential_len.min(applied);
+        self.run.user_actions.retain(|index| *index < applied);
+        self.run.undo_groups.retain(|(_, end)| *end <= applied);
         self.run.snapshots.retain(|s| s.world.step <= step && s.applied <= applied);
         self.run.end_step = step;
-        self.run.end_at = self.at.world.now;
+        self.run.end_at = self.playhead.world.now;
     }
 
     fn close_connections(&mut self) {
-        for connection in self.at.world.connections() {
+        for connection in self.playhead.world.connections() {
             // `Command::Outside` is never rejected.
-            _ = self.run.apply(&mut self.at, &Command::Outside(Outside::Close { connection }));
+            _ = self.run.apply(&mut self.playhead, &Command::Outside(Outside::Close { connection }));
         }
     }
 
     /// Undoes the last user action by starting a new run just before it. The first `keep` commands are never undone.
     pub fn undo(&mut self, keep: usize) -> Option<Rc<Command>> {
-        let last = self.run.acts.iter().rfind(|index| **index < self.at.applied).copied().filter(|index| *index >= keep)?;
+        let last = self.run.user_actions.iter().rfind(|index| **index < self.playhead.applied).copied().filter(|index| *index >= keep)?;
         let command = self.run.commands.get(last)?.command.clone();
-        let act = self.run.together.iter().find(|(first, end)| (*first..*end).contains(&last));
+        let act = self.run.undo_groups.iter().find(|(first, end)| (*first..*end).contains(&last));
         self.seek_command(act.map_or(last, |(first, _)| *first));
         self.branch();
         Some(command)
     }
 
     /// Groups the commands from index `first` on into one user action, which [`Lab::undo`] reverts as a whole.
-    pub fn was_one_act(&mut self, first: usize) {
-        self.run.together.push((first, self.run.commands.len()));
+    pub fn group_for_undo(&mut self, first: usize) {
+        self.run.undo_groups.push((first, self.run.commands.len()));
     }
 
     // ---- time
@@ -302,8 +304,8 @@ impl Lab {
         if self.is_at_followed_end() {
             return false;
         }
-        let more = self.at.step(&self.run.commands);
-        self.run.collect(&mut self.at);
+        let more = self.playhead.step(&self.run.commands);
+        self.run.collect(&mut self.playhead);
         more
     }
 
@@ -322,7 +324,7 @@ impl Lab {
     /// Advances the clock to `at`. No step may be due before that time.
     pub fn idle_to(&mut self, at: Micros) {
         let at = if self.is_followed() { at.min(self.run.end_at) } else { at };
-        self.at.world.idle_to(at);
+        self.playhead.world.idle_to(at);
         self.run.end_at = self.run.end_at.max(at);
     }
 
@@ -331,19 +333,20 @@ impl Lab {
         if self.is_at_followed_end() {
             return None;
         }
-        self.at.next_at(&self.run.commands)
+        self.playhead.next_at(&self.run.commands)
     }
 
     /// The time at the playhead and, if more steps or commands are due at that time, how many have already been executed at it.
-    pub fn place(&self) -> (Micros, Option<u64>) {
+    pub fn playhead_position(&self) -> (Micros, Option<u64>) {
         let now = self.now();
-        let commands = self.run.commands[..self.at.applied].iter().rev().take_while(|recorded| recorded.when.at == now).count() as u64;
+        let commands =
+            self.run.commands[..self.playhead.applied].iter().rev().take_while(|recorded| recorded.when.at == now).count() as u64;
         let is_within = self.next_at().is_some_and(|next| next <= now);
-        (now, is_within.then(|| self.at.world.steps_now() + commands))
+        (now, is_within.then(|| self.playhead.world.steps_now() + commands))
     }
 
     /// Moves the playhead to a position returned by [`Lab::playhead_position`], but not beyond the end of the run.
-    pub fn seek_place(&mut self, (at, done): (Micros, Option<u64>)) {
+    pub fn seek_position(&mut self, (at, done): (Micros, Option<u64>)) {
         let at = at.clamp(EPOCH, self.run.end_at);
         let Some(done) = done else { return self.seek(at) };
         self.seek(at - 1);
@@ -361,10 +364,10 @@ impl Lab {
         if at >= self.run.end_at && self.go_to_followed_end() {
             return;
         }
-        let is_behind = at < self.at.world.now;
+        let is_behind = at < self.playhead.world.now;
         let nearest = self.run.snapshots.iter().rfind(|s| s.world.now <= at);
-        if is_behind || nearest.is_some_and(|s| s.world.step > self.at.world.step) {
-            self.at = self.nearest(|s| s.world.now <= at);
+        if is_behind || nearest.is_some_and(|s| s.world.step > self.playhead.world.step) {
+            self.playhead = self.latest_snapshot(|s| s.world.now <= at);
         }
         self.advance_to(at, usize::MAX);
     }
@@ -373,15 +376,15 @@ impl Lab {
     pub fn seek_command(&mut self, index: usize) {
         if let Some(recorded) = self.run.commands.get(index).cloned() {
             self.go_to(recorded.step + index as u64);
-            self.at.world.idle_to(recorded.when.at);
+            self.playhead.world.idle_to(recorded.when.at);
         }
     }
 
     /// The world just before the command at `index`.
-    pub fn before(&self, index: usize) -> Option<World> {
+    pub fn world_before(&self, index: usize) -> Option<World> {
         let recorded = self.run.commands.get(index)?;
         let position = recorded.step + index as u64;
-        let mut at = self.nearest(|s| s.position() <= position);
+        let mut at = self.latest_snapshot(|s| s.position() <= position);
         while at.position() < position && at.step(&self.run.commands) {
             at.world.facts.clear();
         }
@@ -391,28 +394,28 @@ impl Lab {
 
     /// Goes back by one step or command.
     pub fn step_back(&mut self) {
-        if let Some(position) = self.at.position().checked_sub(1) {
+        if let Some(position) = self.playhead.position().checked_sub(1) {
             self.go_to(position);
         }
     }
 
     /// Moves the playhead to `position`, which counts executed steps and commands.
     fn go_to(&mut self, position: u64) {
-        self.at = self.nearest(|s| s.position() <= position);
-        while self.at.position() < position && self.step() {}
+        self.playhead = self.latest_snapshot(|s| s.position() <= position);
+        while self.playhead.position() < position && self.step() {}
     }
 
     /// The world at the end of the run.
-    pub fn end(&self) -> World {
+    pub fn world_at_end(&self) -> World {
         if let Some(followed) = &self.followed {
             return followed.end.world.clone();
         }
         if !self.is_in_past() {
-            return self.at.world.clone();
+            return self.playhead.world.clone();
         }
         let mut lab = self.clone();
         lab.seek_end();
-        lab.at.world
+        lab.playhead.world
     }
 
     /// Moves the playhead to the end of the run.
@@ -424,21 +427,21 @@ impl Lab {
     }
 
     /// The latest snapshot for which `fits` is true, or a blank world if there is none.
-    fn nearest(&self, fits: impl Fn(&Replay) -> bool) -> Replay {
-        let beginning = || Replay { world: self.at.world.blank(), applied: 0 };
+    fn latest_snapshot(&self, fits: impl Fn(&Replay) -> bool) -> Replay {
+        let beginning = || Replay { world: self.playhead.world.blank(), applied: 0 };
         self.run.snapshots.iter().rfind(|s| fits(s)).map_or_else(beginning, |snapshot| (**snapshot).clone())
     }
 }
 
-impl Run {
+impl RunHistory {
     /// Applies a command to a world at the end of the run, and records the command.
     fn apply(&mut self, at: &mut Replay, command: &Command) -> Result<CommandId, Refusal> {
-        let (step, when, recorded) = (at.world.step, at.world.when(), Rc::new(at.world.recorded(command)));
+        let (step, when, recorded) = (at.world.step, at.world.when(), Rc::new(at.world.for_recording(command)));
         let id = at.world.apply(command)?;
-        if is_act(command) {
-            self.acts.push(self.commands.len());
+        if is_user_action(command) {
+            self.user_actions.push(self.commands.len());
         }
-        self.commands.push(Recorded { id, step, when, command: recorded });
+        self.commands.push(RecordedCommand { id, step, when, command: recorded });
         at.applied = self.commands.len();
         self.collect(at);
         Ok(id)
@@ -450,16 +453,16 @@ impl Run {
         let first = at.world.fact_count - facts.len() as u64;
         if self.facts.is_empty() {
             // A restored world has already emitted facts that are not in this recording.
-            self.forgotten = first;
+            self.dropped_facts = first;
         }
         for (index, fact) in (first..).zip(facts) {
-            if index == self.forgotten + self.facts.len() as u64 {
+            if index == self.dropped_facts + self.facts.len() as u64 {
                 self.facts.push_back(Rc::new(fact));
             }
         }
         while self.facts.len() > MAX_FACTS {
             self.facts.pop_front();
-            self.forgotten += 1;
+            self.dropped_facts += 1;
         }
         self.end_step = self.end_step.max(at.world.step);
         self.end_at = self.end_at.max(at.world.now);
@@ -488,17 +491,17 @@ impl Replay {
     }
 
     /// The next of the run's commands, if it comes before the next step.
-    fn next_command<'a>(&self, commands: &'a [Recorded]) -> Option<&'a Recorded> {
+    fn next_command<'a>(&self, commands: &'a [RecordedCommand]) -> Option<&'a RecordedCommand> {
         commands.get(self.applied).filter(|recorded| recorded.step == self.world.step)
     }
 
     /// The instant of the next command or step.
-    fn next_at(&self, commands: &[Recorded]) -> Option<Micros> {
+    fn next_at(&self, commands: &[RecordedCommand]) -> Option<Micros> {
         self.next_command(commands).map_or(self.world.next_at(), |next| Some(next.when.at))
     }
 
     /// Applies the next command or executes the next step. Returns false if nothing is due.
-    fn step(&mut self, commands: &[Recorded]) -> bool {
+    fn step(&mut self, commands: &[RecordedCommand]) -> bool {
         let Some(recorded) = self.next_command(commands) else { return self.world.step() };
         self.world.idle_to(recorded.when.at);
         let replayed = self.world.apply(&recorded.command);
@@ -510,7 +513,7 @@ impl Replay {
 }
 
 /// Whether a command is a user action on the cluster, as opposed to a query, a promise, a wait or a request from an external client.
-pub fn is_act(command: &Command) -> bool {
+pub fn is_user_action(command: &Command) -> bool {
     use Command::{Await, Describe, Outside, Promise, Read, Wait, WaitOn};
     !matches!(command, Describe(_) | Promise(_) | Read { .. } | Wait { .. } | WaitOn(_) | Await { .. } | Outside(_))
 }

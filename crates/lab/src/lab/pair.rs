@@ -2,32 +2,32 @@
 
 use super::Lab;
 use super::change::Change;
-use super::comparison::{Comparison, Difference, Heard};
+use super::comparison::{Comparison, RunDifference, RunDigest};
 use super::twin::Twin;
 use crate::sim::{EPOCH, Micros};
 use std::rc::Rc;
 
 /// The twin of a run, and the running comparison of the two.
 #[derive(Clone, Debug)]
-pub struct Pair {
+pub struct TwinPair {
     pub twin: Twin,
-    heard: [Heard; 2],
+    digests: [RunDigest; 2],
     /// `None` until the facts of both runs have been processed for the first time.
     pub comparison: Option<Rc<Comparison>>,
     /// The instant up to which the runs have been compared.
     until: Micros,
 }
 
-impl Pair {
+impl TwinPair {
     /// Returns `None` if the change applies to no command of the run yet.
-    pub fn new(run: &Lab, change: Change) -> Option<Pair> {
-        Some(Pair { twin: Twin::new(run, change)?, heard: Default::default(), comparison: None, until: EPOCH })
+    pub fn new(run: &Lab, change: Change) -> Option<TwinPair> {
+        Some(TwinPair { twin: Twin::new(run, change)?, digests: Default::default(), comparison: None, until: EPOCH })
     }
 
     /// Advances the twin by at most `steps` steps. Returns false once it has caught up with the run. Starts over if the run has changed.
     pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
-        if !self.twin.repeats(run)
-            && let Some(anew) = Pair::new(run, self.twin.change.clone())
+        if !self.twin.matches_run(run)
+            && let Some(anew) = TwinPair::new(run, self.twin.change.clone())
         {
             *self = anew;
         }
@@ -39,11 +39,11 @@ impl Pair {
         if run.now() <= self.until || self.twin.lab.now() != run.now() || self.twin.stopped.is_some() {
             return false;
         }
-        if self.heard[0].listen(run, facts) || self.heard[1].listen(&self.twin.lab, facts) {
+        if self.digests[0].update(run, facts) || self.digests[1].update(&self.twin.lab, facts) {
             return true;
         }
         self.until = run.now();
-        let comparison = Comparison::new([&self.heard[0], &self.heard[1]], &self.twin.changed);
+        let comparison = Comparison::new([&self.digests[0], &self.digests[1]], &self.twin.changed);
         if self.comparison.as_deref() != Some(&comparison) {
             self.comparison = Some(Rc::new(comparison));
         }
@@ -51,12 +51,12 @@ impl Pair {
     }
 
     /// The differences in chronological order.
-    pub fn differences(&self) -> &[Difference] {
+    pub fn differences(&self) -> &[RunDifference] {
         self.comparison.as_ref().map_or(&[], |comparison| &comparison.differences)
     }
 
     /// The first difference after an instant.
-    pub fn next(&self, now: Micros) -> Option<&Difference> {
+    pub fn next_difference(&self, now: Micros) -> Option<&RunDifference> {
         self.differences().iter().find(|difference| difference.entry.at > now)
     }
 }

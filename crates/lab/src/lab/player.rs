@@ -1,7 +1,7 @@
 //! Plays a [`Lab`]: converts real time to simulated time, advances the playhead, and applies commands given as text.
 
-use super::runner::{Runner, STEPS};
-use super::{Lab, is_whole};
+use super::runner::{DEFAULT_STEP_BUDGET, Runner};
+use super::{Lab, is_complete_scenario};
 use crate::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
@@ -10,21 +10,21 @@ use crate::world::script::Script;
 use std::rc::Rc;
 
 /// Simulation speed in millionths of real time: 1,000,000 is real time, and 1,000 is a thousandth of it.
-pub type Rate = u64;
+pub type PlaybackRate = u64;
 
 /// The rate at which simulated time equals real time.
-pub const REAL_TIME: Rate = 1_000_000;
+pub const REAL_TIME: PlaybackRate = 1_000_000;
 /// The slowest rate that the user can select.
-pub const SLOWEST: Rate = REAL_TIME / 1_000;
+pub const MIN_PLAYBACK_RATE: PlaybackRate = REAL_TIME / 1_000;
 /// The fastest rate that the user can select.
-pub const FASTEST: Rate = REAL_TIME * 100;
+pub const MAX_PLAYBACK_RATE: PlaybackRate = REAL_TIME * 100;
 /// The maximum real time counted for one frame, so that a hidden tab does not catch up on the time it missed.
-pub const LONGEST_FRAME: Micros = SECOND / 10;
+pub const MAX_FRAME_DURATION: Micros = SECOND / 10;
 /// The maximum number of simulation steps per frame, which keeps the page responsive.
-const FRAME_STEPS: usize = 20_000;
+const MAX_STEPS_PER_FRAME: usize = 20_000;
 
 /// The scenario that the lab starts with: one producer, and two groups that read its topic. After the setup, only the user sends records.
-pub const OPENING: &str = "\
+pub const DEFAULT_SCENARIO: &str = "\
 cluster brokers=3
 topic orders replicas=1,2,3/2,3,1/3,1,2/1,3,2 min.insync.replicas=2
 producer p1
@@ -41,7 +41,7 @@ wait 1s
 
 /// The result of parsing text that the user entered.
 #[derive(Clone, Debug)]
-pub enum Typed {
+pub enum ParsedInput {
     Nothing,
     Command(Command),
     /// A new cluster, created by a `cluster` command and the lines after it.
@@ -68,7 +68,7 @@ impl Player {
     /// Returns the number and the error of the first line that cannot be parsed or executed.
     pub fn open(scenario: &str) -> Result<Player, ScenarioError> {
         let script = Script::parse(scenario)?;
-        let (player, ran) = Player::run(&script, STEPS);
+        let (player, ran) = Player::run(&script, DEFAULT_STEP_BUDGET);
         ran.map(|()| player)
     }
 
@@ -77,14 +77,14 @@ impl Player {
         let mut runner = Runner::new(Lab::new(), steps);
         let ran = runner.run(script);
         let mut lab = runner.target;
-        lab.opened(script.opening());
+        lab.mark_sequential_setup(script.setup_len());
         let is_empty = lab.world().created.is_none();
         let ran = if is_empty { ran.and(Err(LineError::Refused(Refusal::ClusterFirst).at(1))) } else { ran };
         (Player { lab, playing: true, limit: None, carry: 0 }, ran)
     }
 
     /// A paused player for an existing run.
-    pub fn of(lab: Lab) -> Player {
+    pub fn from_lab(lab: Lab) -> Player {
         Player { lab, playing: false, limit: None, carry: 0 }
     }
 
@@ -94,18 +94,18 @@ impl Player {
     }
 
     /// Advances by `real` microseconds of real time at `rate`. Returns true if anything may have changed.
-    pub fn frame(&mut self, real: Micros, rate: Rate) -> bool {
+    pub fn frame(&mut self, real: Micros, rate: PlaybackRate) -> bool {
         if !self.playing || real <= 0 {
             return false;
         }
-        let real = real.min(LONGEST_FRAME) as u64;
+        let real = real.min(MAX_FRAME_DURATION) as u64;
         let total = real * rate + self.carry;
         let (now, passed) = (self.lab.now(), (total / REAL_TIME) as Micros);
         // Round to whole milliseconds except in slow motion: links store the time of each user action, and round times are shorter.
         let grain = if passed > 10 * MILLISECOND { MILLISECOND } else { 1 };
         let until = (now + passed) / grain * grain;
         self.carry = total - (until - now) as u64 * REAL_TIME;
-        self.lab.advance_to(self.limit.map_or(until, |limit| until.min(limit.max(now))), FRAME_STEPS);
+        self.lab.advance_to(self.limit.map_or(until, |limit| until.min(limit.max(now))), MAX_STEPS_PER_FRAME);
         true
     }
 
@@ -113,15 +113,15 @@ impl Player {
     ///
     /// # Errors
     /// Fails if the text is malformed, has an invalid configuration, or is a scenario that cannot be run.
-    pub fn read(line: &str) -> Result<Typed, LineError> {
-        if is_whole(line) {
-            return Player::open(line).map(|player| Typed::Scene(Box::new(player))).map_err(|error| error.cause);
+    pub fn parse_input(line: &str) -> Result<ParsedInput, LineError> {
+        if is_complete_scenario(line) {
+            return Player::open(line).map(|player| ParsedInput::Scene(Box::new(player))).map_err(|error| error.cause);
         }
-        let Some(command) = Command::parse_line(line).map_err(LineError::Unreadable)? else { return Ok(Typed::Nothing) };
+        let Some(command) = Command::parse_line(line).map_err(LineError::Unreadable)? else { return Ok(ParsedInput::Nothing) };
         match command.config_error() {
             // Validate here, because Kafka's own response, a ConfigException, does not say what is wrong.
             Some(error) => Err(LineError::Refused(Refusal::Config(error))),
-            None => Ok(Typed::Command(command)),
+            None => Ok(ParsedInput::Command(command)),
         }
     }
 
@@ -129,11 +129,11 @@ impl Player {
     ///
     /// # Errors
     /// Fails as [`Player::parse_input`] does, or if the world rejects the command.
-    pub fn line(&mut self, line: &str) -> Result<(), LineError> {
-        match Player::read(line)? {
-            Typed::Nothing => {}
-            Typed::Command(command) => _ = self.lab.apply(&command).map_err(LineError::Refused)?,
-            Typed::Scene(player) => *self = *player,
+    pub fn execute_line(&mut self, line: &str) -> Result<(), LineError> {
+        match Player::parse_input(line)? {
+            ParsedInput::Nothing => {}
+            ParsedInput::Command(command) => _ = self.lab.apply(&command).map_err(LineError::Refused)?,
+            ParsedInput::Scene(player) => *self = *player,
         }
         Ok(())
     }
@@ -144,16 +144,16 @@ impl Player {
         if self.lab.is_followed() {
             return None;
         }
-        self.lab.undo(self.opening())
+        self.lab.undo(self.setup_len())
     }
 
     /// Whether there is a user action to undo.
     pub fn can_undo(&self) -> bool {
-        !self.lab.is_followed() && self.lab.acts(self.opening()).next().is_some_and(|(first, _)| first < self.lab.applied())
+        !self.lab.is_followed() && self.lab.user_actions(self.setup_len()).next().is_some_and(|(first, _)| first < self.lab.applied())
     }
 
     /// How many leading commands are the setup.
-    pub fn opening(&self) -> usize {
-        self.lab.opening()
+    pub fn setup_len(&self) -> usize {
+        self.lab.setup_len()
     }
 }

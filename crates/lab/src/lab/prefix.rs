@@ -1,20 +1,20 @@
 //! Detects whether a run still begins with the commands that were seen earlier.
 
-use super::Recorded;
+use super::RecordedCommand;
 use crate::world::command::Command;
 use std::rc::Rc;
 
 /// The first commands of a run, compared by identity: the commands of another branch differ even if their text is the same.
 #[derive(Clone, Debug)]
-pub struct Prefix {
+pub struct CommandPrefix {
     count: usize,
     /// Each command is recorded once, after its predecessors, so the last command identifies the whole prefix.
     last: Option<Rc<Command>>,
 }
 
-impl Prefix {
-    pub fn of(commands: &[Recorded]) -> Prefix {
-        Prefix { count: commands.len(), last: commands.last().map(|recorded| recorded.command.clone()) }
+impl CommandPrefix {
+    pub fn of(commands: &[RecordedCommand]) -> CommandPrefix {
+        CommandPrefix { count: commands.len(), last: commands.last().map(|recorded| recorded.command.clone()) }
     }
 
     /// The number of commands in the prefix.
@@ -23,13 +23,13 @@ impl Prefix {
     }
 
     /// Whether `commands` begins with this prefix.
-    pub fn begins(&self, commands: &[Recorded]) -> bool {
-        commands.get(..self.count).is_some_and(|first| Prefix::of(first) == *self)
+    pub fn is_prefix_of(&self, commands: &[RecordedCommand]) -> bool {
+        commands.get(..self.count).is_some_and(|first| CommandPrefix::of(first) == *self)
     }
 }
 
-impl PartialEq for Prefix {
-    fn eq(&self, other: &Prefix) -> bool {
+impl PartialEq for CommandPrefix {
+    fn eq(&self, other: &CommandPrefix) -> bool {
         self.count == other.count && self.last.as_ref().map(Rc::as_ptr) == other.last.as_ref().map(Rc::as_ptr)
     }
 }

@@ -9,19 +9,19 @@ use std::fmt;
 use std::rc::Rc;
 
 /// The default duration of a rack outage.
-pub const OUTAGE: Micros = 120 * SECOND;
+pub const DEFAULT_OUTAGE_DURATION: Micros = 120 * SECOND;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Step {
-    Give(Command),
+enum RoutineStep {
+    Apply(Command),
     /// Waits until no partition is under-replicated.
-    InSync,
+    AwaitInSync,
 }
 
 /// A queue of commands to be applied in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Routine {
-    steps: VecDeque<Step>,
+    steps: VecDeque<RoutineStep>,
     /// How long the routine has been waiting for replicas to catch up.
     waited: Micros,
 }
@@ -38,7 +38,7 @@ impl Routine {
     pub fn rolling_restart(world: &World, configs: &Configs) -> Routine {
         let controllers = world.controllers.keys().filter(|_| !configs.is_empty());
         let running = controllers.chain(world.brokers.keys()).filter(|id| world.is_up(NodeId(**id)));
-        let steps = running.flat_map(|id| [Step::InSync].into_iter().chain(Routine::restart(*id, configs).steps)).collect();
+        let steps = running.flat_map(|id| [RoutineStep::AwaitInSync].into_iter().chain(Routine::restart(*id, configs).steps)).collect();
         Routine { steps, waited: 0 }
     }
 
@@ -62,8 +62,8 @@ impl Routine {
     /// The first error in the configuration of a client that this routine opens.
     pub fn config_error(&self) -> Option<ConfigError> {
         self.steps.iter().find_map(|step| match step {
-            Step::Give(command) => command.config_error(),
-            Step::InSync => None,
+            RoutineStep::Apply(command) => command.config_error(),
+            RoutineStep::AwaitInSync => None,
         })
     }
 
@@ -71,16 +71,16 @@ impl Routine {
     pub fn next(&mut self, world: &World) -> Option<Command> {
         loop {
             match self.steps.pop_front()? {
-                Step::InSync if is_under_replicated(world) => {
-                    self.steps.push_front(Step::InSync);
+                RoutineStep::AwaitInSync if is_under_replicated(world) => {
+                    self.steps.push_front(RoutineStep::AwaitInSync);
                     // Back off exponentially, because a replica never catches up if its broker is not restarted.
                     let duration = self.waited.max(SECOND);
                     self.waited += duration;
                     return Some(Command::Wait { duration });
                 }
-                Step::InSync => self.waited = 0,
-                Step::Give(command) if !is_done(world, &command) => return Some(command),
-                Step::Give(_) => {}
+                RoutineStep::AwaitInSync => self.waited = 0,
+                RoutineStep::Apply(command) if !is_redundant(world, &command) => return Some(command),
+                RoutineStep::Apply(_) => {}
             }
         }
     }
@@ -88,7 +88,7 @@ impl Routine {
 
 impl FromIterator<Command> for Routine {
     fn from_iter<T: IntoIterator<Item = Command>>(commands: T) -> Routine {
-        Routine { steps: commands.into_iter().map(Step::Give).collect(), waited: 0 }
+        Routine { steps: commands.into_iter().map(RoutineStep::Apply).collect(), waited: 0 }
     }
 }
 
@@ -99,20 +99,20 @@ impl<const N: usize> From<[Command; N]> for Routine {
 }
 
 /// How many commands the `Display` output lists.
-const LISTED: usize = 6;
+const MAX_DISPLAYED_COMMANDS: usize = 6;
 
 /// Lists the first commands of the routine.
 impl fmt::Display for Routine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let given = self.steps.iter().filter_map(|step| if let Step::Give(command) = step { Some(command) } else { None });
+        let given = self.steps.iter().filter_map(|step| if let RoutineStep::Apply(command) = step { Some(command) } else { None });
         let lines: Vec<String> = given.map(ToString::to_string).collect();
-        let more = if lines.len() > LISTED { " · …" } else { "" };
-        write!(f, "{}{more}", lines[..lines.len().min(LISTED)].join(" · "))
+        let more = if lines.len() > MAX_DISPLAYED_COMMANDS { " · …" } else { "" };
+        write!(f, "{}{more}", lines[..lines.len().min(MAX_DISPLAYED_COMMANDS)].join(" · "))
     }
 }
 
 /// Whether the command would start a node that is already up, or stop or kill one that is already down.
-fn is_done(world: &World, command: &Command) -> bool {
+fn is_redundant(world: &World, command: &Command) -> bool {
     let is_up = |node: &NodeName| matches!(node, NodeName::Node(id) if world.is_up(NodeId(*id)));
     match command {
         Command::Start { node, .. } => is_up(node),

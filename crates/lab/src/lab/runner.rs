@@ -7,17 +7,17 @@ use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, When};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
 /// The default step budget of a run. It takes seconds of real time, also in a browser.
-pub const STEPS: u64 = 10_000_000;
+pub const DEFAULT_STEP_BUDGET: u64 = 10_000_000;
 
 /// The steps charged for each record that a command sends, because a short line can send many records.
-const RECORD: u64 = 100;
+const STEPS_PER_RECORD: u64 = 100;
 
 /// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.
-pub trait Target {
+pub trait ScenarioTarget {
     fn world(&self) -> &World;
     fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal>;
     fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>>;
@@ -25,7 +25,7 @@ pub trait Target {
     fn idle_to(&mut self, at: Micros);
 }
 
-impl Target for World {
+impl ScenarioTarget for World {
     fn world(&self) -> &World {
         self
     }
@@ -47,7 +47,7 @@ impl Target for World {
     }
 }
 
-impl Target for Lab {
+impl ScenarioTarget for Lab {
     fn world(&self) -> &World {
         self.world()
     }
@@ -77,14 +77,14 @@ pub struct Runner<T> {
     pub answers: Vec<Vec<String>>,
     /// The commands whose output has not been collected yet.
     waiting: VecDeque<CommandId>,
-    steps: u64,
-    left: u64,
+    step_budget: u64,
+    steps_left: u64,
 }
 
-impl<T: Target> Runner<T> {
+impl<T: ScenarioTarget> Runner<T> {
     /// Creates a runner with a budget of `steps` steps.
     pub fn new(target: T, steps: u64) -> Runner<T> {
-        Runner { target, answers: Vec::new(), waiting: VecDeque::new(), steps, left: steps }
+        Runner { target, answers: Vec::new(), waiting: VecDeque::new(), step_budget: steps, steps_left: steps }
     }
 
     /// Runs a whole scenario.
@@ -96,7 +96,7 @@ impl<T: Target> Runner<T> {
         for step in &script.steps {
             self.run_until(step.when).map_err(|why| why.at(line))?;
             line = step.line_no;
-            self.give(&step.command).map_err(|why| why.at(line))?;
+            self.apply(&step.command).map_err(|why| why.at(line))?;
         }
         self.run_until(script.end).map_err(|why| why.at(line))?;
         // Commands can still be pending here only if the scenario ends with a timestamp.
@@ -105,12 +105,12 @@ impl<T: Target> Runner<T> {
     }
 
     /// Applies a command immediately.
-    pub fn give(&mut self, command: &Command) -> Result<(), LineError> {
+    pub fn apply(&mut self, command: &Command) -> Result<(), LineError> {
         let records = match command {
             Command::Send { send, .. } | Command::Produce { send, .. } => send.count.unwrap_or(1),
             _ => 0,
         };
-        self.spend(u64::from(records) * RECORD)?;
+        self.spend(u64::from(records) * STEPS_PER_RECORD)?;
         self.waiting.push_back(self.target.apply(command).map_err(LineError::Refused)?);
         Ok(())
     }
@@ -141,26 +141,26 @@ impl<T: Target> Runner<T> {
 
     fn step(&mut self) -> Result<(), LineError> {
         self.spend(0)?;
-        if self.target.step() { Ok(()) } else { Err(LineError::NoAnswer { steps: self.steps }) }
+        if self.target.step() { Ok(()) } else { Err(LineError::NoAnswer { steps: self.step_budget }) }
     }
 
     /// Charges the cost of one step or command, plus `steps`, to the budget.
     fn spend(&mut self, steps: u64) -> Result<(), LineError> {
         // Each step or command scans all pending commands, so its cost grows with their number.
-        let steps = steps + self.target.world().waiting().max(1) as u64;
-        self.left = self.left.checked_sub(steps).ok_or(LineError::NoAnswer { steps: self.steps })?;
+        let steps = steps + self.target.world().pending_command_count().max(1) as u64;
+        self.steps_left = self.steps_left.checked_sub(steps).ok_or(LineError::NoAnswer { steps: self.step_budget })?;
         Ok(())
     }
 }
 
 /// The result of running a scenario.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct ScenarioResult {
     /// The scenario, up to the first line that cannot be parsed.
     pub script: Option<Script>,
     /// The output of each executed command.
     pub answers: Vec<Vec<String>>,
-    pub facts: Vec<Entry>,
+    pub facts: Vec<TraceEntry>,
     /// The world at the end.
     pub world: World,
     /// The line at which the run stopped, and why. `None` if it ran to the end.
@@ -168,12 +168,12 @@ pub struct Outcome {
 }
 
 /// Runs the scenario `text` in a new world. An unparsable line stops the run only when it is reached, so earlier answers are kept.
-pub fn run(text: &str) -> Outcome {
-    run_within(STEPS, text)
+pub fn run(text: &str) -> ScenarioResult {
+    run_within(DEFAULT_STEP_BUDGET, text)
 }
 
 /// Like [`run`], but with a budget of `steps` instead of [`DEFAULT_STEP_BUDGET`].
-pub fn run_within(steps: u64, text: &str) -> Outcome {
+pub fn run_within(steps: u64, text: &str) -> ScenarioResult {
     let mut unreadable = None;
     let script = Script::parse(text).or_else(|error| {
         let before: String = text.split_inclusive('\n').take(error.line.saturating_sub(1)).collect();
@@ -184,7 +184,7 @@ pub fn run_within(steps: u64, text: &str) -> Outcome {
     let mut runner = Runner::new(World::new(), steps);
     let stopped = script.as_ref().and_then(|script| runner.run(script).err()).or(unreadable);
     let Runner { target: mut world, answers, .. } = runner;
-    Outcome { script, answers, facts: world.drain_facts(), world, stopped }
+    ScenarioResult { script, answers, facts: world.drain_facts(), world, stopped }
 }
 
 impl World {
@@ -193,7 +193,7 @@ impl World {
     /// # Errors
     /// The first line that cannot be parsed, is refused or does not finish. A scenario without `cluster` fails at line 1.
     pub fn from_scenario(scenario: &str) -> Result<World, ScenarioError> {
-        let Outcome { world, stopped, .. } = run(scenario);
+        let ScenarioResult { world, stopped, .. } = run(scenario);
         match stopped {
             Some(error) => Err(error),
             None if world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at(1)),

@@ -1,13 +1,13 @@
 //! Prints a run as a scenario that reproduces the same world.
 
-use super::{Lab, Recorded};
+use super::{Lab, RecordedCommand};
 use crate::world::command::Command;
 use std::fmt::Write;
 
 /// Prints recorded commands as a scenario. The first `in_turn` commands get no timestamp; see [`Lab::sequential_len`].
-pub fn scenario_of(commands: &[Recorded], in_turn: usize) -> String {
+pub fn scenario_of(commands: &[RecordedCommand], in_turn: usize) -> String {
     let mut text = String::new();
-    for (index, Recorded { when, command, .. }) in commands.iter().enumerate() {
+    for (index, RecordedCommand { when, command, .. }) in commands.iter().enumerate() {
         // Writing into a String cannot fail.
         let _ = if index < in_turn { writeln!(text, "{command}") } else { writeln!(text, "{when} {command}") };
     }
@@ -15,12 +15,12 @@ pub fn scenario_of(commands: &[Recorded], in_turn: usize) -> String {
 }
 
 /// Prepends a title comment to a scenario, where `Script::title` finds it.
-pub fn titled(title: &str, scenario: String) -> String {
+pub fn with_title(title: &str, scenario: String) -> String {
     if title.is_empty() { scenario } else { format!("# {title}\n{scenario}") }
 }
 
 /// Whether the first command of a text creates a cluster or loads a stored world.
-pub fn is_whole(text: &str) -> bool {
+pub fn is_complete_scenario(text: &str) -> bool {
     let first = text.lines().map(Command::parse_line).find(|line| !matches!(line, Ok(None)));
     matches!(first, Some(Ok(Some(Command::Cluster(_) | Command::World(_)))))
 }
@@ -28,11 +28,11 @@ pub fn is_whole(text: &str) -> bool {
 impl Lab {
     /// The scenario of the whole run, up to its end.
     pub fn scenario(&self) -> String {
-        format!("{}{}\n", scenario_of(self.commands(), self.in_turn()), self.end().when())
+        format!("{}{}\n", scenario_of(self.commands(), self.sequential_len()), self.world_at_end().when())
     }
 
     /// The scenario of the run up to the playhead.
     pub fn scenario_so_far(&self) -> String {
-        format!("{}{}\n", scenario_of(&self.commands()[..self.applied()], self.in_turn()), self.world().when())
+        format!("{}{}\n", scenario_of(&self.commands()[..self.applied()], self.sequential_len()), self.world().when())
     }
 }

@@ -3,17 +3,17 @@
 //!
 //! This is part of the library so that `kafka-playground storm` can run storms longer than a test should take.
 
-use crate::kafka::fault::errors_of;
+use crate::kafka::fault::injectable_errors;
 use crate::kafka::protocol::Api;
 use crate::sim::SECOND;
 use crate::sim::rng::Rng;
 use crate::world::World;
 use crate::world::check::Checker;
 use crate::world::command::Command;
-use crate::world::grammar::occurrences;
+use crate::world::grammar::trigger_names;
 
 /// The default number of steps during which faults are injected.
-pub const STEPS: u64 = 8_000;
+pub const DEFAULT_FAULT_STEPS: u64 = 8_000;
 
 /// A world under random faults.
 pub struct Storm {
@@ -21,7 +21,7 @@ pub struct Storm {
     pub checker: Checker,
     rng: Rng,
     /// A separate random stream for generating `on` commands.
-    later: Rng,
+    trigger_rng: Rng,
     /// Every command so far, as a scenario that replays the storm.
     pub script: String,
     brokers: i32,
@@ -29,7 +29,7 @@ pub struct Storm {
     /// Whether the cluster runs in ZooKeeper mode.
     zookeeper: bool,
     /// Whether unclean elections and `min.insync.replicas=1` are allowed.
-    reckless: bool,
+    allows_data_loss: bool,
     clients: u32,
 }
 
@@ -54,12 +54,12 @@ impl Storm {
             world: World::new(),
             checker: Checker::new(),
             rng,
-            later: Rng::stream(seed, "later"),
+            trigger_rng: Rng::stream(seed, "later"),
             script: String::new(),
             brokers,
             controllers,
             zookeeper,
-            reckless,
+            allows_data_loss: reckless,
             clients: 0,
         };
         let times = "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 replica.lag.time.max.ms=3000 \
@@ -81,10 +81,10 @@ impl Storm {
             format!("producer all {client}"),
             format!("producer one acks=1 {client}"),
             format!("producer zero acks=0 {client}"),
-            format!("{TRANSACTIONAL} {client}"),
+            format!("{TRANSACTIONAL_PRODUCER} {client}"),
             "consumer c1 topics=t,u group=g auto.offset.reset=earliest session.timeout.ms=6000 heartbeat.interval.ms=1000".into(),
             // Some groups have members of both protocols.
-            format!("consumer c2 topics=t group=g {}", protocol(seed)),
+            format!("consumer c2 topics=t group=g {}", member_config(seed)),
             "consumer c3 assign=t-0,t-1,t-2 auto.offset.reset=earliest isolation.level=read_committed".into(),
             "rate all t 12/s".into(),
             "rate one u 8/s".into(),
@@ -172,12 +172,12 @@ impl Storm {
             18 if a != b => format!("slow {a} {b} latency={}ms jitter=20ms loss=1/10", 1 + self.below(300)),
             19 => {
                 let p = self.below(3);
-                let unclean = self.reckless && self.rng.ratio(1, 3);
+                let unclean = self.allows_data_loss && self.rng.ratio(1, 3);
                 format!("elect {} t-{p}", if unclean { "unclean" } else { "preferred" })
             }
             // Changing `min.insync.replicas` clears the ELR. If the ISR then emptied, no clean election would be possible.
             20 if self.is_healthy() => {
-                let n = if self.reckless { 1 + self.below(3) } else { 2 + self.below(2) };
+                let n = if self.allows_data_loss { 1 + self.below(3) } else { 2 + self.below(2) };
                 format!("config t min.insync.replicas={n}")
             }
             21 => match self.below(6) {
@@ -194,7 +194,7 @@ impl Storm {
             },
             22 => {
                 self.clients += 1;
-                format!("consumer d{} topics=t,u group=g {}", self.clients, protocol(self.clients.into()))
+                format!("consumer d{} topics=t,u group=g {}", self.clients, member_config(self.clients.into()))
             }
             23 => match self.below(5) {
                 0 => "freeze c2".into(),
@@ -211,18 +211,18 @@ impl Storm {
                 5 => "offsets tx c1".into(),
                 // A producer with a fatal error can only be replaced.
                 6 => "kill tx".into(),
-                7 => TRANSACTIONAL.into(),
+                7 => TRANSACTIONAL_PRODUCER.into(),
                 _ => format!("send tx t value=x count={}", 1 + self.below(4)),
             },
         }
     }
 
     /// A random `on` command that injects `fault` when a request or fact occurs, or that fails, drops or delays a request.
-    fn later(&mut self, fault: &str) -> Option<String> {
-        let rng = &mut self.later;
-        let all: Vec<&str> = occurrences().collect();
+    fn random_trigger(&mut self, fault: &str) -> Option<String> {
+        let rng = &mut self.trigger_rng;
+        let all: Vec<&str> = trigger_names().collect();
         let name = all[rng.below(all.len() as u64) as usize];
-        let errors = Api::awaitable_named(name).map(errors_of).unwrap_or_default();
+        let errors = Api::awaitable_named(name).map(injectable_errors).unwrap_or_default();
         let then = match rng.below(5) {
             0 if !errors.is_empty() => format!("error {}", errors[rng.below(errors.len() as u64) as usize]),
             1 => "lose request".to_owned(),
@@ -245,7 +245,7 @@ impl Storm {
     pub fn inject_faults(&mut self, steps: u64) -> Result<(), String> {
         while self.world.step < steps {
             let fault = self.fault();
-            if let Some(line) = self.later(&fault) {
+            if let Some(line) = self.random_trigger(&fault) {
                 self.command(&line)?;
             }
             self.command(&fault)?;
@@ -313,11 +313,11 @@ impl Storm {
 }
 
 /// Opens a transactional producer with short timeouts.
-const TRANSACTIONAL: &str = "producer tx transactional.id=tx transaction.timeout.ms=5000 max.block.ms=5000";
+const TRANSACTIONAL_PRODUCER: &str = "producer tx transactional.id=tx transaction.timeout.ms=5000 max.block.ms=5000";
 
 /// Statistics of a storm that passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Outcome {
+pub struct StormStats {
     /// The number of steps executed and checked.
     pub steps: u64,
     /// The number of acknowledged records that were required to survive, and did.
@@ -328,15 +328,15 @@ pub struct Outcome {
 ///
 /// # Errors
 /// Describes the failure, followed by the scenario that reproduces it.
-pub fn run(seed: u64, steps: u64) -> Result<Outcome, String> {
+pub fn run(seed: u64, steps: u64) -> Result<StormStats, String> {
     let mut storm = Storm::new(seed)?;
     if let Err(why) = storm.inject_faults(steps).and_then(|()| storm.settle()) {
         return Err(format!("seed {seed}: {why}\nThe scenario that replays it:\n{}", storm.script));
     }
-    Ok(Outcome { steps: storm.world.step, promised: storm.checker.promised() })
+    Ok(StormStats { steps: storm.world.step, promised: storm.checker.guaranteed_record_count() })
 }
 
 /// The configuration of a group member: the consumer protocol, or the classic protocol with a short session timeout.
-fn protocol(number: u64) -> &'static str {
+fn member_config(number: u64) -> &'static str {
     if number % 3 == 1 { "group.protocol=consumer" } else { "session.timeout.ms=6000 heartbeat.interval.ms=1000" }
 }

@@ -1,20 +1,20 @@
 //! Repeats a run with one change. The twin has its own recording and follows the playhead of the original run.
 
 use super::change::Change;
-use super::comparison::{Comparison, Heard};
+use super::comparison::{Comparison, RunDigest};
 use super::group_protocol::GroupProtocol;
-use super::{Lab, Prefix, Recorded};
+use super::{CommandPrefix, Lab, RecordedCommand};
 use crate::sim::Micros;
 use crate::world::apply::CommandId;
 use crate::world::command::Command;
 use std::rc::Rc;
 
 /// The step budget of a twin: a few seconds of real time in a browser.
-const MOST_STEPS: u64 = 4_000_000;
+const MAX_TWIN_STEPS: u64 = 4_000_000;
 
 /// Why a twin cannot repeat the run to its end.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Stopped {
+pub enum TwinStopReason {
     /// The brokers' version does not support the group protocol.
     Unknown,
     /// The changed command is invalid or was rejected.
@@ -31,13 +31,13 @@ pub struct Twin {
     pub change: Change,
     /// The twin's recording. It equals the original run up to the first changed command.
     pub lab: Lab,
-    pub stopped: Option<Stopped>,
+    pub stopped: Option<TwinStopReason>,
     /// The ids of the changed commands, in the original run and in the twin.
     pub changed: [Vec<u64>; 2],
     /// The index of the first command that the change affects.
     first: usize,
     /// The commands of the original run that the twin has processed.
-    given: Prefix,
+    replayed: CommandPrefix,
     /// A setup command that must complete before the next command is applied.
     awaited: Option<CommandId>,
     /// Whether the setup took longer in the twin than in the original run.
@@ -48,19 +48,19 @@ pub struct Twin {
 impl Twin {
     /// Starts a twin just before the first changed command. Returns `None` if the run has not applied such a command yet.
     pub fn new(run: &Lab, change: Change) -> Option<Twin> {
-        let first = change.first(&run.commands()[..run.applied()])?;
+        let first = change.first_affected(&run.commands()[..run.applied()])?;
         let knows = run.world().created.as_ref().is_some_and(|cluster| cluster.profile.has_consumer_protocol());
         let is_unknown = matches!(change, Change::Protocol { protocol: GroupProtocol::Consumer(_), .. }) && !knows;
-        let given = Prefix::of(&run.commands()[..first]);
+        let given = CommandPrefix::of(&run.commands()[..first]);
         let mut lab = run.clone();
         lab.seek_command(first);
         lab.branch();
-        let stopped = is_unknown.then_some(Stopped::Unknown);
-        Some(Twin { change, lab, stopped, changed: Default::default(), first, given, awaited: None, is_late: false, steps: 0 })
+        let stopped = is_unknown.then_some(TwinStopReason::Unknown);
+        Some(Twin { change, lab, stopped, changed: Default::default(), first, replayed: given, awaited: None, is_late: false, steps: 0 })
     }
 
     /// Creates a twin and simulates it all the way to the run's playhead.
-    pub fn whole(run: &Lab, change: Change) -> Option<Twin> {
+    pub fn simulate_to_playhead(run: &Lab, change: Change) -> Option<Twin> {
         let mut twin = Twin::new(run, change)?;
         while twin.follow(run, usize::MAX) {}
         Some(twin)
@@ -68,23 +68,23 @@ impl Twin {
 
     /// Compares the twin with the run, each up to its playhead.
     pub fn compare(&self, run: &Lab) -> Comparison {
-        Comparison::new([&Heard::of(run), &Heard::of(&self.lab)], &self.changed)
+        Comparison::new([&RunDigest::of(run), &RunDigest::of(&self.lab)], &self.changed)
     }
 
     /// Whether the twin has processed every command that the run has applied.
-    pub fn has_all(&self, run: &Lab) -> bool {
-        self.repeats(run) && self.given.count() >= run.applied()
+    pub fn has_all_commands(&self, run: &Lab) -> bool {
+        self.matches_run(run) && self.replayed.count() >= run.applied()
     }
 
     /// Whether the twin has reached `now` without stopping.
-    pub fn is_at(&self, now: Micros) -> bool {
+    pub fn has_reached(&self, now: Micros) -> bool {
         self.stopped.is_none() && self.lab.now() >= now
     }
 
     /// Advances towards the run's playhead by at most `steps` steps, starting over if the run has changed. Returns false if there was
     /// nothing to do.
     pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
-        if !self.repeats(run) {
+        if !self.matches_run(run) {
             match Twin::new(run, self.change.clone()) {
                 Some(anew) => *self = anew,
                 None => return false,
@@ -103,9 +103,10 @@ impl Twin {
                 break;
             }
             self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none() && !self.has_just_started());
-            let next = run.commands().get(self.given.count()).filter(|_| self.given.count() < run.applied() && self.awaited.is_none());
+            let next =
+                run.commands().get(self.replayed.count()).filter(|_| self.replayed.count() < run.applied() && self.awaited.is_none());
             match next {
-                Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.give(run, recorded),
+                Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.apply_next(run, recorded),
                 // An event due exactly at the playhead may still have to come after a command.
                 None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
@@ -115,8 +116,8 @@ impl Twin {
             }
             is_changed = true;
             self.steps += 1;
-            if self.steps > MOST_STEPS {
-                self.stopped = Some(Stopped::TooLong);
+            if self.steps > MAX_TWIN_STEPS {
+                self.stopped = Some(TwinStopReason::TooLong);
             }
         }
         is_changed
@@ -126,27 +127,27 @@ impl Twin {
     /// delay the run's commands.
     fn has_just_started(&self) -> bool {
         let world = self.lab.world();
-        self.given.count() == 1
+        self.replayed.count() == 1
             && world.zookeeper.is_some()
             && world.brokers.values().all(|broker| broker.image.brokers.len() == world.brokers.len())
     }
 
     /// Whether the commands processed so far still match the run.
-    pub(super) fn repeats(&self, run: &Lab) -> bool {
-        let is_in_time = || run.commands().get(self.given.count()).is_none_or(|next| next.when.at >= self.lab.end_at());
-        self.given.begins(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
+    pub(super) fn matches_run(&self, run: &Lab) -> bool {
+        let is_in_time = || run.commands().get(self.replayed.count()).is_none_or(|next| next.when.at >= self.lab.end_at());
+        self.replayed.is_prefix_of(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
     }
 
     /// Applies the run's next command, with the change if it is affected.
-    fn give(&mut self, run: &Lab, recorded: &Recorded) {
-        let (command, index) = (&recorded.command, self.given.count());
-        let sets_up = index < run.opening();
+    fn apply_next(&mut self, run: &Lab, recorded: &RecordedCommand) {
+        let (command, index) = (&recorded.command, self.replayed.count());
+        let sets_up = index < run.setup_len();
         self.lab.idle_to(recorded.when.at);
         self.is_late = self.lab.now() > recorded.when.at;
         let is_concerned = index == self.first || !self.change.is_single();
-        let other = if is_concerned { self.change.of(command) } else { Ok(Some(command.clone())) };
+        let other = if is_concerned { self.change.apply_to(command) } else { Ok(Some(command.clone())) };
         if let Command::Outside(_) = **command {
-            self.stopped = Some(Stopped::Outside);
+            self.stopped = Some(TwinStopReason::Outside);
         } else if let Ok(Some(same)) = &other
             && Rc::ptr_eq(same, command)
         {
@@ -161,18 +162,18 @@ impl Twin {
                         self.changed[1].push(id.0);
                         self.awaited = Some(id);
                     }
-                    None => self.stopped = Some(Stopped::Refused(other)),
+                    None => self.stopped = Some(TwinStopReason::Refused(other)),
                 },
-                Err(_) => self.stopped = Some(Stopped::Refused(command.clone())),
+                Err(_) => self.stopped = Some(TwinStopReason::Refused(command.clone())),
             }
         }
         // Do not wait for client commands to complete: the run's timestamps decide when the next command is applied.
         let makes_cluster = matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. });
-        self.given = Prefix::of(&run.commands()[..=index]);
-        self.awaited = self.awaited.filter(|_| makes_cluster && self.given.count() < run.opening());
+        self.replayed = CommandPrefix::of(&run.commands()[..=index]);
+        self.awaited = self.awaited.filter(|_| makes_cluster && self.replayed.count() < run.setup_len());
         if sets_up {
             // The command is setup in the run, so it must not count as a user action in the twin.
-            self.lab.prepared(self.lab.commands().len());
+            self.lab.mark_setup(self.lab.commands().len());
         }
     }
 }

@@ -3,18 +3,18 @@
 
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::{Account, Report};
+use crate::world::account::{Account, AccountReport};
 use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
 /// With this many brokers or more, only pairs that share a partition are examined.
-pub const MANY_BROKERS: usize = 13;
+pub const LARGE_CLUSTER_BROKERS: usize = 13;
 /// The maximum time that a fork runs after the brokers have come back.
-const AFTERWARDS: Micros = 90 * SECOND;
+const RECOVERY_TIMEOUT: Micros = 90 * SECOND;
 /// How long a fork runs if the brokers never come back. Producers give up after two minutes.
-const FOR_GOOD: Micros = 150 * SECOND;
+const PERMANENT_FAILURE_DURATION: Micros = 150 * SECOND;
 /// The cluster counts as recovered only after no client has had to wait for this long.
-const CALM: Micros = 2 * SECOND;
+const QUIET_DURATION: Micros = 2 * SECOND;
 
 /// How brokers fail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -32,28 +32,28 @@ pub enum FailureMode {
 
 /// A failure to examine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Failure {
+pub struct BrokerFailure {
     pub mode: FailureMode,
     /// How long the failure lasts, or `None` if it is permanent.
-    pub lasts: Option<Micros>,
+    pub duration: Option<Micros>,
 }
 
-impl Default for Failure {
-    fn default() -> Failure {
-        Failure { mode: FailureMode::Crash, lasts: Some(120 * SECOND) }
+impl Default for BrokerFailure {
+    fn default() -> BrokerFailure {
+        BrokerFailure { mode: FailureMode::Crash, duration: Some(120 * SECOND) }
     }
 }
 
-impl Failure {
+impl BrokerFailure {
     /// Whether the failure can affect a broker. A broker that is down can only lose its disk.
-    fn can_hit(self, world: &World, broker: i32) -> bool {
+    fn can_affect(self, world: &World, broker: i32) -> bool {
         self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
     }
 
     /// The commands that inject this failure into the brokers now. When the failure ends, brokers that were already down are started too.
     pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
         let node = |broker: i32| NodeName::Node(broker);
-        let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_hit(world, *broker)).collect();
+        let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_affect(world, *broker)).collect();
         let links = || {
             let outside = world.nodes().into_iter().filter(|other| !matches!(other, NodeName::Node(id) if hit.contains(id)));
             let outside: Vec<NodeName> = outside.collect();
@@ -65,7 +65,7 @@ impl Failure {
             FailureMode::DiskLoss => hit.iter().map(|id| Command::LoseDisk { node: node(*id) }).collect(),
             FailureMode::CutOff => links().into_iter().map(|(from, to)| Command::Cut { from, to, one_way: false }).collect(),
         };
-        let Some(delay) = self.lasts else { return commands };
+        let Some(delay) = self.duration else { return commands };
         let mut ends: Vec<Command> = Vec::new();
         if self.mode == FailureMode::CutOff {
             ends.extend(links().into_iter().map(|between| Command::Heal { between: Some(between) }));
@@ -79,24 +79,24 @@ impl Failure {
 
 /// The impact of a failure, measured in a fork.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outcome {
-    pub report: Report,
+pub struct FailureImpact {
+    pub report: AccountReport,
     /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
 }
 
 /// A row of the "What if" table: a set of brokers that fail together.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct WhatIfRow {
     /// The rack, if the brokers are a whole rack.
     pub rack: Option<Rc<str>>,
     /// In ascending order.
     pub brokers: Vec<i32>,
     /// `None` until the fork has run.
-    pub outcome: Option<Rc<Outcome>>,
+    pub outcome: Option<Rc<FailureImpact>>,
 }
 
-impl Row {
+impl WhatIfRow {
     /// Whether the row is a pair of brokers, as opposed to a single broker or a whole rack.
     pub fn is_pair(&self) -> bool {
         self.rack.is_none() && self.brokers.len() > 1
@@ -105,10 +105,10 @@ impl Row {
 
 /// The "What if" table for one instant, filled in row by row.
 #[derive(Clone, Debug)]
-pub struct Table {
-    pub failure: Failure,
+pub struct WhatIfTable {
+    pub failure: BrokerFailure,
     /// Single brokers, then racks of several brokers, then pairs.
-    pub rows: Vec<Row>,
+    pub rows: Vec<WhatIfRow>,
     base: Rc<World>,
     /// The fork being simulated, with the index of its row.
     fork: Option<(usize, Fork)>,
@@ -122,41 +122,41 @@ pub struct Fork {
     /// When the failure ends, or `None` if it is permanent.
     back_at: Option<Micros>,
     ends_at: Micros,
-    looked_at: Micros,
+    checked_at: Micros,
 }
 
 /// Drains the world's new facts into the account.
-fn hear(account: &mut Account, world: &mut World) {
+fn drain_facts_into(account: &mut Account, world: &mut World) {
     let facts = world.drain_facts();
-    account.hear_latest(world, &facts);
+    account.on_facts(world, &facts);
 }
 
 impl Fork {
-    pub fn new(base: &World, failure: Failure, brokers: &[i32]) -> Fork {
+    pub fn new(base: &World, failure: BrokerFailure, brokers: &[i32]) -> Fork {
         let (mut world, mut account) = (base.clone(), Account::begin(base));
         for command in failure.commands(base, brokers) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
         }
-        hear(&mut account, &mut world);
-        let back_at = failure.lasts.map(|lasts| base.now + lasts);
-        let ends_at = back_at.map_or(base.now + FOR_GOOD, |at| at + AFTERWARDS);
-        Fork { world, account, back_at, ends_at, looked_at: base.now }
+        drain_facts_into(&mut account, &mut world);
+        let back_at = failure.duration.map(|lasts| base.now + lasts);
+        let ends_at = back_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
+        Fork { world, account, back_at, ends_at, checked_at: base.now }
     }
 
     /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
-    pub fn advance(&mut self, steps: usize) -> Option<Outcome> {
+    pub fn advance(&mut self, steps: usize) -> Option<FailureImpact> {
         for _ in 0..steps {
-            let look_at = (self.looked_at + SECOND).min(self.ends_at);
+            let look_at = (self.checked_at + SECOND).min(self.ends_at);
             if !self.world.step_until(look_at) {
-                self.looked_at = look_at;
+                self.checked_at = look_at;
                 let healed = self.is_settled();
                 if healed || look_at == self.ends_at {
-                    return Some(Outcome { report: self.account.report(&self.world), healed });
+                    return Some(FailureImpact { report: self.account.report(&self.world), healed });
                 }
                 continue;
             }
-            hear(&mut self.account, &mut self.world);
+            drain_facts_into(&mut self.account, &mut self.world);
         }
         None
     }
@@ -167,17 +167,17 @@ impl Fork {
         // The table only fails brokers, so a controller that is down was down before.
         self.back_at.is_some_and(|at| at < world.now)
             && world.has_healed(world.unavailable_controllers())
-            && !self.account.has_waited_since(world.now - CALM)
+            && !self.account.has_waited_since(world.now - QUIET_DURATION)
     }
 }
 
-impl Table {
+impl WhatIfTable {
     /// An empty table for a world.
-    pub fn new(base: Rc<World>, failure: Failure) -> Table {
+    pub fn new(base: Rc<World>, failure: BrokerFailure) -> WhatIfTable {
         let mut rows = Vec::new();
         if let Some(image) = base.metadata() {
-            let mut add = |rack: Option<Rc<str>>, brokers: Vec<i32>| rows.push(Row { rack, brokers, outcome: None });
-            let ids: Vec<i32> = base.member_brokers().filter(|id| failure.can_hit(&base, *id)).collect();
+            let mut add = |rack: Option<Rc<str>>, brokers: Vec<i32>| rows.push(WhatIfRow { rack, brokers, outcome: None });
+            let ids: Vec<i32> = base.member_brokers().filter(|id| failure.can_affect(&base, *id)).collect();
             for id in &ids {
                 add(None, vec![*id]);
             }
@@ -192,7 +192,7 @@ impl Table {
                     add(Some(rack), brokers);
                 }
             }
-            let few = ids.len() < MANY_BROKERS;
+            let few = ids.len() < LARGE_CLUSTER_BROKERS;
             let share = |a: i32, b: i32| {
                 let mut all = image.topics.values().flat_map(|topic| &topic.partitions);
                 all.any(|partition| partition.replicas.contains(&a) && partition.replicas.contains(&b))
@@ -203,7 +203,7 @@ impl Table {
                 }
             }
         }
-        Table { failure, rows, base, fork: None }
+        WhatIfTable { failure, rows, base, fork: None }
     }
 
     /// The instant at which the failures begin.

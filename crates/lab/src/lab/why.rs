@@ -3,10 +3,10 @@
 mod question;
 
 use super::facts::Facts;
-use super::group_protocol::is_client;
-use super::{Lab, Recorded};
+use super::group_protocol::is_member_of_client;
+use super::{Lab, RecordedCommand};
 use crate::kafka::errors::{ErrorCode, Exception};
-use crate::kafka::fact::{Fact, ShareChange, Subject};
+use crate::kafka::fact::{Fact, FactSubject, ShareChange};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
@@ -15,16 +15,16 @@ use crate::sim::{Micros, NodeId, Origin};
 use crate::world::World;
 use crate::world::command::{Command, NodeName, Outside};
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::{Cause, Entry};
-pub use question::Question;
+use crate::world::trace::{TraceCause, TraceEntry};
+pub use question::WhyTarget;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The maximum number of steps in a cause chain. A longer chain is shortened in the middle.
-const MAX_MOMENTS: usize = 10;
-const KEPT_START: usize = 2;
+const MAX_CHAIN_STEPS: usize = 10;
+const KEPT_LEADING_STEPS: usize = 2;
 /// The maximum number of partitions for which a missing ack is explained.
-const MOST_PARTITIONS: usize = 4;
+const MAX_EXPLAINED_PARTITIONS: usize = 4;
 /// The maximum number of facts examined for one chain.
 const MAX_FACTS: usize = 200;
 
@@ -32,7 +32,7 @@ const MAX_FACTS: usize = 200;
 #[derive(Clone, Debug, PartialEq)]
 pub struct CauseStep {
     pub at: Micros,
-    pub what: What,
+    pub what: CauseKind,
     /// The producer's `acks` setting, if this step is a send or an ack.
     pub acks: Option<Rc<str>>,
     /// The other replicas that were unfenced when an unclean election chose the last known leader. The election ignored their logs.
@@ -41,17 +41,17 @@ pub struct CauseStep {
 
 impl CauseStep {
     /// The step for a recorded command.
-    pub fn given(lab: &Lab, recorded: &Recorded) -> CauseStep {
+    pub fn from_command(lab: &Lab, recorded: &RecordedCommand) -> CauseStep {
         let acks = sender(&recorded.command).map(|producer| acks(lab, producer, recorded.step));
         let what = match &*recorded.command {
-            Command::Outside(input) => What::Outside(client(lab, input), input.clone()),
-            _ => What::Command(recorded.command.clone()),
+            Command::Outside(input) => CauseKind::Outside(client(lab, input), input.clone()),
+            _ => CauseKind::Command(recorded.command.clone()),
         };
         CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new() }
     }
 
-    fn says_the_same(&self, other: &CauseStep) -> bool {
-        matches!((&self.what, &other.what), (What::Fact(one), What::Fact(other)) if one.node == other.node && one.fact == other.fact)
+    fn is_same_fact(&self, other: &CauseStep) -> bool {
+        matches!((&self.what, &other.what), (CauseKind::Fact(one), CauseKind::Fact(other)) if one.node == other.node && one.fact == other.fact)
     }
 
     /// The node on which the step happened, or which the command targets.
@@ -62,10 +62,10 @@ impl CauseStep {
             NodeName::Zk => Some(ZOOKEEPER),
         };
         match &self.what {
-            What::Timer(node, _) => Some(*node),
-            What::Fact(entry) => Some(entry.node),
-            What::Outside(client, _) => world.client(client),
-            What::Command(command) => match &**command {
+            CauseKind::Timer(node, _) => Some(*node),
+            CauseKind::Fact(entry) => Some(entry.node),
+            CauseKind::Outside(client, _) => world.client(client),
+            CauseKind::Command(command) => match &**command {
                 Command::Kill { node }
                 | Command::Stop { node }
                 | Command::Start { node, .. }
@@ -87,13 +87,13 @@ impl CauseStep {
 
 /// The command, timer or fact that a [`CauseStep`] shows.
 #[derive(Clone, Debug, PartialEq)]
-pub enum What {
+pub enum CauseKind {
     Command(Rc<Command>),
     /// An input from the external client with this name.
     Outside(Rc<str>, Outside),
     /// A node's timer expired, with no cause other than the passage of time.
     Timer(NodeId, Timer),
-    Fact(Rc<Entry>),
+    Fact(Rc<TraceEntry>),
 }
 
 /// Orders a chain by simulation step, then by the command applied after that step, then by [`Order`].
@@ -110,17 +110,18 @@ enum Order {
 }
 
 /// The cause chain of a target, oldest step first.
-pub fn why(lab: &Lab, question: &Question) -> Vec<CauseStep> {
+pub fn why(lab: &Lab, question: &WhyTarget) -> Vec<CauseStep> {
     why_all(lab, std::slice::from_ref(question))
 }
 
 /// A single cause chain that explains several targets.
-pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
-    let search = Search { lab, facts: lab.facts() };
-    let asked: Vec<Found> = questions.iter().flat_map(|question| search.answers(&question.clone().settled(lab.world()))).collect();
-    let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::given(lab, recorded)));
+pub fn why_all(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep> {
+    let search = CauseSearch { lab, facts: lab.facts() };
+    let asked: Vec<NumberedFact> =
+        questions.iter().flat_map(|question| search.direct_causes(&question.clone().resolved(lab.world()))).collect();
+    let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::from_command(lab, recorded)));
     let commands =
-        questions.iter().filter_map(|question| if let Question::Origin(Origin::Command(id)) = question { given(*id) } else { None });
+        questions.iter().filter_map(|question| if let WhyTarget::Origin(Origin::Command(id)) = question { given(*id) } else { None });
     let mut shown: BTreeMap<SortKey, CauseStep> = commands.collect();
     let mut seen = BTreeSet::new();
     let mut next = asked.clone();
@@ -129,29 +130,28 @@ pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
             if !seen.insert(number) {
                 continue;
             }
-            if !search.repeats_command(entry) && (asked.iter().any(|(asked, _)| *asked == number) || explains(&entry.fact)) {
+            if !search.repeats_command(entry) && (asked.iter().any(|(asked, _)| *asked == number) || is_informative(&entry.fact)) {
                 let order = if moves_leaders(&entry.fact) { Order::Decision(number) } else { Order::Fact(number) };
                 let acks = match &entry.fact {
                     Fact::RecordAcknowledged { .. } => Some(acks(lab, &lab.world().name(entry.node), entry.step)),
                     Fact::BatchAcknowledged { acks, .. } => Some(if *acks == -1 { "all".into() } else { acks.to_string().into() }),
                     _ => None,
                 };
-                let (what, passed_over) = (What::Fact(entry.clone()), search.passed_over((number, entry)).unwrap_or_default());
+                let (what, passed_over) = (CauseKind::Fact(entry.clone()), search.passed_over((number, entry)).unwrap_or_default());
                 shown.insert(sort_key(entry, order), CauseStep { at: entry.at, what, acks, passed_over });
             }
             let (causes, root) = search.causes((number, entry));
             next.extend(causes);
             match root {
                 Some(Root::Command(id)) => {
-                    let is_for_later =
-                        search.command(id).is_some_and(|given| is_for_later(&given.command)) && search.repeats_command(entry);
+                    let is_for_later = search.command(id).is_some_and(|given| is_deferred(&given.command)) && search.repeats_command(entry);
                     shown.extend(given(id).map(|(key, moment)| match is_for_later {
                         true => ((entry.step, id, Order::Command), CauseStep { at: entry.at, ..moment }),
                         false => (key, moment),
                     }));
                 }
                 Some(Root::Timer(timer)) => {
-                    let what = What::Timer(entry.node, timer);
+                    let what = CauseKind::Timer(entry.node, timer);
                     shown.insert(
                         sort_key(entry, Order::Timer(number)),
                         CauseStep { at: entry.at, what, acks: None, passed_over: Vec::new() },
@@ -164,32 +164,32 @@ pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
     let mut moments: Vec<CauseStep> = Vec::new();
     for moment in shown.into_values() {
         // Drop duplicates, such as the rejections of a producer's retries.
-        if !moments.iter().any(|earlier| earlier.says_the_same(&moment)) {
+        if !moments.iter().any(|earlier| earlier.is_same_fact(&moment)) {
             moments.push(moment);
         }
     }
-    if let Some(excess) = moments.len().checked_sub(MAX_MOMENTS) {
-        moments.drain(KEPT_START..KEPT_START + excess);
+    if let Some(excess) = moments.len().checked_sub(MAX_CHAIN_STEPS) {
+        moments.drain(KEPT_LEADING_STEPS..KEPT_LEADING_STEPS + excess);
     }
     moments
 }
 
-fn sort_key(entry: &Entry, order: Order) -> SortKey {
+fn sort_key(entry: &TraceEntry, order: Order) -> SortKey {
     let command = match (entry.cause, entry.origin) {
-        (Cause::Command, Origin::Command(id)) => id,
+        (TraceCause::Command, Origin::Command(id)) => id,
         _ => 0,
     };
     (entry.step, command, order)
 }
 
 /// Whether a command takes effect later than it is applied. The chain shows such a command at the time when it takes effect.
-fn is_for_later(command: &Command) -> bool {
+fn is_deferred(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
 }
 
 /// When an acknowledged record was lost: when a leader without the record took over, or when a deposed leader appended it.
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
-    let search = Search { lab, facts: lab.facts() };
+    let search = CauseSearch { lab, facts: lab.facts() };
     let (number, appended) = search.appended(partition, position)?;
     search.loss(number, partition, position).map(|(_, entry)| entry.at.max(appended.at))
 }
@@ -201,7 +201,7 @@ enum Root {
 }
 
 /// Whether a fact adds information that the surrounding facts do not already imply.
-pub(super) fn explains(fact: &Fact) -> bool {
+pub(super) fn is_informative(fact: &Fact) -> bool {
     !matches!(
         fact,
         Fact::BecameFollower { .. }
@@ -273,36 +273,36 @@ fn moves_leaders(fact: &Fact) -> bool {
 }
 
 /// A fact with its number.
-type Found<'a> = (u64, &'a Rc<Entry>);
+type NumberedFact<'a> = (u64, &'a Rc<TraceEntry>);
 
 /// Searches a run's facts for causes.
-struct Search<'a> {
+struct CauseSearch<'a> {
     lab: &'a Lab,
     facts: Facts<'a>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> CauseSearch<'a> {
     /// The facts before fact `number`, newest first.
-    fn before(&self, number: u64) -> impl Iterator<Item = Found<'a>> {
+    fn before(&self, number: u64) -> impl Iterator<Item = NumberedFact<'a>> {
         self.facts.range(0..number).rev()
     }
 
-    fn latest(&self, before: u64, is_it: impl Fn(&Entry) -> bool) -> Option<Found<'a>> {
+    fn latest(&self, before: u64, is_it: impl Fn(&TraceEntry) -> bool) -> Option<NumberedFact<'a>> {
         self.before(before).find(|(_, entry)| is_it(entry))
     }
 
     /// The latest matching fact about a partition.
-    fn latest_of(&self, partition: &TopicPartition, before: u64, is_it: impl Fn(&Fact) -> bool) -> Option<Found<'a>> {
+    fn latest_of(&self, partition: &TopicPartition, before: u64, is_it: impl Fn(&Fact) -> bool) -> Option<NumberedFact<'a>> {
         self.latest(before, |e| e.fact.partition() == Some(partition) && is_it(&e.fact))
     }
 
     /// The first matching fact about a partition, starting at fact number `from`.
-    fn next_of(&self, partition: &TopicPartition, from: u64, is_it: impl Fn(&Entry) -> bool) -> Option<Found<'a>> {
+    fn next_of(&self, partition: &TopicPartition, from: u64, is_it: impl Fn(&TraceEntry) -> bool) -> Option<NumberedFact<'a>> {
         self.facts.since(from).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(e))
     }
 
     /// Whether a fact only repeats the command that caused it.
-    fn repeats_command(&self, entry: &Entry) -> bool {
+    fn repeats_command(&self, entry: &TraceEntry) -> bool {
         let repeats = matches!(
             entry.fact,
             Fact::Started
@@ -322,67 +322,69 @@ impl<'a> Search<'a> {
         );
         // An `on` command only describes the matching requests, so the fact is needed to say which request was hit.
         let is_named = || match entry.origin {
-            Origin::Command(id) => !self.command(id).is_some_and(|given| is_for_later(&given.command)),
+            Origin::Command(id) => !self.command(id).is_some_and(|given| is_deferred(&given.command)),
             Origin::Fact(_) => true,
         };
-        entry.cause == Cause::Command && (repeats || matches!(entry.fact, Fact::FaultInjected { .. }) && is_named())
-            || matches!(entry.fact, Fact::RecordSent { .. }) && entry.cause != Cause::Stream
+        entry.cause == TraceCause::Command && (repeats || matches!(entry.fact, Fact::FaultInjected { .. }) && is_named())
+            || matches!(entry.fact, Fact::RecordSent { .. }) && entry.cause != TraceCause::Stream
     }
 
     /// The recorded command with this id.
-    fn command(&self, id: u64) -> Option<&'a Recorded> {
+    fn command(&self, id: u64) -> Option<&'a RecordedCommand> {
         self.lab.command(id)
     }
 
     /// The facts that directly explain a target. The chain consists of these facts and their causes.
-    fn answers(&self, question: &Question) -> Vec<Found<'a>> {
+    fn direct_causes(&self, question: &WhyTarget) -> Vec<NumberedFact<'a>> {
         match question {
-            Question::Fact(number) => self.facts.range(*number..number + 1).collect(),
-            Question::Origin(origin) => self.reported_together(*origin).collect(),
-            Question::Record(partition, position) => self.record(partition, *position),
-            Question::Partition(partition) => {
+            WhyTarget::Fact(number) => self.facts.range(*number..number + 1).collect(),
+            WhyTarget::Origin(origin) => self.emitted_together(*origin).collect(),
+            WhyTarget::Record(partition, position) => self.record_history(partition, *position),
+            WhyTarget::Partition(partition) => {
                 let elected = self.election(self.facts.end(), partition);
-                let mut changes = self.removals(self.facts.end(), partition);
+                let mut changes = self.isr_removals(self.facts.end(), partition);
                 if changes.is_empty() {
                     changes.extend(self.latest_of(partition, self.facts.end(), |fact| matches!(fact, Fact::IsrChanged { .. })));
                 }
                 // The election already explains ISR changes that happened with it or before it.
                 changes.retain(|(_, change)| elected.is_none_or(|(_, elected)| change.step > elected.step));
-                let copied = elected.and_then(|elected| self.copied_in_time(elected, partition));
+                let copied = elected.and_then(|elected| self.replication_before_failover(elected, partition));
                 elected.into_iter().chain(copied).chain(changes).collect()
             }
-            Question::Send(record) => {
-                let Some(settled) = self.latest(self.facts.end(), |e| settles(&e.fact, *record)) else { return self.delay(*record) };
+            WhyTarget::Send(record) => {
+                let Some(settled) = self.latest(self.facts.end(), |e| resolves_send(&e.fact, *record)) else {
+                    return self.delay_causes(*record);
+                };
                 // With acks=0 there is no response, so the record may have been sent to a leader that was gone.
                 let unasked = match &settled.1.fact {
-                    Fact::RecordAcknowledged { partition, offset: None, .. } => self.vanished(settled, partition),
+                    Fact::RecordAcknowledged { partition, offset: None, .. } => self.unacked_loss_cause(settled, partition),
                     _ => None,
                 };
                 [settled].into_iter().chain(unasked).collect()
             }
-            Question::Ack(node) => self.missing_acks(*node),
-            _ => self.latest(self.facts.end(), |entry| question.may_change_by(entry)).into_iter().collect(),
+            WhyTarget::Ack(node) => self.missing_acks(*node),
+            _ => self.latest(self.facts.end(), |entry| question.is_affected_by(entry)).into_iter().collect(),
         }
     }
 
     /// Why an external client gets no acks: for each partition, the failure and the leader's latest append.
-    fn missing_acks(&self, node: NodeId) -> Vec<Found<'a>> {
+    fn missing_acks(&self, node: NodeId) -> Vec<NumberedFact<'a>> {
         let (end, client) = (self.facts.end(), self.lab.world().outside_client(node));
         let writes = client.into_iter().flat_map(|client| &client.writes).filter(|(_, write)| write.waits_since.is_some());
-        let found: Vec<Found> = writes
-            .take(MOST_PARTITIONS)
+        let found: Vec<NumberedFact> = writes
+            .take(MAX_EXPLAINED_PARTITIONS)
             .flat_map(|(partition, write)| {
-                let is_stored = |e: &Entry| matches!(&e.fact, Fact::Appended { client, .. } if *client == Some(node));
-                let since = |e: &Entry| Some(e.at) >= write.waits_since;
-                let is_failed = |e: &Entry| e.node == node && matches!(e.fact, Fact::RequestFailed { .. });
-                let latest = |is_it: &dyn Fn(&Entry) -> bool| {
+                let is_stored = |e: &TraceEntry| matches!(&e.fact, Fact::Appended { client, .. } if *client == Some(node));
+                let since = |e: &TraceEntry| Some(e.at) >= write.waits_since;
+                let is_failed = |e: &TraceEntry| e.node == node && matches!(e.fact, Fact::RequestFailed { .. });
+                let latest = |is_it: &dyn Fn(&TraceEntry) -> bool| {
                     self.latest(end, |e| e.fact.partition() == Some(partition) && is_it(e)).filter(|(_, e)| since(e))
                 };
-                let failed = latest(&is_failed).map_or_else(|| self.failure(end, node, partition), |failed| vec![failed]);
+                let failed = latest(&is_failed).map_or_else(|| self.produce_failure_causes(end, node, partition), |failed| vec![failed]);
                 failed.into_iter().chain(latest(&is_stored))
             })
             .collect();
-        if found.is_empty() { self.latest(end, |entry| state_of(entry) == Some(node)).into_iter().collect() } else { found }
+        if found.is_empty() { self.latest(end, |entry| node_with_state_change(entry) == Some(node)).into_iter().collect() } else { found }
     }
 
     /// The replicas of a partition in the order of their assignment.
@@ -401,20 +403,20 @@ impl<'a> Search<'a> {
     }
 
     /// The fault that kept a record sent with acks=0 from reaching the leader's log.
-    fn vanished(&self, (sent, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
+    fn unacked_loss_cause(&self, (sent, entry): NumberedFact, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         let leader = self.leader(sent, partition)?;
-        let is_trouble = |e: &Entry| match &e.fact {
+        let is_trouble = |e: &TraceEntry| match &e.fact {
             Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => e.node == leader,
-            Fact::LinkCut { from, to, .. } => joins(*from, *to, entry.node, leader),
+            Fact::LinkCut { from, to, .. } => is_link_between(*from, *to, entry.node, leader),
             Fact::ProduceRefused { partition: p, .. } => p == partition && e.node == leader,
             _ => false,
         };
-        self.silence(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
+        self.unreachable_cause(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
     }
 
     /// The other unfenced replicas when the last known leader was elected uncleanly. With an empty ISR and ELR, only the last known leader
     /// is eligible.
-    fn passed_over(&self, (number, entry): Found) -> Option<Vec<i32>> {
+    fn passed_over(&self, (number, entry): NumberedFact) -> Option<Vec<i32>> {
         let Fact::LeaderElected { partition, to: elected, unclean: true, .. } = &entry.fact else { return None };
         let led_last = match self.election(number, partition)?.1.fact {
             Fact::LeaderElected { from, to: -1, .. } => from,
@@ -422,7 +424,7 @@ impl<'a> Search<'a> {
             _ => return None,
         };
         let has_elr = self.lab.world().controllers.values().any(|controller| controller.settings.elr_enabled);
-        let is_asked = matches!(entry.cause, Cause::Command | Cause::Timer(_));
+        let is_asked = matches!(entry.cause, TraceCause::Command | TraceCause::Timer(_));
         if led_last != *elected || !has_elr || is_asked {
             return None;
         }
@@ -438,19 +440,19 @@ impl<'a> Search<'a> {
     }
 
     /// The fact in which the producer sent the record.
-    fn sent(&self, before: u64, id: RecordId) -> Option<Found<'a>> {
+    fn sent(&self, before: u64, id: RecordId) -> Option<NumberedFact<'a>> {
         self.latest(before, |e| matches!(&e.fact, Fact::RecordSent { record, .. } if *record == id))
     }
 
     /// Why a sent record has not been appended yet.
-    fn delay(&self, id: RecordId) -> Vec<Found<'a>> {
+    fn delay_causes(&self, id: RecordId) -> Vec<NumberedFact<'a>> {
         let sent = self.sent(self.facts.end(), id);
         let Some(partition) = sent.and_then(|(_, e)| e.fact.partition()) else { return Vec::new() };
-        self.failure(self.facts.end(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
+        self.produce_failure_causes(self.facts.end(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
     }
 
     /// The ISR changes that removed the replicas that are currently out of the ISR.
-    fn removals(&self, before: u64, partition: &TopicPartition) -> Vec<Found<'a>> {
+    fn isr_removals(&self, before: u64, partition: &TopicPartition) -> Vec<NumberedFact<'a>> {
         let (mut missing, mut found): (Option<Vec<i32>>, _) = (None, Vec::new());
         for (number, entry) in self.before(before) {
             let Fact::IsrChanged { partition: of, from, to } = &entry.fact else { continue };
@@ -471,18 +473,18 @@ impl<'a> Search<'a> {
     }
 
     /// The fact in which the new leader replicated the last acknowledged record before the old leader failed.
-    fn copied_in_time(&self, (elected, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
+    fn replication_before_failover(&self, (elected, entry): NumberedFact, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         let Fact::LeaderElected { from: 0.., to, leader_epoch, .. } = entry.fact else { return None };
         let kept = self.lab.world().ledger.failover(partition, leader_epoch)?.kept?;
-        let is_copy = |e: &Entry| matches!(e.fact, Fact::Replicated { .. }) && e.fact.is_about_record(partition, kept.offset);
+        let is_copy = |e: &TraceEntry| matches!(e.fact, Fact::Replicated { .. }) && e.fact.is_about_record(partition, kept.offset);
         self.latest(elected, |e| e.node.0 == to && is_copy(e))
     }
 
     /// Why the high watermark advanced to `to`: every follower in the ISR replicated the records below it, or the last lagging follower
     /// left the ISR.
-    fn copies(&self, before: u64, partition: &TopicPartition, to: i64) -> Vec<Found<'a>> {
+    fn high_watermark_causes(&self, before: u64, partition: &TopicPartition, to: i64) -> Vec<NumberedFact<'a>> {
         let isr = self.isr(before, partition);
-        let mut copies: BTreeMap<NodeId, Found> = BTreeMap::new();
+        let mut copies: BTreeMap<NodeId, NumberedFact> = BTreeMap::new();
         for (number, entry) in self.before(before).filter(|(_, e)| e.fact.partition() == Some(partition)) {
             match &entry.fact {
                 Fact::IsrChanged { .. } if copies.is_empty() => return vec![(number, entry)],
@@ -504,26 +506,31 @@ impl<'a> Search<'a> {
     }
 
     /// The fact in which a leader appended the record.
-    fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
+    fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
         self.latest_of(partition, self.facts.end(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
     }
 
     /// The fact in which a leader without the record took over. It precedes the append if the old leader did not know about the election
     /// yet.
-    fn loss(&self, appended: u64, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
+    fn loss(
+        &self,
+        appended: u64,
+        partition: &TopicPartition,
+        OffsetAndEpoch { epoch, offset }: OffsetAndEpoch,
+    ) -> Option<NumberedFact<'a>> {
         let lacks_it = |fact: &Fact| match *fact {
             Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch > epoch && start_offset <= offset,
             _ => false,
         };
-        let is_same_topic = |(_, e): &Found| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
+        let is_same_topic = |(_, e): &NumberedFact| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
         let earlier =
             self.before(appended).take_while(is_same_topic).find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(&e.fact));
         earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
     }
 
     /// The history of a record. For a lost record, includes the election that lost it and the fact that removed its last copy.
-    fn record(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<Found<'a>> {
+    fn record_history(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<NumberedFact<'a>> {
         let OffsetAndEpoch { epoch, offset } = position;
         let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
         let id = match &entry.fact {
@@ -537,30 +544,30 @@ impl<'a> Search<'a> {
             _ => false,
         }));
         if !self.lab.world().ledger.fate(partition, position).lost {
-            let is_committed = |e: &Entry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
+            let is_committed = |e: &TraceEntry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
             asked.extend(self.next_of(partition, appended, is_committed));
             return asked;
         }
         let Some((lost, elected)) = self.loss(appended, partition, position) else { return asked };
         asked.extend(self.election(lost, partition));
         // The record was in flight to the new leader.
-        let is_too_late = |e: &Entry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
+        let is_too_late = |e: &TraceEntry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
         asked.extend(self.next_of(partition, lost, |e| is_too_late(e) && e.fact.is_about_record(partition, offset)));
         // Why the followers did not replicate the record in time.
         let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
-        asked.extend(followers.filter_map(|follower| self.silence(lost, follower, entry.node)));
+        asked.extend(followers.filter_map(|follower| self.unreachable_cause(lost, follower, entry.node)));
         // A disk failure may have lost the record before the election, or a replica that still had it truncated its log later.
-        let is_loss = |e: &Entry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
+        let is_loss = |e: &TraceEntry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
         asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
         asked
     }
 
-    fn election(&self, before: u64, partition: &TopicPartition) -> Option<Found<'a>> {
+    fn election(&self, before: u64, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         self.latest_of(partition, before, |fact| matches!(fact, Fact::LeaderElected { .. }))
     }
 
     /// Why `peer` cannot reach `node`: the earliest ongoing fault that stopped the node or cut the link between them.
-    fn silence(&self, before: u64, node: NodeId, peer: NodeId) -> Option<Found<'a>> {
+    fn unreachable_cause(&self, before: u64, node: NodeId, peer: NodeId) -> Option<NumberedFact<'a>> {
         let (mut is_up, mut is_healed, mut first) = (false, false, None);
         for (number, entry) in self.before(before) {
             match &entry.fact {
@@ -570,8 +577,8 @@ impl<'a> Search<'a> {
                 {
                     first = Some((number, entry))
                 }
-                Fact::LinkHealed { from, to } if joins(*from, *to, node, peer) => is_healed = true,
-                Fact::LinkCut { from, to, .. } if joins(*from, *to, node, peer) && !is_healed => first = Some((number, entry)),
+                Fact::LinkHealed { from, to } if is_link_between(*from, *to, node, peer) => is_healed = true,
+                Fact::LinkCut { from, to, .. } if is_link_between(*from, *to, node, peer) && !is_healed => first = Some((number, entry)),
                 _ => {}
             }
         }
@@ -579,21 +586,21 @@ impl<'a> Search<'a> {
     }
 
     /// The causes of a fact: earlier facts, or the root of the chain.
-    fn causes(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
+    fn causes(&self, (number, entry): NumberedFact<'a>) -> (Vec<NumberedFact<'a>>, Option<Root>) {
         // An external client's retry arrives as a command, but its real cause is an earlier failure.
         let is_again = matches!(entry.fact, Fact::BatchRetried { .. });
-        if let (Cause::Command | Cause::Stream, Origin::Command(id), false) = (entry.cause, entry.origin, is_again) {
+        if let (TraceCause::Command | TraceCause::Stream, Origin::Command(id), false) = (entry.cause, entry.origin, is_again) {
             return (Vec::new(), Some(Root::Command(id)));
         }
         if let Fact::RecordSent { .. } = entry.fact {
             return (Vec::new(), self.sending_command(entry).map(Root::Command));
         }
-        let special = self.special_causes((number, entry));
+        let special = self.indirect_causes((number, entry));
         if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
     }
 
     /// The id of the command that sent a record whose send was delayed until metadata arrived.
-    fn sending_command(&self, entry: &Entry) -> Option<u64> {
+    fn sending_command(&self, entry: &TraceEntry) -> Option<u64> {
         let name = self.lab.world().name(entry.node);
         let is_it = |command: &Command| sender(command) == Some(&name);
         let sent = self.lab.commands().iter().rfind(|recorded| recorded.when.at <= entry.at && is_it(&recorded.command))?;
@@ -601,23 +608,23 @@ impl<'a> Search<'a> {
     }
 
     /// Causes that no message carried: a fault that made a node unreachable, or an earlier change that the node has only now noticed.
-    fn special_causes(&self, (number, entry): Found<'a>) -> Vec<Found<'a>> {
+    fn indirect_causes(&self, (number, entry): NumberedFact<'a>) -> Vec<NumberedFact<'a>> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
         let found = match &entry.fact {
             Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => {
-                self.silence(number, NodeId(*broker), node)
+                self.unreachable_cause(number, NodeId(*broker), node)
             }
             Fact::IsrProposed { from, to, .. } => {
                 let gone = from.iter().filter(|id| !to.contains(id)).map(|id| NodeId(*id));
-                return gone.filter_map(|follower| self.silence(number, follower, node)).collect();
+                return gone.filter_map(|follower| self.unreachable_cause(number, follower, node)).collect();
             }
             Fact::IsrChanged { partition, from, to } => {
                 let is_proposal = |fact: &Fact| matches!(fact, Fact::IsrProposed { from: a, to: b, .. } if (a, b) == (from, to));
                 self.decision((number, entry)).or_else(|| self.latest_of(partition, number, is_proposal))
             }
             Fact::LeaderElected { partition, to: -1, .. } => {
-                return self.decision((number, entry)).into_iter().chain(self.removals(number, partition)).collect();
+                return self.decision((number, entry)).into_iter().chain(self.isr_removals(number, partition)).collect();
             }
             Fact::LeaderElected { .. } => self.decision((number, entry)),
             Fact::BecameLeader { partition, .. } | Fact::BecameFollower { partition, .. } => self.election(number, partition),
@@ -652,7 +659,7 @@ impl<'a> Search<'a> {
                 let is_appended = |fact: &Fact| matches!(fact, Fact::Appended { base_offset: base, .. } if base == base_offset);
                 self.committed(entry, partition, *last_offset).or_else(|| self.latest_of(partition, number, is_appended))
             }
-            Fact::HighWatermarkAdvanced { partition, to, .. } => return self.copies(number, partition, *to),
+            Fact::HighWatermarkAdvanced { partition, to, .. } => return self.high_watermark_causes(number, partition, *to),
             Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
                 if let Some(before) = self.read_before(number, node, partition, *first_offset) {
                     return self.assignment(number, node, partition).into_iter().chain([before]).collect();
@@ -671,14 +678,14 @@ impl<'a> Search<'a> {
             Fact::PositionReset { partition, .. } => self.assignment(number, node, partition),
             Fact::RecordsShared { .. } => self.cause_of_sharing(number, &entry.fact),
             Fact::RecordFailed { record, partition: Some(partition), .. } => {
-                let (failure, sent) = (self.failure(number, node, partition), self.sent(number, *record));
-                return failure.into_iter().chain(sent).chain(self.successor((number, entry))).collect();
+                let (failure, sent) = (self.produce_failure_causes(number, node, partition), self.sent(number, *record));
+                return failure.into_iter().chain(sent).chain(self.fencing_cause((number, entry))).collect();
             }
-            Fact::TransactionFailed { .. } => self.successor((number, entry)),
+            Fact::TransactionFailed { .. } => self.fencing_cause((number, entry)),
             Fact::BatchRetried { partition, .. } | Fact::RequestFailed { partition: Some(partition), .. } => {
-                return self.failure(number, node, partition);
+                return self.produce_failure_causes(number, node, partition);
             }
-            Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas } => return self.removals(number, partition),
+            Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas } => return self.isr_removals(number, partition),
             Fact::ProduceRefused { partition, error: ErrorCode::NotLeaderOrFollower } => self.election(number, partition),
             Fact::PartitionsRevoked { group, .. } => latest(&|f| matches!(f, Fact::RebalanceStarted { group: g, .. } if g == group)),
             // The coordinator emits the join or leave before the rebalance, in the same step.
@@ -692,17 +699,17 @@ impl<'a> Search<'a> {
             Fact::PollOverdue { .. } => {
                 self.latest(number, |e| e.node == node && matches!(e.fact, Fact::PollingStopped | Fact::Paused | Fact::RecordsRead { .. }))
             }
-            Fact::ConnectionLost { to, .. } => self.silence(number, *to, node),
+            Fact::ConnectionLost { to, .. } => self.unreachable_cause(number, *to, node),
             Fact::MemberLeft { member, expired: true, .. } => {
                 let world = self.lab.world();
-                let client = world.consumers().find(|(_, c)| is_client(member, &c.name)).map(|(client, _)| *client);
-                client.or_else(|| world.share_member(member)).and_then(|client| self.silence(number, client, node))
+                let client = world.consumers().find(|(_, c)| is_member_of_client(member, &c.name)).map(|(client, _)| *client);
+                client.or_else(|| world.share_member(member)).and_then(|client| self.unreachable_cause(number, client, node))
             }
             Fact::ControllerResigned { .. } => latest(&|f| matches!(f, Fact::ControllerElected { broker, .. } if *broker != node.0)),
             Fact::MetadataTruncated { .. } => self.latest(number, |e| matches!(e.fact, Fact::ControllerActivated { .. }) && e.node != node),
             Fact::QuorumElectionStarted { .. } | Fact::ControllerRenounced { .. } => {
                 let voters = self.lab.world().controllers.keys().map(|id| NodeId(*id)).filter(|other| *other != node);
-                voters.filter_map(|other| self.silence(number, other, node)).max_by_key(|(number, _)| *number)
+                voters.filter_map(|other| self.unreachable_cause(number, other, node)).max_by_key(|(number, _)| *number)
             }
             _ => None,
         };
@@ -710,26 +717,26 @@ impl<'a> Search<'a> {
     }
 
     /// The fact in which another producer took over the producer id of a fenced producer.
-    fn successor(&self, (number, entry): Found) -> Option<Found<'a>> {
+    fn fencing_cause(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
         let (Fact::RecordFailed { error, .. } | Fact::TransactionFailed { error, .. }) = &entry.fact else { return None };
         if !matches!(*error, Exception::Error(ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced)) {
             return None;
         }
-        let id = |e: &Entry| if let Fact::ProducerIdAssigned { producer_id, .. } = e.fact { Some(producer_id) } else { None };
+        let id = |e: &TraceEntry| if let Fact::ProducerIdAssigned { producer_id, .. } = e.fact { Some(producer_id) } else { None };
         let own = self.before(number).filter(|(_, e)| e.node == entry.node).find_map(|(_, e)| id(e))?;
         self.latest(number, |e| id(e) == Some(own)).filter(|(_, e)| e.node != entry.node)
     }
 
     /// The fact in which the consumer's group previously read `offset`.
-    fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
+    fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
         let group = self.lab.world().consumer(node)?.group.as_ref()?;
         let members = self.lab.members_since(group);
-        let is_member = |e: &Entry| members.get(&e.node).is_some_and(|since| *since <= e.at);
+        let is_member = |e: &TraceEntry| members.get(&e.node).is_some_and(|since| *since <= e.at);
         self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
     }
 
     /// The fact that assigned the partition to the consumer.
-    fn assignment(&self, number: u64, node: NodeId, partition: &TopicPartition) -> Option<Found<'a>> {
+    fn assignment(&self, number: u64, node: NodeId, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         self.latest(number, |e| match &e.fact {
             Fact::PartitionsAssigned { partitions, .. } => e.node == node && partitions.contains(partition),
             _ => false,
@@ -737,7 +744,7 @@ impl<'a> Search<'a> {
     }
 
     /// Why a share group's record changed state: the end of the member that held it, or the record's previous state change.
-    fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<Found<'a>> {
+    fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<NumberedFact<'a>> {
         let Fact::RecordsShared { group, partition, first_offset, member, change, .. } = fact else { return None };
         if let (ShareChange::MemberGone, Some(member)) = (change, member) {
             let node = self.lab.world().share_member(member);
@@ -755,14 +762,14 @@ impl<'a> Search<'a> {
     }
 
     /// The decision about a broker in the same step that made the controller change a partition.
-    fn decision(&self, (number, entry): Found) -> Option<Found<'a>> {
-        let is_same = |(_, e): &Found| (e.step, e.node) == (entry.step, entry.node);
+    fn decision(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
+        let is_same = |(_, e): &NumberedFact| (e.step, e.node) == (entry.step, entry.node);
         let earlier = self.before(number).take_while(is_same);
         earlier.chain(self.facts.since(number + 1).take_while(is_same)).find(|(_, e)| moves_leaders(&e.fact))
     }
 
     /// Why a produce request failed: it was rejected, there was no leader, or the leader or its followers were unreachable.
-    fn failure(&self, number: u64, producer: NodeId, partition: &TopicPartition) -> Vec<Found<'a>> {
+    fn produce_failure_causes(&self, number: u64, producer: NodeId, partition: &TopicPartition) -> Vec<NumberedFact<'a>> {
         let answered = self.latest(number, |e| match &e.fact {
             Fact::ProduceRefused { partition: p, .. } => p == partition,
             Fact::RecordAcknowledged { partition: p, .. } | Fact::BatchAcknowledged { partition: p, .. } => {
@@ -775,21 +782,21 @@ impl<'a> Search<'a> {
             return vec![refused];
         }
         let Some(leader) = self.leader(number, partition) else { return self.election(number, partition).into_iter().collect() };
-        if let Some(silence) = self.silence(number, leader, producer) {
+        if let Some(silence) = self.unreachable_cause(number, leader, producer) {
             return vec![silence];
         }
         let followers = self.replicas(partition).into_iter().map(NodeId).filter(|id| *id != leader);
-        followers.filter_map(|follower| self.silence(number, follower, leader)).collect()
+        followers.filter_map(|follower| self.unreachable_cause(number, follower, leader)).collect()
     }
 
     /// The high watermark advance that a response with acks=all waited for.
-    fn committed(&self, response: &Entry, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
+    fn committed(&self, response: &TraceEntry, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::HighWatermarkAdvanced { to, .. } if *to > offset);
-        self.reported_together(response.origin).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(&e.fact))
+        self.emitted_together(response.origin).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(&e.fact))
     }
 
     /// The facts that one node emitted in the same step, starting at `origin`.
-    fn reported_together(&self, origin: Origin) -> impl Iterator<Item = Found<'a>> {
+    fn emitted_together(&self, origin: Origin) -> impl Iterator<Item = NumberedFact<'a>> {
         let first = match origin {
             Origin::Fact(first) => first,
             Origin::Command(_) => self.facts.end(),
@@ -799,15 +806,15 @@ impl<'a> Search<'a> {
     }
 
     /// The nearest related fact in the origin chain of `entry`, or the command or timer at the root of that chain.
-    fn origin(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
+    fn origin(&self, (number, entry): NumberedFact<'a>) -> (Vec<NumberedFact<'a>>, Option<Root>) {
         let mut origin = entry.origin;
         loop {
             match (origin, entry.cause) {
-                (Origin::Command(_), Cause::Timer(timer)) => return (Vec::new(), Some(Root::Timer(timer))),
+                (Origin::Command(_), TraceCause::Timer(timer)) => return (Vec::new(), Some(Root::Timer(timer))),
                 (Origin::Command(id), _) => return (Vec::new(), Some(Root::Command(id))),
                 (Origin::Fact(first), _) => {
                     let Some(led) = self.facts.get(first).filter(|_| first < number) else { return (Vec::new(), None) };
-                    let related = self.reported_together(origin).filter(|(cause, e)| *cause < number && is_related(e, entry)).last();
+                    let related = self.emitted_together(origin).filter(|(cause, e)| *cause < number && is_related(e, entry)).last();
                     if let Some(related) = related {
                         return (vec![related], None);
                     }
@@ -819,12 +826,12 @@ impl<'a> Search<'a> {
 }
 
 /// The time of the command or timer that is the root cause of a fact.
-pub fn began_at(lab: &Lab, fact: u64) -> Option<Micros> {
+pub fn root_cause_time(lab: &Lab, fact: u64) -> Option<Micros> {
     let mut number = fact;
     loop {
         let entry = lab.facts().get(number)?;
         match (entry.cause, entry.origin) {
-            (Cause::Timer(_), _) => return Some(entry.at),
+            (TraceCause::Timer(_), _) => return Some(entry.at),
             (_, Origin::Command(id)) => {
                 return lab.command(id).map(|recorded| recorded.when.at.min(entry.at));
             }
@@ -834,7 +841,7 @@ pub fn began_at(lab: &Lab, fact: u64) -> Option<Micros> {
     }
 }
 
-fn joins(from: NodeId, to: NodeId, a: NodeId, b: NodeId) -> bool {
+fn is_link_between(from: NodeId, to: NodeId, a: NodeId, b: NodeId) -> bool {
     (from, to) == (a, b) || (from, to) == (b, a)
 }
 
@@ -843,11 +850,11 @@ fn is_outcome(fact: &Fact, id: RecordId) -> bool {
 }
 
 /// Whether a fact reports that a sent record was appended, acknowledged or failed.
-fn settles(fact: &Fact, id: RecordId) -> bool {
+fn resolves_send(fact: &Fact, id: RecordId) -> bool {
     is_outcome(fact, id) || matches!(fact, Fact::Appended { records, .. } if records.contains(&id))
 }
 
-fn state_of(entry: &Entry) -> Option<NodeId> {
+fn node_with_state_change(entry: &TraceEntry) -> Option<NodeId> {
     match entry.fact {
         Fact::Started
         | Fact::Killed
@@ -873,7 +880,7 @@ fn state_of(entry: &Entry) -> Option<NodeId> {
     }
 }
 
-fn is_related(cause: &Entry, effect: &Entry) -> bool {
+fn is_related(cause: &TraceEntry, effect: &TraceEntry) -> bool {
     // A fact of the same kind would only repeat the effect, so skip to its cause.
     if std::mem::discriminant(&cause.fact) == std::mem::discriminant(&effect.fact) {
         return false;
@@ -882,7 +889,7 @@ fn is_related(cause: &Entry, effect: &Entry) -> bool {
         return true;
     }
     match (cause.subject(), effect.fact.partition()) {
-        (Subject::Topic(topic), Some(partition)) => partition.topic == *topic,
+        (FactSubject::Topic(topic), Some(partition)) => partition.topic == *topic,
         (_, Some(partition)) => cause.fact.partition() == Some(partition),
         (subject, None) => subject == effect.subject(),
     }

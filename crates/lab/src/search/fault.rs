@@ -9,12 +9,12 @@ use std::fmt;
 use std::rc::Rc;
 
 /// The number of consecutive messages after which all brokers have reacted to a controlled shutdown.
-const HOPS: Micros = 3;
+const REACTION_HOPS: Micros = 3;
 
 /// A kind of fault. The variants are ordered from mildest to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Kind {
+pub enum FaultKind {
     /// Messages take longer on a link.
     Slow,
     /// A planned restart.
@@ -31,57 +31,57 @@ pub enum Kind {
     LoseDisk,
 }
 
-impl Kind {
+impl FaultKind {
     /// All kinds, each with the name of its command.
-    pub const ALL: [(&str, Kind); 8] = [
-        ("slow", Kind::Slow),
-        ("stop", Kind::Stop),
-        ("pause", Kind::Pause),
-        ("cut-one-way", Kind::CutOneWay),
-        ("cut", Kind::Cut),
-        ("kill", Kind::Kill),
-        ("power-loss", Kind::PowerLoss),
-        ("lose-disk", Kind::LoseDisk),
+    pub const ALL: [(&str, FaultKind); 8] = [
+        ("slow", FaultKind::Slow),
+        ("stop", FaultKind::Stop),
+        ("pause", FaultKind::Pause),
+        ("cut-one-way", FaultKind::CutOneWay),
+        ("cut", FaultKind::Cut),
+        ("kill", FaultKind::Kill),
+        ("power-loss", FaultKind::PowerLoss),
+        ("lose-disk", FaultKind::LoseDisk),
     ];
     /// The kinds that a search tries by default. Power loss is excluded: if enough brokers lose power at once, every configuration loses
     /// records.
-    pub const USUAL: [Kind; 4] = [Kind::Stop, Kind::Pause, Kind::Cut, Kind::Kill];
+    pub const DEFAULTS: [FaultKind; 4] = [FaultKind::Stop, FaultKind::Pause, FaultKind::Cut, FaultKind::Kill];
 
-    fn is_of_links(self) -> bool {
-        matches!(self, Kind::Slow | Kind::Cut | Kind::CutOneWay)
+    fn affects_link(self) -> bool {
+        matches!(self, FaultKind::Slow | FaultKind::Cut | FaultKind::CutOneWay)
     }
 }
 
 /// A class of nodes that a search may inject faults into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Role {
+pub enum NodeClass {
     Brokers,
     /// The KRaft controllers, or ZooKeeper.
     Controllers,
     Clients,
 }
 
-impl Role {
-    pub const ALL: [Role; 3] = [Role::Brokers, Role::Controllers, Role::Clients];
+impl NodeClass {
+    pub const ALL: [NodeClass; 3] = [NodeClass::Brokers, NodeClass::Controllers, NodeClass::Clients];
 
     /// The name that selects this class in a search's `nodes`.
     pub fn name(self) -> &'static str {
         match self {
-            Role::Brokers => "brokers",
-            Role::Controllers => "controllers",
-            Role::Clients => "clients",
+            NodeClass::Brokers => "brokers",
+            NodeClass::Controllers => "controllers",
+            NodeClass::Clients => "clients",
         }
     }
 
     /// Returns the nodes of this class. Clients are included only if they are simulated and running.
     pub fn nodes(self, world: &World) -> Vec<NodeId> {
         match self {
-            Role::Brokers => world.brokers.keys().copied().map(NodeId).collect(),
-            Role::Controllers => {
+            NodeClass::Brokers => world.brokers.keys().copied().map(NodeId).collect(),
+            NodeClass::Controllers => {
                 world.controllers.keys().copied().map(NodeId).chain(world.zookeeper.is_some().then_some(ZOOKEEPER)).collect()
             }
-            Role::Clients => {
+            NodeClass::Clients => {
                 world.clients.keys().copied().filter(|node| world.is_up(*node) && world.outside_client(*node).is_none()).collect()
             }
         }
@@ -92,13 +92,13 @@ impl Role {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum NodeSelector {
-    Role(Role),
+    Role(NodeClass),
     Name(String),
 }
 
 impl From<String> for NodeSelector {
     fn from(text: String) -> NodeSelector {
-        Role::ALL.into_iter().find(|role| role.name() == text).map_or(NodeSelector::Name(text), NodeSelector::Role)
+        NodeClass::ALL.into_iter().find(|role| role.name() == text).map_or(NodeSelector::Name(text), NodeSelector::Role)
     }
 }
 
@@ -113,41 +113,41 @@ impl From<NodeSelector> for String {
 
 /// A fault at a specific node or link, with the commands that start and end it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fault {
-    pub kind: Kind,
+pub struct CandidateFault {
+    pub kind: FaultKind,
     /// The affected node, or the two ends of the affected link.
     pub nodes: Vec<NodeId>,
     pub begin: Command,
     pub end: Command,
     /// How long other nodes take to react to the fault. Messages in flight during this time can arrive before or after the reaction.
-    pub(super) reaction: Micros,
+    pub(super) reaction_time: Micros,
 }
 
 /// Formats the command that starts the fault, such as `kill 1`.
-impl fmt::Display for Fault {
+impl fmt::Display for CandidateFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.begin.fmt(f)
     }
 }
 
-impl Fault {
+impl CandidateFault {
     /// Returns every fault of these kinds at one of these nodes, or on a link between two of them of which at least one is a broker.
-    pub fn all(world: &World, kinds: &[Kind], nodes: &[NodeId]) -> Vec<Fault> {
+    pub fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
         kinds.dedup();
         let is_broker = |node: &NodeId| world.brokers.contains_key(&node.0);
         let mut all = Vec::new();
         for kind in kinds {
-            if !kind.is_of_links() {
-                all.extend(nodes.iter().filter_map(|node| Fault::of_node(world, kind, *node)));
+            if !kind.affects_link() {
+                all.extend(nodes.iter().filter_map(|node| CandidateFault::of_node(world, kind, *node)));
                 continue;
             }
             for (at, a) in nodes.iter().enumerate() {
                 for b in nodes[at + 1..].iter().filter(|b| is_broker(a) || is_broker(b)) {
-                    all.push(Fault::of_link(world, kind, *a, *b));
-                    if kind == Kind::CutOneWay {
-                        all.push(Fault::of_link(world, kind, *b, *a));
+                    all.push(CandidateFault::of_link(world, kind, *a, *b));
+                    if kind == FaultKind::CutOneWay {
+                        all.push(CandidateFault::of_link(world, kind, *b, *a));
                     }
                 }
             }
@@ -155,7 +155,7 @@ impl Fault {
         all
     }
 
-    fn of_node(world: &World, kind: Kind, id: NodeId) -> Option<Fault> {
+    fn of_node(world: &World, kind: FaultKind, id: NodeId) -> Option<CandidateFault> {
         let node = || world.node_name(id);
         let client = world.clients.get(&id);
         let has_disk = world.brokers.contains_key(&id.0);
@@ -164,34 +164,34 @@ impl Fault {
             None => Command::Start { node: node(), configs: Vec::new() },
         };
         let (begin, end) = match kind {
-            Kind::Stop if client.is_some() => (Command::Close { client: world.name(id) }, start),
-            Kind::Stop => (Command::Stop { node: node() }, start),
-            Kind::Pause => (Command::Pause { node: node() }, Command::Resume { node: node() }),
-            Kind::Kill => (Command::Kill { node: node() }, start),
-            Kind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start),
-            Kind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
+            FaultKind::Stop if client.is_some() => (Command::Close { client: world.name(id) }, start),
+            FaultKind::Stop => (Command::Stop { node: node() }, start),
+            FaultKind::Pause => (Command::Pause { node: node() }, Command::Resume { node: node() }),
+            FaultKind::Kill => (Command::Kill { node: node() }, start),
+            FaultKind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start),
+            FaultKind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
             _ => return None,
         };
-        Some(Fault { kind, nodes: vec![id], begin, end, reaction: reaction(world, kind) })
+        Some(CandidateFault { kind, nodes: vec![id], begin, end, reaction_time: reaction_time(world, kind) })
     }
 
-    fn of_link(world: &World, kind: Kind, a: NodeId, b: NodeId) -> Fault {
+    fn of_link(world: &World, kind: FaultKind, a: NodeId, b: NodeId) -> CandidateFault {
         let (from, to) = (world.node_name(a), world.node_name(b));
-        let (begin, end) = if kind == Kind::Slow {
-            let usual = world.network.usual_link(a, b);
+        let (begin, end) = if kind == FaultKind::Slow {
+            let usual = world.network.default_link(a, b);
             let slow = |latency, jitter| Command::Slow { from: from.clone(), to: to.clone(), latency, jitter, loss: None };
             (slow(40 * MILLISECOND, 0), slow(usual.latency, usual.jitter))
         } else {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
-            (Command::Cut { from, to, one_way: kind == Kind::CutOneWay }, heal)
+            (Command::Cut { from, to, one_way: kind == FaultKind::CutOneWay }, heal)
         };
-        Fault { kind, nodes: vec![a, b], begin, end, reaction: reaction(world, kind) }
+        CandidateFault { kind, nodes: vec![a, b], begin, end, reaction_time: reaction_time(world, kind) }
     }
 
     /// The spacing between injection times while messages can race: one message latency. Jitter can make the window for a loss shorter than
     /// that, so a run's first fault, which has few cases, uses half the spacing.
-    pub(super) fn tick(&self, is_first: bool) -> Micros {
-        (self.reaction / HOPS / if is_first { 2 } else { 1 }).max(1)
+    pub(super) fn injection_spacing(&self, is_first: bool) -> Micros {
+        (self.reaction_time / REACTION_HOPS / if is_first { 2 } else { 1 }).max(1)
     }
 
     /// Returns the commands that start the fault now and end it after `lasts`.
@@ -201,14 +201,14 @@ impl Fault {
     }
 }
 
-fn reaction(world: &World, kind: Kind) -> Micros {
-    let broker = world.brokers.keys().next().filter(|_| matches!(kind, Kind::Stop | Kind::Slow));
-    broker.map_or(0, |id| HOPS * world.network.usual_link(NodeId(*id), NodeId(*id)).latency)
+fn reaction_time(world: &World, kind: FaultKind) -> Micros {
+    let broker = world.brokers.keys().next().filter(|_| matches!(kind, FaultKind::Stop | FaultKind::Slow));
+    broker.map_or(0, |id| REACTION_HOPS * world.network.default_link(NodeId(*id), NodeId(*id)).latency)
 }
 
 /// Resolves names to nodes. Each name is a single node, or one of `brokers`, `controllers` and `clients`.
-pub(super) fn nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<NodeId>, String> {
-    let all = Role::ALL.map(|role| role.nodes(world)).concat();
+pub(super) fn resolve_nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<NodeId>, String> {
+    let all = NodeClass::ALL.map(|role| role.nodes(world)).concat();
     let called = |node: &NodeId| world.node_name(*node).to_string();
     let mut found = Vec::new();
     for selector in selectors {
@@ -229,6 +229,6 @@ pub(super) fn nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<Nod
 }
 
 /// The default duration of a fault: 5/3 of the broker session timeout, so that the controller notices it and the cluster reacts.
-pub(super) fn usual_duration(world: &World) -> Micros {
+pub(super) fn default_duration(world: &World) -> Micros {
     (world.session_timeout() * 5 / 3 + SECOND - 1) / SECOND * SECOND
 }

@@ -26,12 +26,12 @@ use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::grammar::{Expected, ParseError};
-use fault::{Fault, Role};
-use instants::{FaultAt, Instants, order};
+use fault::{CandidateFault, NodeClass};
+use instants::{FaultAt, InstantRecorder, sort_key};
 use outline::Outline;
-use report::{Level, Question, Report, Share, Tally};
-use run::Run;
-use schedule::{Found, Schedule, Strike};
+use report::{CaseTally, SearchLevel, SearchReport, SearchSpec, Shard};
+use run::SearchRun;
+use schedule::{Injection, ReportedRun, Schedule};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
@@ -68,7 +68,7 @@ impl fmt::Display for SearchError {
 impl std::error::Error for SearchError {}
 
 /// Identifies equivalent cases: the number of earlier faults, and a hash of the last fault and the state in which it is injected.
-type Key = (usize, u64);
+type CaseKey = (usize, u64);
 
 /// The phases of a search, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,114 +83,114 @@ enum Phase {
 
 /// A run in progress.
 #[derive(Clone, Debug)]
-struct Running {
-    run: Run,
+struct ActiveRun {
+    run: SearchRun,
     schedule: Schedule,
-    key: Key,
-    instants: Option<Instants>,
+    key: CaseKey,
+    instants: Option<InstantRecorder>,
     /// A copy of the run at its last fault, if more faults are to be injected after that.
-    from: Option<Run>,
+    from: Option<SearchRun>,
 }
 
 /// A run into which further faults are injected, one case at a time.
 #[derive(Clone, Debug)]
 struct Branch {
-    run: Run,
+    run: SearchRun,
     schedule: Schedule,
-    key: Key,
+    key: CaseKey,
     /// The cases still to be tried, with their indices. The next case is at the end.
-    squares: Vec<(usize, FaultAt)>,
-    tally: Tally,
+    cases: Vec<(usize, FaultAt)>,
+    tally: CaseTally,
 }
 
 /// An incremental, exhaustive search for faults that break a promise. Call `advance` until it returns `false`.
 #[derive(Clone, Debug)]
-pub struct Search {
-    report: Report,
-    share: Share,
+pub struct FaultSearch {
+    report: SearchReport,
+    shard: Shard,
     promise: Promise,
     /// The run at the end of the scenario.
-    base: Run,
+    base: SearchRun,
     /// `base` after the `meanwhile` commands were applied.
-    begun: Run,
+    with_traffic: SearchRun,
     meanwhile: Vec<Command>,
-    faults: Vec<Rc<Fault>>,
-    lasts: Micros,
+    faults: Vec<Rc<CandidateFault>>,
+    fault_duration: Micros,
     /// All single-fault cases.
-    squares: Vec<FaultAt>,
+    first_faults: Vec<FaultAt>,
     /// The records that were already lost before the search began.
-    lost: Vec<(TopicPartition, OffsetAndEpoch)>,
-    running: Option<Running>,
+    lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
+    running: Option<ActiveRun>,
     branches: Vec<Branch>,
     /// The index in `first_faults` of the case being explored.
-    at: usize,
+    current_case: usize,
     /// The results of the cases tried so far, so that equivalent cases can be skipped.
-    known: BTreeMap<Key, Tally>,
+    results: BTreeMap<CaseKey, CaseTally>,
     best: Option<Schedule>,
     /// The report of an earlier search that this search resumes.
-    kept: Option<Report>,
+    resumed_report: Option<SearchReport>,
     phase: Phase,
 }
 
-impl Search {
+impl FaultSearch {
     /// Prepares one shard of a search.
     ///
     /// # Errors
     /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
-    pub fn new(mut question: Question, share: Share) -> Result<Search, SearchError> {
+    pub fn new(mut question: SearchSpec, share: Shard) -> Result<FaultSearch, SearchError> {
         let base = World::from_scenario(&question.scenario)?;
-        let mut nodes = fault::nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
+        let mut nodes = fault::resolve_nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
-        let other_roles = Role::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
+        let other_roles = NodeClass::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
         nodes.retain(|node| !question.spared.contains(&base.name(*node).to_string()));
         if question.meanwhile.is_empty() {
-            question.meanwhile = traffic::usual(&base, question.topic.as_deref());
+            question.meanwhile = traffic::default_traffic(&base, question.topic.as_deref());
         }
         let meanwhile = question.meanwhile.clone();
         let promise = question.promise.clone();
         // Lost records can be detected from the final state, so that promise needs no account of the clients' history.
         let account = (promise != Promise::NothingLost).then(|| Account::begin(&base));
-        let all = Fault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
-        let faults: Vec<Rc<Fault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
-        let lasts = *question.lasts.get_or_insert(fault::usual_duration(&base));
+        let all = CandidateFault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
+        let faults: Vec<Rc<CandidateFault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
+        let lasts = *question.lasts.get_or_insert(fault::default_duration(&base));
         let lost = account::lost(&base);
-        let base = Run::new(base, account);
+        let base = SearchRun::new(base, account);
         let mut begun = base.clone();
-        begun.give(&meanwhile).map_err(|(index, refusal)| {
+        begun.apply_traffic(&meanwhile).map_err(|(index, refusal)| {
             let line = question.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
             SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
         })?;
         let run = begun.clone();
-        let instants = Some(Instants::new(&run.world, &faults, question.every_step));
-        let schedule = Schedule { meanwhile: meanwhile.clone(), strikes: Vec::new() };
-        let report = Report {
+        let instants = Some(InstantRecorder::new(&run.world, &faults, question.every_step));
+        let schedule = Schedule { meanwhile: meanwhile.clone(), injections: Vec::new() };
+        let report = SearchReport {
             question,
             shares: vec![share],
             faults: faults.iter().map(ToString::to_string).collect(),
             other_roles,
             other_topics: traffic::other_topics(&base.world, &meanwhile),
-            levels: vec![Level { faults: 0, cases: 1, tally: Tally::default(), is_done: false }],
+            levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
             squares: Vec::new(),
-            random: Tally::default(),
+            random: CaseTally::default(),
             found: None,
         };
-        Ok(Search {
+        Ok(FaultSearch {
             report,
-            share,
+            shard: share,
             promise,
             base,
-            begun,
+            with_traffic: begun,
             meanwhile,
             faults,
-            lasts,
-            squares: Vec::new(),
-            lost,
-            running: Some(Running { run, schedule, key: Key::default(), instants, from: None }),
+            fault_duration: lasts,
+            first_faults: Vec::new(),
+            lost_before: lost,
+            running: Some(ActiveRun { run, schedule, key: CaseKey::default(), instants, from: None }),
             branches: Vec::new(),
-            at: 0,
-            known: BTreeMap::new(),
+            current_case: 0,
+            results: BTreeMap::new(),
             best: None,
-            kept: None,
+            resumed_report: None,
             phase: Phase::WithoutFaults,
         })
     }
@@ -207,14 +207,14 @@ impl Search {
     ///
     /// # Errors
     /// Fails if the report's spec is invalid.
-    pub fn resume(kept: Report) -> Result<Search, SearchError> {
-        let share = kept.shares.first().copied().unwrap_or(Share::ALL);
-        let search = Search::new(kept.question.clone(), share)?;
-        Ok(Search { kept: Some(kept), ..search })
+    pub fn resume(kept: SearchReport) -> Result<FaultSearch, SearchError> {
+        let share = kept.shares.first().copied().unwrap_or(Shard::ALL);
+        let search = FaultSearch::new(kept.question.clone(), share)?;
+        Ok(FaultSearch { resumed_report: Some(kept), ..search })
     }
 
     /// The results so far.
-    pub fn report(&self) -> &Report {
+    pub fn report(&self) -> &SearchReport {
         &self.report
     }
 
@@ -227,19 +227,19 @@ impl Search {
     pub fn advance(&mut self, steps: usize) -> bool {
         let Some(mut running) = self.running.take() else {
             return match self.phase {
-                Phase::Levels => self.begin(),
+                Phase::Levels => self.start_next_case(),
                 Phase::Random => self.begin_random(),
                 Phase::WithoutFaults | Phase::Done => false,
             };
         };
-        let Running { run, instants, .. } = &mut running;
+        let ActiveRun { run, instants, .. } = &mut running;
         let is_over = run.advance(steps, |world, facts| {
             if let Some(instants) = instants {
-                instants.hear(world, facts);
+                instants.on_facts(world, facts);
             }
         });
         if is_over {
-            self.ended(running);
+            self.on_run_finished(running);
         } else {
             self.running = Some(running);
         }
@@ -248,12 +248,12 @@ impl Search {
 
     /// Estimates the number of cases with one fault, with two, and so on up to `faults`. Also returns how many sample runs the estimate
     /// took. The run without faults must have finished.
-    pub fn price(&self, faults: usize) -> (Vec<u64>, Micros) {
-        let one = self.squares.len() as u64;
+    pub fn estimate_cases(&self, faults: usize) -> (Vec<u64>, Micros) {
+        let one = self.first_faults.len() as u64;
         let (mut next, mut runs) = (0, 0);
-        for row in self.squares.chunk_by(|a, b| a.fault == b.fault) {
+        for row in self.first_faults.chunk_by(|a, b| a.fault == b.fault) {
             let Some(square) = row.get(row.len() / 2) else { continue };
-            if let Some((_, squares)) = self.followed(&self.schedule_of(*square)) {
+            if let Some((_, squares)) = self.run_to_end(&self.schedule_of(*square)) {
                 next += squares.len() as u64 * row.len() as u64;
                 runs += 1;
             }
@@ -264,99 +264,100 @@ impl Search {
 
     /// Returns the schedule that injects only this fault.
     fn schedule_of(&self, FaultAt { when, fault }: FaultAt) -> Schedule {
-        let strike = Strike { when, fault: self.faults[fault].clone(), lasts: self.lasts };
-        Schedule { meanwhile: self.meanwhile.clone(), strikes: vec![strike] }
+        let strike = Injection { when, fault: self.faults[fault].clone(), lasts: self.fault_duration };
+        Schedule { meanwhile: self.meanwhile.clone(), injections: vec![strike] }
     }
 
     /// Returns the index in `faults` of the schedule's last fault.
-    fn last_of(&self, schedule: &Schedule) -> Option<usize> {
-        let last = schedule.strikes.last()?;
+    fn last_fault_index(&self, schedule: &Schedule) -> Option<usize> {
+        let last = schedule.injections.last()?;
         self.faults.iter().position(|fault| *fault == last.fault)
     }
 
     /// Runs a schedule to its end. Returns the run and the cases that add one more fault, or `None` if one of the faults cannot be
     /// injected.
-    fn followed(&self, schedule: &Schedule) -> Option<(Run, Vec<FaultAt>)> {
+    fn run_to_end(&self, schedule: &Schedule) -> Option<(SearchRun, Vec<FaultAt>)> {
         let mut run = schedule.play(&self.base)?;
-        let mut instants = Instants::new(&run.world, &self.faults, self.report.question.every_step);
-        run.advance(usize::MAX, |world, facts| instants.hear(world, facts));
-        Some((run, instants.squares(&self.faults, self.last_of(schedule))))
+        let mut instants = InstantRecorder::new(&run.world, &self.faults, self.report.question.every_step);
+        run.advance(usize::MAX, |world, facts| instants.on_facts(world, facts));
+        Some((run, instants.cases(&self.faults, self.last_fault_index(schedule))))
     }
 
     /// Returns a run for the first-fault case with this index: one that breaks the promise or, if none does, the run with only that fault.
-    pub fn run_of(&self, square: usize) -> Option<Found> {
-        let alone = self.schedule_of(*self.squares.get(square)?);
+    pub fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
+        let alone = self.schedule_of(*self.first_faults.get(square)?);
         let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
-        let breaking = is_broken.then(|| self.breaking(alone.clone(), self.level().faults)).flatten();
+        let breaking = is_broken.then(|| self.find_breaking_schedule(alone.clone(), self.level().faults)).flatten();
         let schedule = breaking.unwrap_or(alone);
-        let (run, _) = self.followed(&schedule)?;
-        Some(schedule.told(&self.report.question, self.base.world.when(), run.world.now))
+        let (run, _) = self.run_to_end(&schedule)?;
+        Some(schedule.to_reported_run(&self.report.question, self.base.world.when(), run.world.now))
     }
 
     /// Finds the first schedule of `faults` faults that starts with `schedule` and breaks the promise.
-    fn breaking(&self, schedule: Schedule, faults: usize) -> Option<Schedule> {
-        let (run, squares) = self.followed(&schedule)?;
-        if schedule.strikes.len() >= faults {
+    fn find_breaking_schedule(&self, schedule: Schedule, faults: usize) -> Option<Schedule> {
+        let (run, squares) = self.run_to_end(&schedule)?;
+        if schedule.injections.len() >= faults {
             return self.is_broken(&run).then_some(schedule);
         }
         squares.into_iter().find_map(|square| {
             let mut longer = schedule.clone();
-            longer.strikes.extend(self.schedule_of(square).strikes);
-            self.breaking(longer, faults)
+            longer.injections.extend(self.schedule_of(square).injections);
+            self.find_breaking_schedule(longer, faults)
         })
     }
 
     /// The level that is being searched, or the last level if the search has ended.
-    pub fn level(&self) -> Level {
+    pub fn level(&self) -> SearchLevel {
         self.report.levels.last().copied().expect("the run without a fault comes first")
     }
 
     /// Starts the next case. Returns `false` if none is left.
-    fn begin(&mut self) -> bool {
+    fn start_next_case(&mut self) -> bool {
         let Some(branch) = self.branches.last_mut() else { return false };
-        let Some((index, square)) = branch.squares.pop() else {
+        let Some((index, square)) = branch.cases.pop() else {
             if let Some(Branch { key, tally, .. }) = self.branches.pop() {
-                if self.branches.is_empty() { self.finish_level() } else { self.count(key, tally) }
+                if self.branches.is_empty() { self.finish_level() } else { self.record_result(key, tally) }
             }
             return true;
         };
         branch.run.go_to(square.when);
         let fault = &self.faults[square.fault];
         let question = &self.report.question;
-        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault));
+        let key = (branch.schedule.injections.len(), Outline::of(&branch.run).key(fault));
         let level = self.report.levels.len() - 1;
         // An outline omits jitter and timers such as `linger.ms`, which can decide a race. Single-fault cases are few, so those that can
         // race are all run.
-        let is_run_anyway = question.equal_states || (level == 1 && fault.reaction > 0);
-        let known = self.known.get(&key).copied().filter(|_| !is_run_anyway);
+        let is_run_anyway = question.equal_states || (level == 1 && fault.reaction_time > 0);
+        let known = self.results.get(&key).copied().filter(|_| !is_run_anyway);
         let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
-        schedule.strikes.push(Strike { when: run.world.when(), fault: fault.clone(), lasts: self.lasts });
-        let is_last = schedule.strikes.len() == level;
+        schedule.injections.push(Injection { when: run.world.when(), fault: fault.clone(), lasts: self.fault_duration });
+        let is_last = schedule.injections.len() == level;
         if self.branches.len() == 1 {
-            self.at = index;
+            self.current_case = index;
         }
         if let Some(known) = known {
-            let again = known.again();
-            self.tried(again);
-            self.count(key, again);
-        } else if !run.strike(fault, self.lasts) {
+            let again = known.as_skipped();
+            self.add_to_level(again);
+            self.record_result(key, again);
+        } else if !run.inject(fault, self.fault_duration) {
             // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
-            let same = Tally { same: u64::from(is_last), ..Tally::default() };
-            self.tried(same);
-            self.count(key, same);
+            let same = CaseTally { same: u64::from(is_last), ..CaseTally::default() };
+            self.add_to_level(same);
+            self.record_result(key, same);
         } else {
-            let instants = (!is_last || level < question.faults).then(|| Instants::new(&run.world, &self.faults, question.every_step));
+            let instants =
+                (!is_last || level < question.faults).then(|| InstantRecorder::new(&run.world, &self.faults, question.every_step));
             let from = (!is_last).then(|| run.clone());
-            self.running = Some(Running { run, schedule, key, instants, from });
+            self.running = Some(ActiveRun { run, schedule, key, instants, from });
         }
         true
     }
 
-    fn ended(&mut self, Running { run, schedule, key, instants, from }: Running) {
-        let squares = instants.map(|instants| instants.squares(&self.faults, self.last_of(&schedule))).unwrap_or_default();
+    fn on_run_finished(&mut self, ActiveRun { run, schedule, key, instants, from }: ActiveRun) {
+        let squares = instants.map(|instants| instants.cases(&self.faults, self.last_fault_index(&schedule))).unwrap_or_default();
         if let Some(run) = from {
             let squares = squares.into_iter().enumerate().collect();
-            self.branches.push(Branch { run, schedule, key, squares: in_order(squares), tally: Tally::default() });
+            self.branches.push(Branch { run, schedule, key, cases: latest_first(squares), tally: CaseTally::default() });
             return;
         }
         let is_broken = self.is_broken(&run);
@@ -364,40 +365,40 @@ impl Search {
             self.best = Some(schedule);
         }
         // The next level expands only the first of several equivalent states, so use that one's case count.
-        let first = self.known.get(&key).filter(|_| !self.report.question.equal_states);
+        let first = self.results.get(&key).filter(|_| !self.report.question.equal_states);
         let next = first.map_or(squares.len() as u64, |first| first.next);
-        let tally = Tally { run: 1, same: 0, broken: u64::from(is_broken), next };
+        let tally = CaseTally { run: 1, same: 0, broken: u64::from(is_broken), next };
         if self.phase == Phase::Random {
             self.report.random.add(tally);
             if is_broken {
                 self.conclude();
             }
         } else if self.phase == Phase::WithoutFaults {
-            self.squares = squares;
-            let told = |square: &FaultAt| report::Square { fault: square.fault, at: square.when.at - EPOCH, tally: None };
-            self.report.squares = self.squares.iter().map(told).collect();
-            let next = self.share.range(self.squares.len()).len() as u64;
-            self.tried(Tally { next, ..tally });
+            self.first_faults = squares;
+            let told = |square: &FaultAt| report::FirstFaultCase { fault: square.fault, at: square.when.at - EPOCH, tally: None };
+            self.report.squares = self.first_faults.iter().map(told).collect();
+            let next = self.shard.range(self.first_faults.len()).len() as u64;
+            self.add_to_level(CaseTally { next, ..tally });
             self.finish_level();
         } else {
-            self.tried(tally);
-            self.count(key, tally);
+            self.add_to_level(tally);
+            self.record_result(key, tally);
         }
     }
 
     /// Adds a tally to the current level.
-    fn tried(&mut self, tally: Tally) {
+    fn add_to_level(&mut self, tally: CaseTally) {
         if let Some(level) = self.report.levels.last_mut() {
             level.tally.add(tally);
         }
     }
 
     /// Records the result of a case, including all cases that extend it, and adds it to the current branch.
-    fn count(&mut self, key: Key, tally: Tally) {
-        self.known.insert(key, tally);
+    fn record_result(&mut self, key: CaseKey, tally: CaseTally) {
+        self.results.insert(key, tally);
         if let [only] = &mut self.branches[..] {
             only.tally.add(tally);
-            if let Some(square) = self.report.squares.get_mut(self.at) {
+            if let Some(square) = self.report.squares.get_mut(self.current_case) {
                 square.tally = Some(tally);
             }
         } else if let Some(branch) = self.branches.last_mut() {
@@ -413,12 +414,12 @@ impl Search {
             return self.conclude();
         }
         if faults < self.report.question.faults {
-            self.report.levels.push(Level { faults: faults + 1, cases: next, tally: Tally::default(), is_done: false });
+            self.report.levels.push(SearchLevel { faults: faults + 1, cases: next, tally: CaseTally::default(), is_done: false });
             self.report.squares.iter_mut().for_each(|square| square.tally = None);
-            if let Some(kept) = self.kept.take() {
-                self.take_up(kept);
+            if let Some(kept) = self.resumed_report.take() {
+                self.restore_progress(kept);
             }
-            self.known.clear();
+            self.results.clear();
             self.phase = Phase::Levels;
             self.search_level();
         } else {
@@ -428,52 +429,52 @@ impl Search {
 
     /// Restores the progress of an earlier search. Only fully explored first-fault cases are kept. Those that broke the promise are tried
     /// again, because shrinking and reporting need the schedule itself.
-    fn take_up(&mut self, kept: Report) {
+    fn restore_progress(&mut self, kept: SearchReport) {
         if kept.squares.is_empty() {
             return;
         }
         self.report = kept;
         self.report.squares.iter_mut().for_each(|square| _ = square.tally.take_if(|tally| tally.broken > 0));
         if let Some(level) = self.report.levels.last_mut() {
-            level.tally = Tally::default();
+            level.tally = CaseTally::default();
             self.report.squares.iter().filter_map(|square| square.tally).for_each(|tally| level.tally.add(tally));
         }
     }
 
     fn search_level(&mut self) {
-        let schedule = Schedule { meanwhile: self.meanwhile.clone(), strikes: Vec::new() };
-        let own = self.share.range(self.squares.len());
+        let schedule = Schedule { meanwhile: self.meanwhile.clone(), injections: Vec::new() };
+        let own = self.shard.range(self.first_faults.len());
         let is_open = |index: &usize| self.report.squares.get(*index).is_some_and(|square| square.tally.is_none());
-        let squares = own.filter(is_open).map(|index| (index, self.squares[index])).collect();
+        let squares = own.filter(is_open).map(|index| (index, self.first_faults[index])).collect();
         self.branches.push(Branch {
-            run: self.begun.clone(),
+            run: self.with_traffic.clone(),
             schedule,
-            key: Key::default(),
-            squares: in_order(squares),
-            tally: Tally::default(),
+            key: CaseKey::default(),
+            cases: latest_first(squares),
+            tally: CaseTally::default(),
         });
     }
 
     fn begin_random(&mut self) -> bool {
-        let own = self.share.range(self.report.question.random);
+        let own = self.shard.range(self.report.question.random);
         let number = own.start + self.report.random.run as usize;
         if !own.contains(&number) {
             self.phase = Phase::Done;
             return false;
         }
-        let schedule = random::schedule(&self.base.world, &self.faults, &self.meanwhile, self.lasts, number as u64);
+        let schedule = random::schedule(&self.base.world, &self.faults, &self.meanwhile, self.fault_duration, number as u64);
         match schedule.play(&self.base) {
-            Some(run) => self.running = Some(Running { run, schedule, key: Key::default(), instants: None, from: None }),
-            None => self.report.random.add(Tally { run: 1, ..Tally::default() }),
+            Some(run) => self.running = Some(ActiveRun { run, schedule, key: CaseKey::default(), instants: None, from: None }),
+            None => self.report.random.add(CaseTally { run: 1, ..CaseTally::default() }),
         }
         true
     }
 
     /// Whether a run has broken the promise.
-    fn is_broken(&self, run: &Run) -> bool {
+    fn is_broken(&self, run: &SearchRun) -> bool {
         match &run.account {
             Some(account) => !self.promise.judge(&account.report(&run.world), &run.world).is_kept,
-            None => account::lost(&run.world).iter().any(|record| !self.lost.contains(record)),
+            None => account::lost(&run.world).iter().any(|record| !self.lost_before.contains(record)),
         }
     }
 
@@ -489,7 +490,7 @@ impl Search {
         };
         let shrunk = best.shrunk(&self.base.world, |schedule| ends(schedule).is_some());
         let end = ends(&shrunk).unwrap_or(self.base.world.now);
-        self.report.found = Some(shrunk.told(&self.report.question, self.base.world.when(), end));
+        self.report.found = Some(shrunk.to_reported_run(&self.report.question, self.base.world.when(), end));
     }
 }
 
@@ -497,7 +498,7 @@ impl Search {
 ///
 /// # Errors
 /// Fails if the line is not a valid `promise` command.
-pub fn promise(line: &str) -> Result<Promise, SearchError> {
+pub fn parse_promise(line: &str) -> Result<Promise, SearchError> {
     let error = match Command::parse(line) {
         Ok(Command::Promise(promise)) => return Ok(promise),
         Ok(_) => {
@@ -510,7 +511,7 @@ pub fn promise(line: &str) -> Result<Promise, SearchError> {
 }
 
 /// Sorts cases by descending time, so that `pop` returns the earliest.
-fn in_order(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
-    squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
+fn latest_first(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
+    squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((sort_key(square.when), square.fault)));
     squares
 }

@@ -2,9 +2,9 @@
 //! commands. Records which runs lose a record, and when.
 
 use super::SearchError;
-use super::report::Share;
+use super::report::Shard;
 use super::traffic::streams;
-use crate::lab::routine::{OUTAGE, Routine};
+use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
@@ -16,15 +16,15 @@ use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 
 /// The maximum random delay before the operator issues the next command.
-const HESITATION: Micros = SECOND;
+const MAX_OPERATOR_DELAY: Micros = SECOND;
 /// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
-const AFTERWARDS: Micros = 10 * SECOND;
+const SETTLE_DURATION: Micros = 10 * SECOND;
 /// The number of random continuations that are tried from an instant, to decide whether a loss is already inevitable.
-pub const FORKS: u64 = 20;
+pub const FORKS_PER_INSTANT: u64 = 20;
 
 /// The disruption that every run goes through.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Event {
+pub enum Disruption {
     RollingRestart,
     /// All brokers of this rack are killed, and start again after a while.
     RackOutage(String),
@@ -32,20 +32,21 @@ pub enum Event {
 
 /// The disruption and the producer load of every run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Plan {
-    pub event: Event,
+pub struct OddsPlan {
+    pub event: Disruption,
     /// The records per second that each producer's stream sends (see [`streams`]). With `None`, producers keep their current rates.
     pub rate: Option<u32>,
 }
 
-impl Plan {
+impl OddsPlan {
     /// A rolling restart with the clients' current load.
-    pub const RESTART: Plan = Plan { event: Event::RollingRestart, rate: None };
+    pub const RESTART: OddsPlan = OddsPlan { event: Disruption::RollingRestart, rate: None };
 
     fn routine(&self, world: &World) -> Routine {
         let event = match &self.event {
-            Event::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
-            Event::RackOutage(rack) => Routine::rack_outage(world, rack, OUTAGE).then([Command::Wait { duration: OUTAGE }].into()),
+            Disruption::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
+            Disruption::RackOutage(rack) => Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)
+                .then([Command::Wait { duration: DEFAULT_OUTAGE_DURATION }].into()),
         };
         self.rate.into_iter().flat_map(|count| streams(world, count)).collect::<Routine>().then(event)
     }
@@ -53,7 +54,7 @@ impl Plan {
 
 /// The result of one run of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outcome {
+pub struct TrialOutcome {
     /// The run's seed. The same number always produces the same run.
     pub number: u64,
     /// The time of the first permanent record loss, measured from the start of the run.
@@ -62,15 +63,15 @@ pub struct Outcome {
     pub scenario: String,
 }
 
-type Lost = Vec<(TopicPartition, OffsetAndEpoch)>;
+type LostRecords = Vec<(TopicPartition, OffsetAndEpoch)>;
 
 /// One run of the plan, in progress.
 #[derive(Clone, Debug)]
-struct Attempt {
+struct Trial {
     world: World,
     plan: Routine,
     rng: Rng,
-    given: Vec<(When, Command)>,
+    applied: Vec<(When, Command)>,
     waits_for: Option<CommandId>,
     /// When the next command is applied or, if none is left, when the run ends.
     next_at: Micros,
@@ -81,25 +82,25 @@ struct Attempt {
 
 /// Runs a plan repeatedly, each time starting at the end of a scenario.
 #[derive(Clone, Debug)]
-pub struct Odds {
+pub struct OddsSampler {
     scenario: String,
     base: World,
-    lost: Lost,
+    lost: LostRecords,
     plan: Routine,
-    share: Share,
-    attempt: Option<Attempt>,
-    outcomes: Vec<Outcome>,
+    shard: Shard,
+    trial: Option<Trial>,
+    outcomes: Vec<TrialOutcome>,
 }
 
-impl Odds {
+impl OddsSampler {
     /// Prepares one shard of the runs.
     ///
     /// # Errors
     /// Fails if a line of the scenario is invalid or refused.
-    pub fn new(scenario: &str, plan: &Plan, share: Share) -> Result<Odds, SearchError> {
+    pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
         let base = World::from_scenario(scenario)?;
         let (lost, plan) = (lost(&base), plan.routine(&base));
-        Ok(Odds { scenario: scenario.to_owned(), lost, base, plan, share, attempt: None, outcomes: Vec::new() })
+        Ok(OddsSampler { scenario: scenario.to_owned(), lost, base, plan, shard: share, trial: None, outcomes: Vec::new() })
     }
 
     /// The world in which all runs begin.
@@ -108,75 +109,76 @@ impl Odds {
     }
 
     /// The outcomes of the finished runs.
-    pub fn outcomes(&self) -> &[Outcome] {
+    pub fn outcomes(&self) -> &[TrialOutcome] {
         &self.outcomes
     }
 
     /// Runs at most `steps` steps of the current run, starting a new run if necessary.
     pub fn advance(&mut self, steps: usize) {
-        let number = self.share.index + self.outcomes.len() as u64 * self.share.of;
-        let attempt = self.attempt.get_or_insert_with(|| Attempt::new(&self.base, &self.plan, number));
+        let number = self.shard.index + self.outcomes.len() as u64 * self.shard.of;
+        let attempt = self.trial.get_or_insert_with(|| Trial::new(&self.base, &self.plan, number));
         for _ in 0..steps {
             if attempt.step(&self.lost) {
                 continue;
             }
             let mut scenario = format!("{}\n", self.scenario.trim_end());
             // Writing into a String cannot fail.
-            attempt.given.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
+            attempt.applied.iter().for_each(|(when, command)| _ = writeln!(scenario, "{when} {command}"));
             _ = writeln!(scenario, "{}", When { at: attempt.world.now, steps: None });
-            self.outcomes.push(Outcome { number, lost_at: attempt.lost_at.map(|at| at - EPOCH), scenario });
-            self.attempt = None;
+            self.outcomes.push(TrialOutcome { number, lost_at: attempt.lost_at.map(|at| at - EPOCH), scenario });
+            self.trial = None;
             return;
         }
     }
 
     /// Finds the point of no return of a run's first lost record: the time from which all `FORKS_PER_INSTANT` random continuations also
     /// lose it. The result is an estimate by sampling, and costs about ten runs.
-    pub fn decided_at(&self, outcome: &Outcome) -> Option<Micros> {
-        let mut turn = self.turn(outcome)?;
+    pub fn point_of_no_return(&self, outcome: &TrialOutcome) -> Option<Micros> {
+        let mut turn = self.start_bisection(outcome)?;
         while self.narrow(&mut turn) {}
         Some(turn.at)
     }
 
     /// Starts an incremental bisection for the point of no return. Continue it with `narrow`.
-    pub(super) fn turn(&self, outcome: &Outcome) -> Option<PointOfNoReturn> {
+    pub(super) fn start_bisection(&self, outcome: &TrialOutcome) -> Option<PointOfNoReturn> {
         let lost_at = outcome.lost_at? + EPOCH;
-        let mut run = Attempt::new(&self.base, &self.plan, outcome.number);
+        let mut run = Trial::new(&self.base, &self.plan, outcome.number);
         let mut steps = 0;
         while run.world.now < lost_at || run.lost_at.is_none() {
             run.step(&self.lost).then(|| steps += 1)?;
         }
         let record = lost(&run.world).into_iter().find(|record| !self.lost.contains(record))?;
-        let turn = PointOfNoReturn { number: outcome.number, lost_at, record, open: 0, decided: steps, at: run.world.now - EPOCH };
-        self.is_decided(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
+        let turn =
+            PointOfNoReturn { number: outcome.number, lost_at, record, savable_step: 0, inevitable_step: steps, at: run.world.now - EPOCH };
+        self.time_if_inevitable(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
     }
 
     /// Halves the range of steps that contains the point of no return. Returns `false` once the point is known.
     pub(super) fn narrow(&self, turn: &mut PointOfNoReturn) -> bool {
-        if turn.open + 1 >= turn.decided {
+        if turn.savable_step + 1 >= turn.inevitable_step {
             return false;
         }
         // Bisection works because a loss that is inevitable at one step stays inevitable at all later steps.
-        let middle = (turn.open + turn.decided) / 2;
-        match self.is_decided(turn, middle) {
-            Some(at) => (turn.decided, turn.at) = (middle, at),
-            None => turn.open = middle,
+        let middle = (turn.savable_step + turn.inevitable_step) / 2;
+        match self.time_if_inevitable(turn, middle) {
+            Some(at) => (turn.inevitable_step, turn.at) = (middle, at),
+            None => turn.savable_step = middle,
         }
         true
     }
 
     /// Returns the time after `after` steps of the run if every continuation from there loses the record, or else `None`.
-    fn is_decided(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
-        let mut run = Attempt::new(&self.base, &self.plan, turn.number);
+    fn time_if_inevitable(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
+        let mut run = Trial::new(&self.base, &self.plan, turn.number);
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
-            let is_lost = |fork: &Attempt| fork.lost_at.is_some() && lost(&fork.world).contains(&turn.record);
+            let is_lost = |fork: &Trial| fork.lost_at.is_some() && lost(&fork.world).contains(&turn.record);
             // Allow extra time, because a fork with longer operator delays loses the record later.
-            while fork.world.now < turn.lost_at + 2 * HESITATION && !is_lost(&fork) && fork.step(&self.lost) {}
+            while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && !is_lost(&fork) && fork.step(&self.lost) {}
             is_lost(&fork)
         };
-        (0..FORKS).all(loses).then_some(run.world.now - EPOCH)
+        (0..FORKS_PER_INSTANT).all(loses).then_some(run.world.now - EPOCH)
     }
 }
 
@@ -187,41 +189,41 @@ pub(super) struct PointOfNoReturn {
     lost_at: Micros,
     record: (TopicPartition, OffsetAndEpoch),
     /// A step count at which the record could still be saved.
-    open: usize,
+    savable_step: usize,
     /// A step count at which the loss was inevitable. `at` is the time of that step.
-    decided: usize,
+    inevitable_step: usize,
     pub(super) at: Micros,
 }
 
-impl Attempt {
-    fn new(base: &World, plan: &Routine, number: u64) -> Attempt {
+impl Trial {
+    fn new(base: &World, plan: &Routine, number: u64) -> Trial {
         let mut rng = Rng::stream(number, "odds");
-        let next_at = base.now + rng.up_to(HESITATION);
-        Attempt { world: base.clone(), plan: plan.clone(), rng, given: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None }
+        let next_at = base.now + rng.up_to(MAX_OPERATOR_DELAY);
+        Trial { world: base.clone(), plan: plan.clone(), rng, applied: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None }
     }
 
     /// Copies the run and reseeds its randomness with `number`, so that the copy continues differently.
-    fn fork(&self, number: u64) -> Attempt {
+    fn fork(&self, number: u64) -> Trial {
         let mut fork = self.clone();
         fork.rng = Rng::stream(number, "fork");
-        fork.world.change_chance(number);
+        fork.world.reseed(number);
         if !fork.is_done && fork.waits_for.is_none() {
-            fork.next_at = fork.world.now + fork.rng.up_to(HESITATION);
+            fork.next_at = fork.world.now + fork.rng.up_to(MAX_OPERATOR_DELAY);
         }
         fork
     }
 
     /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
-    fn step(&mut self, lost_before: &Lost) -> bool {
+    fn step(&mut self, lost_before: &LostRecords) -> bool {
         if let Some(id) = self.waits_for {
             if self.world.take_answer(id).is_none() {
-                return self.world.step() && self.look(lost_before);
+                return self.world.step() && self.update_lost_at(lost_before);
             }
             self.waits_for = None;
-            self.next_at = self.world.now + self.rng.up_to(HESITATION);
+            self.next_at = self.world.now + self.rng.up_to(MAX_OPERATOR_DELAY);
         }
         if self.world.next_at().is_some_and(|next| next <= self.next_at) {
-            return self.world.step() && self.look(lost_before);
+            return self.world.step() && self.update_lost_at(lost_before);
         }
         self.world.idle_to(self.next_at);
         match self.plan.next(&self.world) {
@@ -229,21 +231,21 @@ impl Attempt {
                 let when = self.world.when();
                 // Skip a command that is refused, for example because it has already been carried out.
                 if let Ok(id) = self.world.apply(&command) {
-                    self.given.push((when, command));
+                    self.applied.push((when, command));
                     self.waits_for = Some(id);
                 }
                 true
             }
             None if self.is_done => false,
             None => {
-                (self.is_done, self.next_at) = (true, self.next_at + AFTERWARDS);
+                (self.is_done, self.next_at) = (true, self.next_at + SETTLE_DURATION);
                 true
             }
         }
     }
 
     /// Sets `lost_at` when a record is lost, and clears it if all records are recovered. Always returns `true`.
-    fn look(&mut self, lost_before: &Lost) -> bool {
+    fn update_lost_at(&mut self, lost_before: &LostRecords) -> bool {
         if !self.world.facts.is_empty() {
             self.world.facts.clear();
             let is_lost = self.world.ledger.lost().next().is_some() && lost(&self.world).iter().any(|record| !lost_before.contains(record));

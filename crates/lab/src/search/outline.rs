@@ -2,15 +2,15 @@
 //! counters and node names, so a fault affects both in the same way. The search therefore tries equivalent states and interchangeable
 //! brokers only once.
 
-use super::fault::{Fault, Kind};
-use super::run::Run;
-use crate::kafka::broker::replica::Role;
+use super::fault::{CandidateFault, FaultKind};
+use super::run::SearchRun;
+use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SECOND};
-use crate::world::fate::Answer;
+use crate::world::fate::SendStatus;
 use crate::world::{ClientNode, World};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -27,7 +27,7 @@ fn partitions(image: &MetadataImage) -> impl Iterator<Item = (TopicPartition, &P
 }
 
 /// Hashes the parts of a node's state that affect the outcome of a fault.
-pub(super) fn of_node(world: &World, node: NodeId) -> u64 {
+pub(super) fn node_hash(world: &World, node: NodeId) -> u64 {
     let mut state = DefaultHasher::new();
     (world.is_up(node), world.is_paused(node)).hash(&mut state);
     if let Some(broker) = world.brokers.get(&node.0) {
@@ -39,16 +39,16 @@ pub(super) fn of_node(world: &World, node: NodeId) -> u64 {
             let Some(replica) = broker.replicas.get(&partition) else { continue };
             (replica.leader_epoch, replica.high_watermark, replica.waiting_produces.len()).hash(&mut state);
             match &replica.role {
-                Role::Leader(leader) => (leader.isr.len(), leader.pending.is_some()).hash(&mut state),
-                Role::Follower { leader } => (*leader >= 0).hash(&mut state),
+                ReplicaRole::Leader(leader) => (leader.isr.len(), leader.pending.is_some()).hash(&mut state),
+                ReplicaRole::Follower { leader } => (*leader >= 0).hash(&mut state),
             }
         }
     } else if let Some(controller) = world.controllers.get(&node.0) {
         (controller.is_active, controller.committed().end_offset).hash(&mut state);
     } else if let Some(client) = world.clients.get(&node) {
-        for sent in world.ledger.sends(node).filter(|sent| !sent.is_answered()) {
-            let stage = match sent.answer {
-                Answer::Sent { retried } => u8::from(retried),
+        for sent in world.ledger.sends(node).filter(|sent| !sent.is_complete()) {
+            let stage = match sent.status {
+                SendStatus::Sent { retried } => u8::from(retried),
                 _ => 2,
             };
             (&sent.partition, stage).hash(&mut state);
@@ -67,11 +67,11 @@ pub(super) struct Outline {
     nodes: Vec<(NodeId, u64)>,
     all: u64,
     /// The time remaining until each relevant message arrives and each delayed client command runs, in ascending order.
-    to_come: Vec<Micros>,
+    pending_delays: Vec<Micros>,
 }
 
 impl Outline {
-    pub(super) fn of(run: &Run) -> Outline {
+    pub(super) fn of(run: &SearchRun) -> Outline {
         let world = &run.world;
         let image = world.metadata();
         // Consumers cannot affect whether records are lost, so they count only if the promise is about clients.
@@ -95,7 +95,7 @@ impl Outline {
                 // Ignore a controller's log length, which reflects only how the cluster reached this state.
                 let state = match world.controllers.get(&node.0) {
                     Some(controller) => hash((world.is_up(node), world.is_paused(node), controller.is_active)),
-                    None if counts(node) => of_node(world, node),
+                    None if counts(node) => node_hash(world, node),
                     None => hash((world.is_up(node), world.is_paused(node))),
                 };
                 (node, hash((state, image.is_some_and(|image| image.is_active(node.0)), roles)))
@@ -120,32 +120,32 @@ impl Outline {
         colours.sort();
         let records = image.into_iter().flat_map(|image| partitions(image));
         let records: Vec<_> =
-            records.map(|(partition, _)| (world.ledger.acknowledged(&partition), world.ledger.lost_of(&partition))).collect();
-        let commands = run.busy_until.iter().filter(|at| **at > world.now);
+            records.map(|(partition, _)| (world.ledger.acknowledged(&partition), world.ledger.lost_count(&partition))).collect();
+        let commands = run.command_times.iter().filter(|at| **at > world.now);
         let all = hash((colours, records, commands.clone().count()));
         let arrivals = world.messages().filter(|(flight, ..)| !flight.held && counts(flight.from) && counts(flight.to));
-        let arrivals = arrivals.filter(|(_, request, response)| is_news(request, *response)).map(|(flight, ..)| flight.arrives_at);
+        let arrivals = arrivals.filter(|(_, request, response)| can_change_state(request, *response)).map(|(flight, ..)| flight.arrives_at);
         let mut to_come: Vec<Micros> = arrivals.chain(commands.copied()).map(|at| at - world.now).collect();
         to_come.sort();
-        Outline { all, nodes, to_come }
+        Outline { all, nodes, pending_delays: to_come }
     }
 
     /// Hashes a fault together with this state. Equal keys mean equivalent cases.
-    pub(super) fn key(&self, fault: &Fault) -> u64 {
+    pub(super) fn key(&self, fault: &CandidateFault) -> u64 {
         let colour = |node: &NodeId| self.nodes.iter().find(|(other, _)| other == node).map(|(_, colour)| *colour);
         let mut colours: Vec<Option<u64>> = fault.nodes.iter().map(colour).collect();
-        if fault.kind != Kind::CutOneWay {
+        if fault.kind != FaultKind::CutOneWay {
             colours.sort();
         }
         // Messages that arrive within the fault's reaction time race with it, so their timing is part of the key.
-        let (reaction, tick) = (fault.reaction, fault.tick(false));
-        let crossing: Vec<Micros> = self.to_come.iter().filter(|left| **left < reaction).map(|left| left / tick).collect();
+        let (reaction, tick) = (fault.reaction_time, fault.injection_spacing(false));
+        let crossing: Vec<Micros> = self.pending_delays.iter().filter(|left| **left < reaction).map(|left| left / tick).collect();
         hash((self.all, fault.kind, colours, crossing))
     }
 }
 
 /// Whether a message can change relevant state, unlike the empty fetches that idle nodes keep exchanging.
-fn is_news(request: &Request, response: Option<&Response>) -> bool {
+fn can_change_state(request: &Request, response: Option<&Response>) -> bool {
     match (request, response) {
         (Request::Produce { .. } | Request::AlterPartition { .. }, _) => true,
         (Request::Fetch(fetch), None) => fetch.partitions.iter().any(|of| !is_internal(&of.partition.topic)),
@@ -156,14 +156,14 @@ fn is_news(request: &Request, response: Option<&Response>) -> bool {
 }
 
 /// Returns hashed relations between pairs of nodes: replication state, in-flight messages, modified links and active faults.
-fn relations(run: &Run) -> Vec<(NodeId, NodeId, u64)> {
+fn relations(run: &SearchRun) -> Vec<(NodeId, NodeId, u64)> {
     let world = &run.world;
     let mut relations = Vec::new();
     for (id, broker) in &world.brokers {
         for (partition, replica) in broker.replicas.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
             match &replica.role {
-                Role::Follower { leader } => relations.push((NodeId(*id), NodeId(*leader), hash((partition, "follows")))),
-                Role::Leader(state) => {
+                ReplicaRole::Follower { leader } => relations.push((NodeId(*id), NodeId(*leader), hash((partition, "follows")))),
+                ReplicaRole::Leader(state) => {
                     relations.extend(state.isr.iter().map(|other| (NodeId(*id), NodeId(*other), hash((partition, "in sync")))));
                     let known = state.followers.iter().map(|(other, known)| (other, known.log_end_offset));
                     relations.extend(known.map(|(other, end)| (NodeId(*id), NodeId(*other), hash((partition, end)))));
@@ -172,14 +172,14 @@ fn relations(run: &Run) -> Vec<(NodeId, NodeId, u64)> {
         }
     }
     for (flight, request, response) in world.messages() {
-        if is_news(request, response) {
+        if can_change_state(request, response) {
             relations.push((flight.from, flight.to, hash((request.api().name(), response.is_some(), flight.held))));
         }
     }
     for ((from, to), link) in world.network.changed_links() {
         relations.push((*from, *to, hash(link)));
     }
-    for (fault, until) in run.lasting.iter().filter(|(_, until)| *until > world.now) {
+    for (fault, until) in run.active_faults.iter().filter(|(_, until)| *until > world.now) {
         let left = (until - world.now + SECOND / 2) / SECOND;
         if let (Some(first), Some(last)) = (fault.nodes.first(), fault.nodes.last()) {
             relations.push((*first, *last, hash((fault.kind, left))));

@@ -1,6 +1,6 @@
 //! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
-use crate::lab::alternatives::replicas;
+use crate::lab::alternatives::replication_factor;
 use crate::lab::change::Change;
 use crate::world::World;
 use crate::world::command::Command;
@@ -29,7 +29,7 @@ pub fn remedies(scenario: &str) -> Vec<Remedy> {
     let is = |name: &str, values: &[&str]| value(name).is_some_and(|value| values.contains(&value.as_str()));
     let min: usize = value("min.insync.replicas").and_then(|min| min.parse().ok()).unwrap_or(1);
     let more = min + 1;
-    let can_ask_for_more = commands.iter().filter_map(|command| replicas(command)).any(|replicas| more <= replicas);
+    let can_ask_for_more = commands.iter().filter_map(|command| replication_factor(command)).any(|replicas| more <= replicas);
     let settings = [
         (is("acks", &["0", "1"]), ACKS_ALL.to_owned()),
         (can_ask_for_more, format!("min.insync.replicas={more}")),
@@ -38,13 +38,14 @@ pub fn remedies(scenario: &str) -> Vec<Remedy> {
         (!is("max.in.flight.requests.per.connection", &["1"]), "max.in.flight.requests.per.connection=1".into()),
         (!is("flush.messages", &["1"]), "flush.messages=1".into()),
     ];
-    let helps =
-        settings.into_iter().filter(|(is_open, setting)| *is_open && commands.iter().any(|command| command.with(None, setting).is_some()));
-    helps.map(|(_, setting)| Remedy { scenario: with(&script, &setting), setting }).collect()
+    let helps = settings
+        .into_iter()
+        .filter(|(is_open, setting)| *is_open && commands.iter().any(|command| command.with_setting(None, setting).is_some()));
+    helps.map(|(_, setting)| Remedy { scenario: with_setting(&script, &setting), setting }).collect()
 }
 
 /// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.
-pub fn present_acks(world: &World) -> String {
+pub fn current_acks(world: &World) -> String {
     let running = world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config().acks);
     let settings: BTreeSet<String> = running.map(|acks| if acks < 0 { ACKS_ALL.into() } else { format!("acks={acks}") }).collect();
     Vec::from_iter(settings).join(", ")
@@ -54,22 +55,24 @@ pub fn present_acks(world: &World) -> String {
 /// no producer is running or one cannot use that setting, such as a transactional producer.
 pub fn other_acks(scenario: &str, world: &World) -> Option<Remedy> {
     let script = Script::parse(scenario).ok()?;
-    let setting = match &*present_acks(world) {
+    let setting = match &*current_acks(world) {
         "" => return None,
         ACKS_ALL => ACKS_1,
         _ => ACKS_ALL,
     };
-    let mut changed = script.steps.iter().filter_map(|step| step.command.with(None, setting)?.ok());
-    changed.all(|command| command.config_error().is_none()).then(|| Remedy { scenario: with(&script, setting), setting: setting.into() })
+    let mut changed = script.steps.iter().filter_map(|step| step.command.with_setting(None, setting)?.ok());
+    changed
+        .all(|command| command.config_error().is_none())
+        .then(|| Remedy { scenario: with_setting(&script, setting), setting: setting.into() })
 }
 
 /// Renders the script with `setting` applied to every command that accepts it.
-fn with(script: &Script, setting: &str) -> String {
+fn with_setting(script: &Script, setting: &str) -> String {
     let change = Change::setting(setting);
     let mut text = String::new();
     for step in &script.steps {
         let command = Rc::new(step.command.clone());
-        let command = change.of(&command).ok().flatten().unwrap_or(command);
+        let command = change.apply_to(&command).ok().flatten().unwrap_or(command);
         // Writing into a String cannot fail.
         _ = match step.when {
             Some(when) => writeln!(text, "{when} {command}"),

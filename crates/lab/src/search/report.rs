@@ -1,21 +1,21 @@
 //! The serializable input and results of a search. Reports from several machines can be merged.
 
-use super::fault::{Kind, NodeSelector, Role};
-use super::schedule::Found;
+use super::fault::{FaultKind, NodeClass, NodeSelector};
+use super::schedule::ReportedRun;
 use crate::sim::Micros;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 
 /// The parameters of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Question {
+pub struct SearchSpec {
     /// The scenario that sets up the cluster and its clients. Faults are injected after its end.
     pub scenario: String,
     /// The promise that the search tries to break.
     #[serde(with = "promise_as_line")]
     pub promise: Promise,
     /// The faults to try.
-    pub kinds: Vec<Kind>,
+    pub kinds: Vec<FaultKind>,
     /// The nodes that may fail: node names, or `brokers`, `controllers` and `clients`. Links between them may fail too.
     pub nodes: Vec<NodeSelector>,
     /// Exclusions: faults given by their command, such as `cut 1 2`, and nodes given by their name, such as `broker-2`.
@@ -38,14 +38,14 @@ pub struct Question {
     pub equal_states: bool,
 }
 
-impl Question {
+impl SearchSpec {
     /// Creates the default search for a scenario: up to two broker faults, checking that no record is lost.
-    pub fn new(scenario: &str) -> Question {
-        Question {
+    pub fn new(scenario: &str) -> SearchSpec {
+        SearchSpec {
             scenario: scenario.to_owned(),
             promise: Promise::NothingLost,
-            kinds: Kind::USUAL.to_vec(),
-            nodes: vec![NodeSelector::Role(Role::Brokers)],
+            kinds: FaultKind::DEFAULTS.to_vec(),
+            nodes: vec![NodeSelector::Role(NodeClass::Brokers)],
             spared: Vec::new(),
             lasts: None,
             meanwhile: Vec::new(),
@@ -60,14 +60,14 @@ impl Question {
 
 /// One of `of` equal parts of a search, so that it can run in parallel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Share {
+pub struct Shard {
     /// The zero-based index of this shard.
     pub index: u64,
     pub of: u64,
 }
 
-impl Share {
-    pub const ALL: Share = Share { index: 0, of: 1 };
+impl Shard {
+    pub const ALL: Shard = Shard { index: 0, of: 1 };
 
     /// Returns this shard's range of indices among `count` items.
     pub(super) fn range(self, count: usize) -> std::ops::Range<usize> {
@@ -76,14 +76,14 @@ impl Share {
     }
 
     /// Splits this shard into `count` smaller shards.
-    pub fn parts(self, count: u64) -> impl Iterator<Item = Share> {
-        (0..count).map(move |part| Share { index: self.index * count + part, of: self.of * count })
+    pub fn parts(self, count: u64) -> impl Iterator<Item = Shard> {
+        (0..count).map(move |part| Shard { index: self.index * count + part, of: self.of * count })
     }
 }
 
 /// Counts of search cases, by result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tally {
+pub struct CaseTally {
     /// The cases that were simulated.
     pub run: u64,
     /// The cases that were skipped as equivalent to a simulated case.
@@ -94,8 +94,8 @@ pub struct Tally {
     pub next: u64,
 }
 
-impl Tally {
-    pub(super) fn add(&mut self, other: Tally) {
+impl CaseTally {
+    pub(super) fn add(&mut self, other: CaseTally) {
         self.run += other.run;
         self.same += other.same;
         self.broken += other.broken;
@@ -103,8 +103,8 @@ impl Tally {
     }
 
     /// Returns this tally with all cases counted as skipped, for reuse in an equivalent state.
-    pub(super) fn again(self) -> Tally {
-        Tally { run: 0, same: self.run + self.same, ..self }
+    pub(super) fn as_skipped(self) -> CaseTally {
+        CaseTally { run: 0, same: self.run + self.same, ..self }
     }
 
     pub fn tried(self) -> u64 {
@@ -114,44 +114,44 @@ impl Tally {
 
 /// The progress of all cases with a given number of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Level {
+pub struct SearchLevel {
     pub faults: usize,
     /// The total number of cases at this level.
     pub cases: u64,
-    pub tally: Tally,
+    pub tally: CaseTally,
     pub is_done: bool,
 }
 
 /// A run's first fault and its injection time, with the results of all cases that start with it. The page draws it as one square of a grid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Square {
+pub struct FirstFaultCase {
     /// An index into the report's `faults`, which is also the row in the grid.
     pub fault: usize,
     /// The injection time, measured from the start of the run.
     pub at: Micros,
     /// `None` until the case has been explored at the current level.
-    pub tally: Option<Tally>,
+    pub tally: Option<CaseTally>,
 }
 
 /// The progress and results of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Report {
-    pub question: Question,
-    pub shares: Vec<Share>,
+pub struct SearchReport {
+    pub question: SearchSpec,
+    pub shares: Vec<Shard>,
     /// The command of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
     /// The node classes that were excluded from fault injection.
-    pub other_roles: Vec<Role>,
+    pub other_roles: Vec<NodeClass>,
     /// The topics that no client writes to during the search.
     pub other_topics: Vec<String>,
-    pub levels: Vec<Level>,
-    pub squares: Vec<Square>,
-    pub random: Tally,
+    pub levels: Vec<SearchLevel>,
+    pub squares: Vec<FirstFaultCase>,
+    pub random: CaseTally,
     /// The mildest run that breaks the promise.
-    pub found: Option<Found>,
+    pub found: Option<ReportedRun>,
 }
 
-impl Report {
+impl SearchReport {
     /// Whether this report's shards cover the whole search.
     pub fn is_whole(&self) -> bool {
         // Split all shards to the finest size, so that shards of different sizes can be compared.
@@ -166,7 +166,7 @@ impl Report {
     ///
     /// # Errors
     /// Fails if the reports have different specs or contain the same shard.
-    pub fn merge(&mut self, other: Report) -> Result<(), String> {
+    pub fn merge(&mut self, other: SearchReport) -> Result<(), String> {
         if self.question != other.question {
             return Err("these are results of different questions".into());
         }
@@ -211,7 +211,7 @@ mod promise_as_line {
     }
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Promise, D::Error> {
-        crate::search::promise(&String::deserialize(deserializer)?).map_err(de::Error::custom)
+        crate::search::parse_promise(&String::deserialize(deserializer)?).map_err(de::Error::custom)
     }
 }
 

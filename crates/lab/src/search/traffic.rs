@@ -9,16 +9,17 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The delay between a producer's two default records: long enough to make two batches, and short enough for both to be in flight at once.
-const APART: Micros = 10 * MILLISECOND;
+const SECOND_RECORD_DELAY: Micros = 10 * MILLISECOND;
 /// A producer writes to at most this many topics, because each topic adds injection times to try.
-const MOST_TOPICS: usize = 3;
+const MAX_TOPICS_PER_PRODUCER: usize = 3;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
-const KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
+const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
 /// Makes each of the [`senders`] send `count` records a second, spread over the partitions of its topic.
 pub fn streams(world: &World, count: u32) -> Vec<Command> {
     let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
-        let send = Send { topic: partitions.into_iter().next()?.topic, partition: None, key: Some(KEYS.into()), value: None, count: None };
+        let send =
+            Send { topic: partitions.into_iter().next()?.topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
         Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
     };
     senders(world, None).into_iter().filter_map(stream).collect()
@@ -30,7 +31,7 @@ pub fn has_stream(world: &World) -> bool {
 }
 
 /// Returns the default traffic: each sender writes two records to each of its partitions.
-pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
+pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command> {
     let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
         // A compacted topic refuses records without a key.
         let key = world.is_compacted(&topic).then(|| Rc::<str>::from("a"));
@@ -38,7 +39,7 @@ pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
             let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
             Command::Send { producer: producer.clone(), send }
         };
-        [send("record-1"), Command::After { delay: APART, command: Rc::new(send("record-2")) }]
+        [send("record-1"), Command::After { delay: SECOND_RECORD_DELAY, command: Rc::new(send("record-2")) }]
     };
     let each = senders(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
     each.flat_map(sends).collect()
@@ -51,9 +52,9 @@ pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPar
     let mut known = BTreeSet::new();
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
     let sends = |(node, producer): (&NodeId, &ProducerNode)| {
-        let chosen = topic.and_then(|topic| weakest(world, topic)).map(|(_, partition)| partition);
+        let chosen = topic.and_then(|topic| smallest_isr_partition(world, topic)).map(|(_, partition)| partition);
         let latest = world.ledger.sends(*node).next_back().map(|sent| sent.partition.clone());
-        (producer.name.clone(), chosen.or(latest).map_or_else(|| most_fragile(world), |partition| vec![partition]))
+        (producer.name.clone(), chosen.or(latest).map_or_else(|| least_replicated_partitions(world), |partition| vec![partition]))
     };
     running.map(sends).filter(|(_, partitions)| !partitions.is_empty()).collect()
 }
@@ -72,16 +73,16 @@ pub fn topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
 
 /// Returns the ISR size and id of the topic's partition with the smallest ISR. Leaderless partitions rank last, because they accept no
 /// records.
-fn weakest(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
+fn smallest_isr_partition(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
     let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
     let in_sync = of.partitions.iter().map(|partition| if partition.leader == NO_LEADER { usize::MAX } else { partition.isr.len() });
     in_sync.zip(0..).min().map(|(in_sync, index)| (in_sync, TopicPartition::new(topic, index)))
 }
 
 /// Returns one partition from each of the topics with the smallest ISRs.
-fn most_fragile(world: &World) -> Vec<TopicPartition> {
-    let all: BTreeSet<_> = topics(world).filter_map(|topic| weakest(world, topic)).collect();
-    all.into_iter().take(MOST_TOPICS).map(|(_, partition)| partition).collect()
+fn least_replicated_partitions(world: &World) -> Vec<TopicPartition> {
+    let all: BTreeSet<_> = topics(world).filter_map(|topic| smallest_isr_partition(world, topic)).collect();
+    all.into_iter().take(MAX_TOPICS_PER_PRODUCER).map(|(_, partition)| partition).collect()
 }
 
 /// Returns the topics that neither these commands nor a steady stream write to.

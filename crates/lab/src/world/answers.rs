@@ -3,7 +3,7 @@
 use super::cluster::Cluster;
 use super::cluster::apply::{CommandId, Refusal};
 use super::command::{Command, Send};
-use super::later::Later;
+use super::later::DeferredCommands;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -13,13 +13,13 @@ use std::fmt;
 use std::rc::Rc;
 
 /// The time until the controller of a new ZooKeeper cluster has first checked for preferred leaders, after which the cluster is ready.
-const FIRST_BALANCE: Micros = 6 * SECOND;
+const FIRST_LEADER_BALANCE_DELAY: Micros = 6 * SECOND;
 /// How many records are kept per producer for a later `await`.
-const KEPT_RECORDS: usize = 1_000;
+const MAX_AWAITABLE_RECORDS: usize = 1_000;
 
 /// The result of sending a record.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Outcome {
+pub(super) enum SendOutcome {
     /// `offset` is `None` with acks=0.
     Acknowledged {
         partition: TopicPartition,
@@ -31,32 +31,32 @@ pub(super) enum Outcome {
 }
 
 /// `orders-0@7`, `orders-0@?`, or the name of the error.
-impl fmt::Display for Outcome {
+impl fmt::Display for SendOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Outcome::Acknowledged { partition, offset: Some(offset) } => write!(f, "{partition}@{offset}"),
-            Outcome::Acknowledged { partition, offset: None } => write!(f, "{partition}@?"),
-            Outcome::Failed { error } => write!(f, "{error}"),
+            SendOutcome::Acknowledged { partition, offset: Some(offset) } => write!(f, "{partition}@{offset}"),
+            SendOutcome::Acknowledged { partition, offset: None } => write!(f, "{partition}@?"),
+            SendOutcome::Failed { error } => write!(f, "{error}"),
         }
     }
 }
 
 /// Records in the order in which they were sent, each with its outcome once there is one.
-type Records = Vec<(RecordId, Option<Outcome>)>;
+type SendOutcomes = Vec<(RecordId, Option<SendOutcome>)>;
 
 /// The condition on which a command completes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Pending {
+pub(super) enum PendingCommand {
     /// These brokers are active, or the deadline has passed. A new cluster has no deadline.
     Active { brokers: Vec<i32>, since: Micros, deadline: Option<Micros> },
     /// The admin client's call has completed.
     Admin { id: u64 },
     /// All `count` records, sent one after another, have an outcome.
-    Produce { node: NodeId, send: Send, count: u32, records: Records },
+    Produce { node: NodeId, send: Send, count: u32, records: SendOutcomes },
     /// Completes immediately. The records are kept for a later `await`.
-    Sent { node: NodeId, records: Records },
+    Sent { node: NodeId, records: SendOutcomes },
     /// All previously sent records have an outcome.
-    Await { node: NodeId, records: Records },
+    Await { node: NodeId, records: SendOutcomes },
     /// A consumer's commit has completed.
     Commit { node: NodeId },
     /// A consumer knows all its positions, which are then added to the producer's transaction.
@@ -77,17 +77,17 @@ pub(super) enum Pending {
 
 /// The pending commands, and the output of completed commands that has not been taken yet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Answers {
+pub(super) struct CommandTracker {
     /// How many commands have been accepted.
     commands: u64,
-    pending: SortedMap<u64, Pending>,
+    pending: SortedMap<u64, PendingCommand>,
     /// The non-empty outputs. A completed command that is missing here has empty output.
     done: SortedMap<u64, Vec<String>>,
     /// The records of `send` commands that no `await` has claimed yet, by producer.
-    sent: SortedMap<NodeId, Records>,
+    sent: SortedMap<NodeId, SendOutcomes>,
 }
 
-impl Answers {
+impl CommandTracker {
     /// The id of the next command.
     pub(super) fn next_id(&self) -> u64 {
         self.commands + 1
@@ -98,7 +98,7 @@ impl Answers {
         has_answer.then(|| self.done.remove(&id.0).unwrap_or_default())
     }
 
-    pub(super) fn waiting(&self) -> usize {
+    pub(super) fn pending_count(&self) -> usize {
         self.pending.len()
     }
 
@@ -109,23 +109,23 @@ impl Answers {
     }
 
     /// Applies a command to the cluster and returns its completion condition, if it has one.
-    pub(super) fn give(&mut self, command: &Command, cluster: &mut Cluster) -> Result<Option<Pending>, Refusal> {
+    pub(super) fn apply(&mut self, command: &Command, cluster: &mut Cluster) -> Result<Option<PendingCommand>, Refusal> {
         Ok(match cluster.apply(command)? {
-            Some(Pending::Sent { node, records }) => {
+            Some(PendingCommand::Sent { node, records }) => {
                 self.sent.entry(node).or_default().extend(records);
                 None
             }
-            Some(Pending::Await { node, .. }) => {
+            Some(PendingCommand::Await { node, .. }) => {
                 let mut records = self.sent.remove(&node).unwrap_or_default();
                 records.retain(|(record, _)| cluster.producer(node).is_some_and(|producer| producer.client.has_sent(*record)));
-                Some(Pending::Await { node, records })
+                Some(PendingCommand::Await { node, records })
             }
             pending => pending,
         })
     }
 
     /// Registers an accepted command. Without a `pending` condition, it completes immediately with `answer`.
-    pub(super) fn accept(&mut self, id: u64, pending: Option<Pending>, answer: Vec<String>, cluster: &mut Cluster) {
+    pub(super) fn accept(&mut self, id: u64, pending: Option<PendingCommand>, answer: Vec<String>, cluster: &mut Cluster) {
         self.commands = id;
         match pending {
             Some(pending) => {
@@ -134,48 +134,48 @@ impl Answers {
                 }
                 self.pending.insert(id, pending);
             }
-            None => self.answered(id, answer),
+            None => self.store_output(id, answer),
         }
     }
 
-    fn answered(&mut self, id: u64, answer: Vec<String>) {
+    fn store_output(&mut self, id: u64, answer: Vec<String>) {
         if !answer.is_empty() {
             self.done.insert(id, answer);
         }
     }
 
     /// Records the outcome of a send, if the fact reports one.
-    pub(super) fn hear(&mut self, fact: &Fact) {
+    pub(super) fn on_fact(&mut self, fact: &Fact) {
         let (Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. }) = fact else { return };
         for (_, pending) in self.pending.iter_mut() {
-            if let Pending::Produce { records, .. } | Pending::Await { records, .. } = pending {
-                note(records, *record, fact);
+            if let PendingCommand::Produce { records, .. } | PendingCommand::Await { records, .. } = pending {
+                set_outcome(records, *record, fact);
             }
         }
         if let Some(records) = self.sent.get_mut(&NodeId(record.producer)) {
-            note(records, *record, fact);
-            if records.len() > KEPT_RECORDS && self.pending.is_empty() {
+            set_outcome(records, *record, fact);
+            if records.len() > MAX_AWAITABLE_RECORDS && self.pending.is_empty() {
                 let ended = records.iter().take_while(|(_, outcome)| outcome.is_some()).count();
-                records.drain(..ended.min(records.len() - KEPT_RECORDS));
+                records.drain(..ended.min(records.len() - MAX_AWAITABLE_RECORDS));
             }
         }
     }
 
     /// Completes the commands whose conditions are met.
-    pub(super) fn check(&mut self, cluster: &mut Cluster, later: &Later) {
+    pub(super) fn check(&mut self, cluster: &mut Cluster, later: &DeferredCommands) {
         let ids: Vec<u64> = self.pending.keys().copied().collect();
         for id in ids {
             let Some(pending) = self.pending.get_mut(&id) else { continue };
             cluster.attribute_to(id);
             if let Some(answer) = pending.check(cluster, later) {
                 self.pending.remove(&id);
-                self.answered(id, answer);
+                self.store_output(id, answer);
             }
         }
     }
 }
 
-fn note(records: &mut Records, record: RecordId, fact: &Fact) {
+fn set_outcome(records: &mut SendOutcomes, record: RecordId, fact: &Fact) {
     // The records are sorted, because their ids increase.
     if let Ok(at) = records.binary_search_by_key(&record, |(id, _)| *id) {
         records[at].1 = outcome(fact);
@@ -183,41 +183,43 @@ fn note(records: &mut Records, record: RecordId, fact: &Fact) {
 }
 
 /// The outcome of a send, if the fact reports one.
-fn outcome(fact: &Fact) -> Option<Outcome> {
+fn outcome(fact: &Fact) -> Option<SendOutcome> {
     match fact {
-        Fact::RecordAcknowledged { partition, offset, .. } => Some(Outcome::Acknowledged { partition: partition.clone(), offset: *offset }),
-        Fact::RecordFailed { error, .. } => Some(Outcome::Failed { error: *error }),
+        Fact::RecordAcknowledged { partition, offset, .. } => {
+            Some(SendOutcome::Acknowledged { partition: partition.clone(), offset: *offset })
+        }
+        Fact::RecordFailed { error, .. } => Some(SendOutcome::Failed { error: *error }),
         _ => None,
     }
 }
 
 /// The output line with the outcomes of all records, or `None` while an outcome is missing.
-fn line(records: &Records) -> Option<Vec<String>> {
+fn outcome_line(records: &SendOutcomes) -> Option<Vec<String>> {
     let outcomes: Option<Vec<String>> = records.iter().map(|(_, outcome)| Some(outcome.as_ref()?.to_string())).collect();
     Some(Some(outcomes?.join(" ")).filter(|line| !line.is_empty()).into_iter().collect())
 }
 
-impl Pending {
+impl PendingCommand {
     /// The time at which the condition must be checked even if no event occurs.
     fn check_at(&self) -> Option<Micros> {
         match self {
-            Pending::Wait { until } => Some(*until),
-            Pending::Active { deadline, .. } => *deadline,
-            Pending::Transaction { deadline, .. } => Some(*deadline),
-            Pending::Positions { until, .. } => Some(*until),
+            PendingCommand::Wait { until } => Some(*until),
+            PendingCommand::Active { deadline, .. } => *deadline,
+            PendingCommand::Transaction { deadline, .. } => Some(*deadline),
+            PendingCommand::Positions { until, .. } => Some(*until),
             _ => None,
         }
     }
 
     /// The command's output, if its condition is met.
-    fn check(&mut self, cluster: &mut Cluster, later: &Later) -> Option<Vec<String>> {
+    fn check(&mut self, cluster: &mut Cluster, later: &DeferredCommands) -> Option<Vec<String>> {
         let now = cluster.now;
         let done = |is_done: bool| is_done.then(Vec::new);
         match self {
-            Pending::Active { brokers, since, deadline } if cluster.zookeeper.is_some() => {
+            PendingCommand::Active { brokers, since, deadline } if cluster.zookeeper.is_some() => {
                 are_registered(cluster, brokers, *since, *deadline)
             }
-            Pending::Active { brokers, deadline, .. } => {
+            PendingCommand::Active { brokers, deadline, .. } => {
                 let image = cluster.metadata()?;
                 let active = brokers.iter().all(|id| {
                     let epoch = cluster.brokers.get(id).map_or(-1, |b| b.epoch);
@@ -225,10 +227,10 @@ impl Pending {
                 });
                 done(active || deadline.is_some_and(|deadline| now >= deadline))
             }
-            Pending::Admin { id } => {
-                cluster.admin.take_done(*id).map(|error| error.as_ref().map(Exception::to_string).into_iter().collect())
+            PendingCommand::Admin { id } => {
+                cluster.admin.take_result(*id).map(|error| error.as_ref().map(Exception::to_string).into_iter().collect())
             }
-            Pending::Produce { node, send, count, records } => {
+            PendingCommand::Produce { node, send, count, records } => {
                 if cluster.producer(*node).is_none() {
                     return Some(Vec::new());
                 }
@@ -236,7 +238,7 @@ impl Pending {
                     return None;
                 }
                 if records.len() as u32 == *count {
-                    *self = cluster.answer_later(line(records)?);
+                    *self = cluster.answer_later(outcome_line(records)?);
                     return None;
                 }
                 records.extend(cluster.send(*node, send, records.len() as u32).map(|record| (record, None)));
@@ -244,19 +246,19 @@ impl Pending {
                 cluster.set_alarm(now);
                 None
             }
-            Pending::Await { records, .. } => {
-                *self = cluster.answer_later(line(records)?);
+            PendingCommand::Await { records, .. } => {
+                *self = cluster.answer_later(outcome_line(records)?);
                 None
             }
-            Pending::Sent { .. } => done(true),
-            Pending::Commit { node } => {
+            PendingCommand::Sent { .. } => done(true),
+            PendingCommand::Commit { node } => {
                 let client = &mut cluster.consumer_mut(*node)?.client;
                 (!client.is_committing()).then(|| client.take_commit_error().as_ref().map(Exception::to_string).into_iter().collect())
             }
-            Pending::Positions { node, producer, consumer, epoch, until } => {
+            PendingCommand::Positions { node, producer, consumer, epoch, until } => {
                 if now >= *until {
                     *self = cluster.answer_later(vec!["TIMED_OUT".into()]);
-                } else if cluster.consumer(*node).is_none_or(|c| c.client.positions_by(now).is_none()) {
+                } else if cluster.consumer(*node).is_none_or(|c| c.client.position_deadline(now).is_none()) {
                     // The producer may have died meanwhile.
                     *self = cluster.send_offsets(producer, consumer, *epoch).ok().flatten()?;
                     if let Some(at) = self.check_at() {
@@ -265,27 +267,27 @@ impl Pending {
                 }
                 None
             }
-            Pending::Transaction { node, call, deadline } => {
+            PendingCommand::Transaction { node, call, deadline } => {
                 if !cluster.is_up(*node) {
                     return None;
                 }
-                let ended = cluster.producer_mut(*node)?.client.take_call(*call);
+                let ended = cluster.producer_mut(*node)?.client.take_call_result(*call);
                 let exception = ended.or((now >= *deadline).then_some(Some(Exception::TimedOut)))?;
                 *self = cluster.answer_later(exception.as_ref().map(Exception::to_string).into_iter().collect());
                 None
             }
-            Pending::Acknowledge { node } => {
+            PendingCommand::Acknowledge { node } => {
                 let client = &mut cluster.share_consumer_mut(*node)?.client;
                 if !client.is_acknowledging() {
-                    let refusals = client.take_refusals().into_iter().map(Exception::name).collect::<Vec<_>>().join(" ");
+                    let refusals = client.take_acknowledgement_errors().into_iter().map(Exception::name).collect::<Vec<_>>().join(" ");
                     *self = cluster.answer_later(if refusals.is_empty() { Vec::new() } else { vec![refusals] });
                 }
                 None
             }
-            Pending::Stop { node } => done(!cluster.is_up(*node)),
-            Pending::Wait { until } => done(now >= *until),
-            Pending::Later { ids } => done(!ids.iter().any(|id| later.has(*id))),
-            Pending::Answered { answer, at } => (now >= *at).then(|| std::mem::take(answer)),
+            PendingCommand::Stop { node } => done(!cluster.is_up(*node)),
+            PendingCommand::Wait { until } => done(now >= *until),
+            PendingCommand::Later { ids } => done(!ids.iter().any(|id| later.has(*id))),
+            PendingCommand::Answered { answer, at } => (now >= *at).then(|| std::mem::take(answer)),
         }
     }
 }
@@ -300,6 +302,6 @@ fn are_registered(cluster: &Cluster, brokers: &[i32], since: Micros, deadline: O
     };
     let all = brokers.iter().all(is_in) && (deadline.is_some() || there == brokers.len());
     // When the last broker of a real cluster is up, its controller has already checked for preferred leaders once.
-    let settled = deadline.is_some() || cluster.now >= since + FIRST_BALANCE;
+    let settled = deadline.is_some() || cluster.now >= since + FIRST_LEADER_BALANCE_DELAY;
     (all && settled || deadline.is_some_and(|deadline| cluster.now >= deadline)).then(Vec::new)
 }

@@ -1,11 +1,11 @@
 //! A canonical text line for every fact, and a fingerprint for every cluster. The command line prints them, and they are used to compare
 //! runs.
 
-use super::print::{FaultText, Span};
-use super::trace::Entry;
+use super::print::{DisplayDuration, FaultText};
+use super::trace::TraceEntry;
 use super::{ClientNode, Cluster, World, describe};
 use crate::kafka::fact::{Fact, PartitionChoice, ShareChange, TransactionEnd};
-use crate::kafka::protocol::Broken;
+use crate::kafka::protocol::CallError;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
 use std::collections::BTreeSet;
@@ -25,14 +25,14 @@ impl fmt::Display for Instant {
 /// The line of a fact: time, node, name, and its fields in a fixed order.
 ///
 /// `3.004512 broker-1 HighWatermarkAdvanced orders-0 from=0 to=1`
-pub fn line(cluster: &Cluster, entry: &Entry) -> String {
+pub fn line(cluster: &Cluster, entry: &TraceEntry) -> String {
     let mut text = String::new();
     write_line(cluster, entry, &mut text);
     text
 }
 
 /// Appends [`line`] to `text`.
-pub fn write_line(cluster: &Cluster, entry: &Entry, text: &mut String) {
+pub fn write_line(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
     let _ = write!(text, "{} {} ", Instant(entry.at), cluster.name(entry.node));
     write_fact(cluster, &entry.fact, text);
 }
@@ -49,11 +49,11 @@ pub fn record(cluster: &Cluster, record: &RecordId) -> String {
     format!("{}#{}", cluster.name(NodeId(record.producer)), record.number)
 }
 
-fn broken(why: &Broken) -> &'static str {
+fn broken_reason_name(why: &CallError) -> &'static str {
     match why {
-        Broken::Unreachable => "unreachable",
-        Broken::Disconnected => "disconnected",
-        Broken::TimedOut => "timedOut",
+        CallError::Unreachable => "unreachable",
+        CallError::Disconnected => "disconnected",
+        CallError::TimedOut => "timedOut",
     }
 }
 
@@ -241,7 +241,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::DiskLost => f.write_str("DiskLost"),
         Fact::DataLost { partition, from, to } => write!(f, "DataLost {partition} from={from} to={to}"),
         Fact::DirectoryFailed { broker, directory } => write!(f, "DirectoryFailed broker={broker} directory={directory}"),
-        Fact::DiskSlowed { latency } => write!(f, "DiskSlowed latency={}", Span(*latency)),
+        Fact::DiskSlowed { latency } => write!(f, "DiskSlowed latency={}", DisplayDuration(*latency)),
         Fact::FaultInjected { api, client, fault } => {
             write!(f, "FaultInjected {} api={api} client={}", FaultText(*fault), cluster.name(*client))
         }
@@ -251,10 +251,10 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "LinkCut from={} to={} bothWays={both_ways}", cluster.name(*from), cluster.name(*to))
         }
         Fact::LinkSlowed { from, to, latency } => {
-            write!(f, "LinkSlowed from={} to={} latency={}", cluster.name(*from), cluster.name(*to), Span(*latency))
+            write!(f, "LinkSlowed from={} to={} latency={}", cluster.name(*from), cluster.name(*to), DisplayDuration(*latency))
         }
         Fact::LinkHealed { from, to } => write!(f, "LinkHealed from={} to={}", cluster.name(*from), cluster.name(*to)),
-        Fact::ConnectionLost { to, why } => write!(f, "ConnectionLost to={} why={}", cluster.name(*to), broken(why)),
+        Fact::ConnectionLost { to, why } => write!(f, "ConnectionLost to={} why={}", cluster.name(*to), broken_reason_name(why)),
     };
 }
 
@@ -293,7 +293,7 @@ pub fn state(world: &World) -> String {
         put(describe::describe(world, &super::command::Describe::Group(group.clone())));
     }
     for ((from, to), link) in world.network.changed_links() {
-        let (latency, jitter) = (Span(link.latency), Span(link.jitter));
+        let (latency, jitter) = (DisplayDuration(link.latency), DisplayDuration(link.jitter));
         let (part, of) = link.loss;
         put(vec![format!(
             "{} -> {} latency={latency} jitter={jitter} loss={part}/{of} cut={}",

@@ -4,16 +4,16 @@ mod groups;
 mod quorum;
 mod shares;
 
-use super::trace::Entry;
+use super::trace::TraceEntry;
 use super::{Cluster, canon};
-use crate::kafka::broker::replica::Role;
+use crate::kafka::broker::replica::ReplicaRole;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{BatchKind, RecordBatch, RecordId, Topic, TopicId, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
-use quorum::QuorumMemory;
-use shares::ShareMemory;
+use quorum::QuorumCheckState;
+use shares::ShareCheckState;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
@@ -84,7 +84,7 @@ impl fmt::Display for Violation {
 
 /// The checker's state for one partition.
 #[derive(Clone, Debug, Default)]
-struct Memory {
+struct PartitionCheckState {
     leader_epoch: i32,
     partition_epoch: i32,
     /// The leader of each epoch and the highest high watermark it had.
@@ -103,14 +103,14 @@ struct Memory {
 /// Checks a cluster after every step.
 #[derive(Clone, Debug, Default)]
 pub struct Checker {
-    partitions: SortedMap<(TopicId, i32), Memory>,
-    quorum: QuorumMemory,
-    shares: ShareMemory,
+    partitions: SortedMap<(TopicId, i32), PartitionCheckState>,
+    quorum: QuorumCheckState,
+    shares: ShareCheckState,
     /// Deleted topics. If such a topic is recreated, members may still commit offsets from the deleted topic.
     deleted: BTreeSet<Topic>,
 }
 
-type Found = Result<(), (Invariant, String)>;
+type CheckResult = Result<(), (Invariant, String)>;
 
 impl Checker {
     pub fn new() -> Checker {
@@ -121,7 +121,7 @@ impl Checker {
     ///
     /// # Errors
     /// Returns the first violation found.
-    pub fn check(&mut self, cluster: &Cluster, facts: &[Entry]) -> Result<(), Violation> {
+    pub fn check(&mut self, cluster: &Cluster, facts: &[TraceEntry]) -> Result<(), Violation> {
         let metadata = |(invariant, found), event| {
             let partition = TopicPartition::new(&"__cluster_metadata".into(), 0);
             Violation { invariant, partition, found, step: cluster.step, event }
@@ -160,7 +160,7 @@ impl Checker {
         Ok(())
     }
 
-    fn check_fact(&mut self, cluster: &Cluster, entry: &Entry, partition: &TopicPartition) -> Found {
+    fn check_fact(&mut self, cluster: &Cluster, entry: &TraceEntry, partition: &TopicPartition) -> CheckResult {
         let Some(image) = cluster.metadata() else { return Ok(()) };
         let Some((topic_id, registration)) = image.topics.get(&partition.topic).and_then(|t| {
             let index = usize::try_from(partition.partition).ok()?;
@@ -225,7 +225,7 @@ impl Checker {
             Fact::HighWatermarkAdvanced { to, .. } => {
                 let Some(replica) = replica else { return Ok(()) };
                 check_high_watermark(replica.high_watermark, &replica.log)?;
-                if let Role::Leader(_) = replica.role {
+                if let ReplicaRole::Leader(_) = replica.role {
                     let known = &mut memory.leaders.entry(replica.leader_epoch).or_insert((entry.node.0, 0)).1;
                     if *to < *known {
                         let found = format!("{to} after {known} in leader epoch {}", replica.leader_epoch);
@@ -315,13 +315,13 @@ impl Checker {
     }
 
     /// The number of acknowledged records that are guaranteed not to be lost.
-    pub fn promised(&self) -> usize {
+    pub fn guaranteed_record_count(&self) -> usize {
         self.partitions.values().filter(|m| !m.may_lose).map(|m| m.acknowledged.len()).sum()
     }
 }
 
-impl Memory {
-    fn check_registration(&mut self, r: &PartitionRegistration) -> Found {
+impl PartitionCheckState {
+    fn check_registration(&mut self, r: &PartitionRegistration) -> CheckResult {
         if r.leader_epoch < self.leader_epoch || r.partition_epoch < self.partition_epoch {
             let found = format!(
                 "leader epoch {} after {}, partition epoch {} after {}",
@@ -348,7 +348,7 @@ impl Memory {
     }
 
     /// Checks that every member of ISR and ELR has all committed records from an offset on.
-    fn check_members(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, from: i64) -> Found {
+    fn check_members(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, from: i64) -> CheckResult {
         if self.may_lose || self.committed_to == 0 {
             return Ok(());
         }
@@ -375,7 +375,7 @@ fn same(a: &Rc<RecordBatch>, b: &Rc<RecordBatch>) -> bool {
     Rc::ptr_eq(a, b) || a == b
 }
 
-fn check_high_watermark(high_watermark: i64, log: &Log) -> Found {
+fn check_high_watermark(high_watermark: i64, log: &Log) -> CheckResult {
     if (0..=log.end_offset()).contains(&high_watermark) {
         return Ok(());
     }
@@ -383,7 +383,7 @@ fn check_high_watermark(high_watermark: i64, log: &Log) -> Found {
 }
 
 /// Checks that the batches from `from` on are in order.
-fn check_order(log: &Log, from: i64) -> Found {
+fn check_order(log: &Log, from: i64) -> CheckResult {
     let mut before: Option<&Rc<RecordBatch>> = log.batches((from - 1).max(0), from).next();
     for batch in log.batches(from, log.end_offset()) {
         if let Some(b) = before
@@ -398,7 +398,7 @@ fn check_order(log: &Log, from: i64) -> Found {
 }
 
 /// Checks that a new batch of an idempotent producer was sent after the producer's previous batch in the log.
-fn check_producer(log: &Log, base_offset: i64) -> Found {
+fn check_producer(log: &Log, base_offset: i64) -> CheckResult {
     let at = |offset: i64| log.batches(offset, offset + 1).next();
     let Some(batch) = at(base_offset).filter(|batch| batch.producer_id >= 0) else { return Ok(()) };
     let known = log.producers.get(batch.producer_id);
@@ -413,7 +413,7 @@ fn check_producer(log: &Log, base_offset: i64) -> Found {
 }
 
 /// Checks how many records a consumer with `read_committed` got between two offsets.
-fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> Found {
+fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> CheckResult {
     let batches: Vec<&Rc<RecordBatch>> = log.batches(first, log.end_offset()).collect();
     let mut ends: SortedMap<i64, BatchKind> = SortedMap::new();
     let mut expected = 0;
@@ -437,7 +437,7 @@ fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> Found
 }
 
 /// Checks that the new batches of `a` equal those of `b` with the same offset and epoch, and so do the batches before them.
-fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> Found {
+fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> CheckResult {
     for batch in a.batches(from, a.end_offset().min(b.end_offset())) {
         let twin = |log: &Log, offset: i64| log.batches(offset, offset + 1).next().cloned();
         let Some(other) = twin(b, batch.base_offset) else { continue };
@@ -459,7 +459,12 @@ fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> Found {
     Ok(())
 }
 
-fn check_partition(cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, memory: Option<&Memory>) -> Found {
+fn check_partition(
+    cluster: &Cluster,
+    partition: &TopicPartition,
+    r: &PartitionRegistration,
+    memory: Option<&PartitionCheckState>,
+) -> CheckResult {
     let held = |id: i32| cluster.brokers.get(&id).and_then(|b| b.log(partition));
     if r.leader == NO_LEADER {
         return Err((Invariant::HasLeader, format!("leader=none isr={:?} elr={:?}", r.isr, r.elr)));

@@ -1,8 +1,8 @@
 //! All commands that a world accepts, each with its canonical line, which `grammar` parses back.
 
-use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, REQUEST, SWITCH};
-use super::print::{Alone, FaultText, Span, Text, configs, joined, one, option, word_of};
-use crate::kafka::config::{ConfigKey, Versions};
+use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, ON_OFF, REQUEST_BASE64};
+use super::print::{DisplayDuration, FaultText, Positional, QuoteIfNeeded, configs, joined, option, partition_arg, word_of};
+use crate::kafka::config::{ConfigKey, KafkaVersions};
 use base64::Engine;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -12,7 +12,7 @@ use std::rc::Rc;
 pub use crate::kafka::broker::truncation::Truncation;
 pub use crate::kafka::clients::library::Library;
 pub use crate::kafka::config::Configs;
-pub use crate::kafka::fault::{Fault, Part};
+pub use crate::kafka::fault::{CallPart, RequestFault};
 pub use crate::kafka::metadata::ConfigResource;
 pub use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::protocol::Request;
@@ -62,10 +62,10 @@ impl Profile {
     /// Whether a broker of this version knows a configuration.
     pub fn knows(self, key: &ConfigKey) -> bool {
         match key.versions {
-            Versions::All => true,
-            Versions::Before40 => !matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40),
-            Versions::Before42 => self != Profile::Kafka44,
-            Versions::Since42 => self == Profile::Kafka44,
+            KafkaVersions::All => true,
+            KafkaVersions::Before40 => !matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40),
+            KafkaVersions::Before42 => self != Profile::Kafka44,
+            KafkaVersions::Since42 => self == Profile::Kafka44,
         }
     }
 
@@ -180,7 +180,7 @@ pub struct Send {
 
 /// The topics or partitions that a consumer reads.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Subscription {
+pub enum SubscriptionSpec {
     /// `subscribe()`: topics, whose partitions are shared among the group.
     Topics(Vec<Rc<str>>),
     /// `assign()`: these partitions.
@@ -239,7 +239,7 @@ pub enum Outside {
 
 /// The trigger of an `on` command: a request that reaches its server, or a fact.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Occurrence {
+pub struct Trigger {
     /// The name of the request's API, or of the fact.
     pub name: Cow<'static, str>,
     /// The topic, partition, group, transactional id or node that the request or fact must concern.
@@ -254,17 +254,17 @@ pub struct Occurrence {
 
 /// Selects a request that a client has sent and that has no response yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
+pub struct RequestSelector {
     pub client: NodeName,
     pub server: NodeName,
     /// The position among the outstanding requests from `client` to `server`, counting from 1.
     pub nth: u32,
 }
 
-type ListOf = fn(&mut PartitionRegistration) -> &mut Vec<i32>;
+type PartitionListAccessor = fn(&mut PartitionRegistration) -> &mut Vec<i32>;
 
 /// The lists that make up a partition's state, by the names that `describe topic` gives them.
-pub(super) const PARTITION_LISTS: [(&str, ListOf); 6] = [
+pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
     ("replicas", |p| &mut p.replicas),
     ("isr", |p| &mut p.isr),
     ("elr", |p| &mut p.elr),
@@ -352,7 +352,7 @@ pub enum Command {
     /// Adds a consumer's positions to the producer's transaction, using `epoch` as the member's epoch, or its current epoch if `None`.
     Offsets { producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32> },
     /// Starts a consumer, which keeps polling. `process` is the application's processing time per record.
-    Consumer { consumer: Rc<str>, subscription: Subscription, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
+    Consumer { consumer: Rc<str>, subscription: SubscriptionSpec, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
     /// Changes a consumer's subscription.
     Subscribe { consumer: Rc<str>, topics: Vec<Rc<str>> },
     /// Stops or resumes the application's calls to `poll()`. The consumer's heartbeats do not depend on them.
@@ -408,15 +408,15 @@ pub enum Command {
     /// Applies another command after a delay, regardless of what happens in between.
     After { delay: Micros, command: Rc<Command> },
     /// Applies another command when the trigger occurs, up to `times` times, or every time if `times` is `None`.
-    On { occurrence: Occurrence, times: Option<u32>, command: Rc<Command> },
+    On { occurrence: Trigger, times: Option<u32>, command: Rc<Command> },
     /// Cancels every `On` with this trigger, or all of them if `None`.
-    Off(Option<Occurrence>),
+    Off(Option<Trigger>),
     /// Delays, drops or fails the request that triggered the enclosing `On`, or the outstanding request that `call` selects.
-    Fault { fault: Fault, call: Option<Call> },
+    Fault { fault: RequestFault, call: Option<RequestSelector> },
     /// Lets time pass.
     Wait { duration: Micros },
     /// Lets time pass until the trigger occurs or, if `None`, until every `On` with a limited count has finished.
-    WaitOn(Option<Occurrence>),
+    WaitOn(Option<Trigger>),
     /// Prints part of the cluster's state.
     Describe(Describe),
     /// Declares a guarantee to check at the end of the run. It does not affect the cluster.
@@ -432,10 +432,10 @@ impl fmt::Display for Promise {
             Promise::NothingReadLost => f.write_str("promise nothing-read-lost"),
             Promise::StoredOnce => f.write_str("promise stored-once"),
             Promise::KeyOrder => f.write_str("promise key-order"),
-            Promise::ReadWithin(span) => write!(f, "promise read-within {}", Span(*span)),
-            Promise::OnlineWithin(span) => write!(f, "promise online-within {}", Span(*span)),
+            Promise::ReadWithin(span) => write!(f, "promise read-within {}", DisplayDuration(*span)),
+            Promise::OnlineWithin(span) => write!(f, "promise online-within {}", DisplayDuration(*span)),
             Promise::ReadOnce => f.write_str("promise read-once"),
-            Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", Text(&answer.join("\n"))),
+            Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", QuoteIfNeeded(&answer.join("\n"))),
         }
     }
 }
@@ -444,14 +444,14 @@ impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Command::Cluster(cluster) => cluster.fmt(f),
-            Command::World(stored) => write!(f, "world {}", Alone(stored)),
+            Command::World(stored) => write!(f, "world {}", Positional(stored)),
             Command::Broker { broker, rack } => {
                 write!(f, "broker {broker}")?;
-                option(f, "rack", &rack.as_deref().map(Text))
+                option(f, "rack", &rack.as_deref().map(QuoteIfNeeded))
             }
             Command::Unregister { broker } => write!(f, "unregister {broker}"),
             Command::Topic { topic, placement, configs: set } => {
-                write!(f, "topic {}", Alone(topic))?;
+                write!(f, "topic {}", Positional(topic))?;
                 match placement {
                     Placement::Automatic { partitions, replication_factor } => {
                         option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
@@ -475,27 +475,27 @@ impl fmt::Display for Command {
                 }
                 configs(f, set)
             }
-            Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Alone(topic)),
+            Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Positional(topic)),
             Command::Config { resource, configs: set } => {
                 f.write_str("config")?;
                 match resource {
-                    ConfigResource::Topic(topic) => write!(f, " {}", Alone(topic))?,
-                    ConfigResource::Group(group) => write!(f, " group={}", Text(group))?,
+                    ConfigResource::Topic(topic) => write!(f, " {}", Positional(topic))?,
+                    ConfigResource::Group(group) => write!(f, " group={}", QuoteIfNeeded(group))?,
                     ConfigResource::Broker(Some(id)) => write!(f, " broker={id}")?,
                     ConfigResource::Broker(None) => {}
                 }
                 configs(f, set)
             }
-            Command::Delete { topic } => write!(f, "delete {}", Alone(topic)),
-            Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", one(partition)),
+            Command::Delete { topic } => write!(f, "delete {}", Positional(topic)),
+            Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", partition_arg(partition)),
             Command::Producer { producer, configs: set } => {
-                write!(f, "producer {}", Alone(producer))?;
+                write!(f, "producer {}", Positional(producer))?;
                 configs(f, set)
             }
-            Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Alone(&send.topic)),
-            Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Alone(&send.topic)),
+            Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Positional(&send.topic)),
+            Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Positional(&send.topic)),
             Command::Await { producer } => write!(f, "await {producer}"),
-            Command::Rate { producer, rate, send } => write!(f, "rate {producer} {} {rate}{send}", Alone(&send.topic)),
+            Command::Rate { producer, rate, send } => write!(f, "rate {producer} {} {rate}{send}", Positional(&send.topic)),
             Command::RateOff { producer } => write!(f, "rate {producer} off"),
             Command::Begin { producer } => write!(f, "begin {producer}"),
             Command::Commit { client } => write!(f, "commit {client}"),
@@ -505,31 +505,31 @@ impl fmt::Display for Command {
                 option(f, "epoch", epoch)
             }
             Command::Consumer { consumer, subscription, group, process, configs: set } => {
-                write!(f, "consumer {}", Alone(consumer))?;
+                write!(f, "consumer {}", Positional(consumer))?;
                 match subscription {
-                    Subscription::Topics(topics) => write!(f, " topics={}", Text(&joined(topics, ",")))?,
-                    Subscription::Partitions(partitions) => write!(f, " assign={}", Text(&joined(partitions, ",")))?,
+                    SubscriptionSpec::Topics(topics) => write!(f, " topics={}", QuoteIfNeeded(&joined(topics, ",")))?,
+                    SubscriptionSpec::Partitions(partitions) => write!(f, " assign={}", QuoteIfNeeded(&joined(partitions, ",")))?,
                 }
-                option(f, "group", &group.as_deref().map(Text))?;
-                option(f, "process", &process.map(Span))?;
+                option(f, "group", &group.as_deref().map(QuoteIfNeeded))?;
+                option(f, "process", &process.map(DisplayDuration))?;
                 configs(f, set)
             }
-            Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", Text(&joined(topics, ","))),
-            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(SWITCH, on)),
+            Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", QuoteIfNeeded(&joined(topics, ","))),
+            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(ON_OFF, on)),
             Command::Share { consumer, topics, group, configs: set } => {
-                write!(f, "share {} topics={} group={}", Alone(consumer), Text(&joined(topics, ",")), Text(group))?;
+                write!(f, "share {} topics={} group={}", Positional(consumer), QuoteIfNeeded(&joined(topics, ",")), QuoteIfNeeded(group))?;
                 configs(f, set)
             }
             Command::Acknowledge { consumer, records, answer } => {
                 let records = records.as_ref().map(|records| records.iter().map(|(p, offset)| format!("{p}@{offset}")).collect::<Vec<_>>());
                 let records = records.map_or("all".to_owned(), |records| joined(&records, ","));
-                write!(f, "acknowledge {consumer} {} {}", Alone(&records), word_of(ACKNOWLEDGEMENTS, answer))
+                write!(f, "acknowledge {consumer} {} {}", Positional(&records), word_of(ACKNOWLEDGEMENTS, answer))
             }
             Command::Reset { group, partition, offset } => {
-                write!(f, "reset {} {}", Alone(group), Alone(&format!("{partition}@{offset}")))
+                write!(f, "reset {} {}", Positional(group), Positional(&format!("{partition}@{offset}")))
             }
             Command::Read { consumer } => write!(f, "read {consumer}"),
-            Command::Seek { consumer, partition, offset } => write!(f, "seek {consumer} {} {offset}", one(partition)),
+            Command::Seek { consumer, partition, offset } => write!(f, "seek {consumer} {} {offset}", partition_arg(partition)),
             Command::Close { client } => write!(f, "close {client}"),
             Command::Freeze { client } => write!(f, "freeze {client}"),
             Command::Thaw { client } => write!(f, "thaw {client}"),
@@ -547,26 +547,26 @@ impl fmt::Display for Command {
                     let items: Vec<String> = keep.iter().map(|(partition, records)| format!("{partition}:{records}")).collect();
                     joined(&items, ",")
                 });
-                option(f, "keep", &keep.as_deref().map(Text))
+                option(f, "keep", &keep.as_deref().map(QuoteIfNeeded))
             }
             Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
-            Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Alone(dir)),
+            Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Positional(dir)),
             Command::Cut { from, to, one_way } => write!(f, "cut {from} {}{to}", if *one_way { "-> " } else { "" }),
             Command::Heal { between: None } => f.write_str("heal"),
             Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
             Command::Slow { from, to, latency, jitter, loss } => {
-                write!(f, "slow {from} {to} latency={}", Span(*latency))?;
-                option(f, "jitter", &Some(Span(*jitter)).filter(|jitter| jitter.0 != 0))?;
+                write!(f, "slow {from} {to} latency={}", DisplayDuration(*latency))?;
+                option(f, "jitter", &Some(DisplayDuration(*jitter)).filter(|jitter| jitter.0 != 0))?;
                 option(f, "loss", loss)
             }
-            Command::Fail { broker, partition } => write!(f, "fail {broker} {}", one(partition)),
-            Command::Disk { node, latency } => write!(f, "disk {node} latency={}", Span(*latency)),
-            Command::Elect { election, partition } => write!(f, "elect {} {}", word_of(ELECTIONS, election), one(partition)),
-            Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", one(partition)),
+            Command::Fail { broker, partition } => write!(f, "fail {broker} {}", partition_arg(partition)),
+            Command::Disk { node, latency } => write!(f, "disk {node} latency={}", DisplayDuration(*latency)),
+            Command::Elect { election, partition } => write!(f, "elect {} {}", word_of(ELECTIONS, election), partition_arg(partition)),
+            Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", partition_arg(partition)),
             Command::Reassign { partition, replicas: Some(replicas) } => {
-                write!(f, "reassign {} {}", one(partition), Alone(&joined(replicas, ",")))
+                write!(f, "reassign {} {}", partition_arg(partition), Positional(&joined(replicas, ",")))
             }
-            Command::After { delay, command } => write!(f, "after {} {command}", Span(*delay)),
+            Command::After { delay, command } => write!(f, "after {} {command}", DisplayDuration(*delay)),
             Command::On { occurrence, times, command } => {
                 write!(f, "on {occurrence}")?;
                 match times {
@@ -580,23 +580,23 @@ impl fmt::Display for Command {
             Command::Off(Some(occurrence)) => write!(f, "on {occurrence} off"),
             Command::Fault { fault, call } => {
                 FaultText(*fault).fmt(f)?;
-                let Some(Call { client, server, nth }) = call else { return Ok(()) };
+                let Some(RequestSelector { client, server, nth }) = call else { return Ok(()) };
                 write!(f, " {client} {server}")?;
                 option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
             }
-            Command::Wait { duration } => write!(f, "wait {}", Span(*duration)),
+            Command::Wait { duration } => write!(f, "wait {}", DisplayDuration(*duration)),
             Command::WaitOn(None) => f.write_str("wait on"),
             Command::WaitOn(Some(occurrence)) => write!(f, "wait on {occurrence}"),
             Command::Describe(what) => what.fmt(f),
             Command::Promise(promise) => promise.fmt(f),
             Command::Outside(Outside::Connect { connection, client, broker, library }) => {
-                write!(f, "outside {connection} connect {} {broker}", Alone(client))?;
-                library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Alone(&library.name), Alone(&library.version)))
+                write!(f, "outside {connection} connect {} {broker}", Positional(client))?;
+                library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Positional(&library.name), Positional(&library.version)))
             }
             Command::Outside(Outside::Request { connection, call, request }) => {
                 // Only broker and controller requests cannot be serialized, and external clients never send those.
                 let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
-                write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST.encode(bytes))
+                write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST_BASE64.encode(bytes))
             }
             Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),
         }

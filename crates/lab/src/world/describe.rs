@@ -1,23 +1,23 @@
 //! The output of `describe` and `read`, one canonical line per item.
 
 use super::command::Describe;
-use super::fate::{Answer, OffsetAndEpoch};
+use super::fate::{OffsetAndEpoch, SendStatus};
 use super::{ClientNode, Cluster, World};
-use crate::kafka::clients::consumer::ReadRecord;
+use crate::kafka::clients::consumer::ConsumedRecord;
 use crate::kafka::errors::Exception;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::metadata::{BrokerRegistration, MetadataImage};
 use crate::kafka::protocol::QuorumLeader;
 use crate::kafka::record::compression::Compression;
-use crate::kafka::record::{BatchKind, Closed, Record, RecordBatch, Records, Topic, TopicPartition};
+use crate::kafka::record::{BatchKind, BatchRecords, Record, RecordBatch, RecordsUnavailable, Topic, TopicPartition};
 use crate::sim::NodeId;
 use std::fmt::Write;
 use std::rc::Rc;
 
 const UNKNOWN: &str = "UNKNOWN_TOPIC_OR_PARTITION";
 /// How many records `describe records` lists without `all`. After a long outage there can be thousands.
-const READ: usize = 20;
+const MAX_LISTED_RECORDS: usize = 20;
 
 /// The output lines of a `describe` command.
 pub fn describe(world: &World, what: &Describe) -> Vec<String> {
@@ -29,8 +29,8 @@ pub fn describe(world: &World, what: &Describe) -> Vec<String> {
         Describe::Quorum => describe_quorum(world),
         Describe::Records { all } => {
             let mut lines = describe_records(world);
-            if !all && lines.len() > READ {
-                let more = lines.split_off(READ).len();
+            if !all && lines.len() > MAX_LISTED_RECORDS {
+                let more = lines.split_off(MAX_LISTED_RECORDS).len();
                 lines.push(format!("and {more} more: describe records all"));
             }
             lines
@@ -117,11 +117,11 @@ fn log_line(world: &World, id: i32, partition: &TopicPartition, leads: bool, ope
 fn records(log: &Log, opens: bool) -> String {
     let mut all = Vec::new();
     for batch in log.batches(log.first_offset(), log.end_offset()) {
-        let records = if opens || matches!(batch.records, Records::Simulated(_)) { batch.open().ok() } else { None };
+        let records = if opens || matches!(batch.records, BatchRecords::Simulated(_)) { batch.decode().ok() } else { None };
         let Some(records) = records else {
             let (first, last, epoch) = (batch.base_offset, batch.last_offset, batch.leader_epoch);
-            let mut line = format!(" {first}-{last}e{epoch} {}", unopened(batch));
-            if let Records::Sent(sent) = &batch.records
+            let mut line = format!(" {first}-{last}e{epoch} {}", batch_summary(batch));
+            if let BatchRecords::Raw(sent) = &batch.records
                 && !opens
             {
                 let _ = write!(line, " crc={:08x}", sent.crc());
@@ -142,9 +142,9 @@ fn records(log: &Log, opens: bool) -> String {
 }
 
 /// Summarizes a batch without decoding its records: `5 records, 16384 bytes, zstd`.
-fn unopened(batch: &RecordBatch) -> String {
+fn batch_summary(batch: &RecordBatch) -> String {
     let compression = match &batch.records {
-        Records::Sent(sent) if sent.compression() != Compression::None => format!(", {}", sent.compression().name()),
+        BatchRecords::Raw(sent) if sent.compression() != Compression::None => format!(", {}", sent.compression().name()),
         _ => String::new(),
     };
     format!("{} records, {} bytes{compression}", batch.records.len(), batch.size_bytes())
@@ -195,11 +195,11 @@ fn describe_quorum(world: &World) -> Vec<String> {
 fn describe_records(world: &World) -> Vec<String> {
     let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
     let unanswered = sends.filter_map(|sent| {
-        let fate = match &sent.answer {
-            Answer::Sent { .. } | Answer::Appended(_) => "pending",
-            Answer::Failed { error } => error.name(),
-            Answer::Unasked if world.is_gone(sent) => "gone (acks=0)",
-            Answer::Unasked | Answer::Acknowledged(_) => return None,
+        let fate = match &sent.status {
+            SendStatus::Sent { .. } | SendStatus::Appended(_) => "pending",
+            SendStatus::Failed { error } => error.name(),
+            SendStatus::NoAckRequested if world.is_silently_lost(sent) => "gone (acks=0)",
+            SendStatus::NoAckRequested | SendStatus::Acknowledged(_) => return None,
         };
         Some((sent.partition.clone(), sent.appended, fate.to_owned()))
     });
@@ -209,7 +209,7 @@ fn describe_records(world: &World) -> Vec<String> {
     let lost = world.ledger.lost().map(of_judge("lost after ack"));
     let vanished = world.ledger.vanished().map(of_judge("lost after being read"));
     let duplicated = world.ledger.duplicated().map(of_judge("stored twice"));
-    let all = lost.chain(vanished).chain(duplicated).chain(unanswered).chain(uncopied(world));
+    let all = lost.chain(vanished).chain(duplicated).chain(unanswered).chain(acked_but_unreplicated(world));
     let mut fates: Vec<(TopicPartition, Option<OffsetAndEpoch>, String)> = all.collect();
     fates.sort();
     let line = |(partition, position, fate): &(TopicPartition, Option<OffsetAndEpoch>, String)| {
@@ -222,7 +222,7 @@ fn describe_records(world: &World) -> Vec<String> {
 }
 
 /// Acknowledged records that a member of the ISR doesn't have yet.
-fn uncopied(world: &World) -> Vec<(TopicPartition, Option<OffsetAndEpoch>, String)> {
+fn acked_but_unreplicated(world: &World) -> Vec<(TopicPartition, Option<OffsetAndEpoch>, String)> {
     let mut found = Vec::new();
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
     for partition in topics.flat_map(|topic| world.partitions(topic)) {
@@ -294,26 +294,26 @@ fn member_line(client: &str, assigned: &[TopicPartition]) -> String {
 }
 
 /// The record at an offset of the leader's log, if a stock client sent it. Simulated consumers do not decode such records.
-fn sent_at(cluster: &Cluster, partition: &TopicPartition, offset: i64) -> Option<Result<Record, Closed>> {
+fn external_record_at(cluster: &Cluster, partition: &TopicPartition, offset: i64) -> Option<Result<Record, RecordsUnavailable>> {
     let leader = cluster.metadata()?.partition(partition)?.leader;
     let batch = cluster.brokers.get(&leader)?.log(partition)?.batches(offset, offset + 1).next()?;
-    if let Records::Sent(_) = batch.records { batch.record_at(offset) } else { None }
+    if let BatchRecords::Raw(_) = batch.records { batch.record_at(offset) } else { None }
 }
 
 /// The output of `read`: the records that a consumer has received since the previous `read`.
 pub(super) fn read(cluster: &mut Cluster, node: NodeId) -> Vec<String> {
     let (mut records, raised) = match cluster.clients.get_mut(&node) {
-        Some(ClientNode::Consumer(consumer)) => (consumer.client.take_read(), consumer.client.take_errors()),
-        Some(ClientNode::Share(share)) => share.client.take_read(),
+        Some(ClientNode::Consumer(consumer)) => (consumer.client.take_records(), consumer.client.take_errors()),
+        Some(ClientNode::Share(share)) => share.client.take_records_and_errors(),
         _ => return Vec::new(),
     };
     records.sort_by(|a, b| (&a.partition, a.offset).cmp(&(&b.partition, b.offset)));
-    let note = |r: &ReadRecord| match r.deliveries {
-        1 if cluster.consumer(node).is_some() => " (again)".repeat(r.again),
+    let note = |r: &ConsumedRecord| match r.deliveries {
+        1 if cluster.consumer(node).is_some() => " (again)".repeat(r.repeats),
         1 => String::new(),
         deliveries => format!(" ({deliveries})"),
     };
-    let content = |r: &ReadRecord| match sent_at(cluster, &r.partition, r.offset) {
+    let content = |r: &ConsumedRecord| match external_record_at(cluster, &r.partition, r.offset) {
         Some(sent) => sent.map_or_else(|_| "?".into(), |record| key_value(&record)),
         None => key_value(&r.record),
     };

@@ -2,7 +2,7 @@
 
 use super::apply::{Refusal, Requirement};
 use super::grammar::{Expected, ParseError};
-use super::store::Unreadable;
+use super::store::LoadWorldError;
 use std::error::Error;
 use std::fmt;
 
@@ -139,8 +139,10 @@ impl fmt::Display for Refusal {
             Refusal::Taken { found } => write!(f, "The name {} is already in use.", Code(found)),
             Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
             Refusal::Config(error) => error.fmt(f),
-            Refusal::World(Unreadable::Damaged) => f.write_str("The stored cluster is damaged: its text has changed since it was saved."),
-            Refusal::World(Unreadable::Version) => {
+            Refusal::World(LoadWorldError::Damaged) => {
+                f.write_str("The stored cluster is damaged: its text has changed since it was saved.")
+            }
+            Refusal::World(LoadWorldError::Version) => {
                 f.write_str("This cluster was stored by another version of this program. Open it with that version.")
             }
         }

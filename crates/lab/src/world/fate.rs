@@ -5,20 +5,20 @@
 mod resent;
 
 use super::Cluster;
-use super::trace::Entry;
+use super::trace::TraceEntry;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordBatch, RecordId, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
-use resent::{Found, Resent};
+use resent::{RetryAnomaly, RetryDetector};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// How many sends are kept per producer. Sends that have not completed are always kept.
-const KEPT_SENDS: usize = 32;
+const MAX_RECENT_SENDS: usize = 32;
 
 /// Identifies a record in a partition, because records at the same offset differ in their leader epoch (KIP-101).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -29,7 +29,7 @@ pub struct OffsetAndEpoch {
 
 /// The status of a record that a producer has sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum SendStatus {
     /// In flight to the leader. `retried` is set after a failed attempt.
     Sent {
         retried: bool,
@@ -38,7 +38,7 @@ pub enum Answer {
     Appended(OffsetAndEpoch),
     Acknowledged(Option<OffsetAndEpoch>),
     /// Sent with acks=0, so the producer gets no response.
-    Unasked,
+    NoAckRequested,
     /// The producer gave up, although a leader may have appended the record.
     Failed {
         error: Exception,
@@ -47,18 +47,18 @@ pub enum Answer {
 
 /// A record sent by a producer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Sent {
+pub struct LedgerSend {
     pub record: RecordId,
     pub partition: TopicPartition,
     /// Where a leader last appended the record, whether or not the producer knows it.
     pub appended: Option<OffsetAndEpoch>,
-    pub answer: Answer,
+    pub status: SendStatus,
 }
 
-impl Sent {
+impl LedgerSend {
     /// Whether the send has completed from the producer's point of view.
-    pub fn is_answered(&self) -> bool {
-        matches!(self.answer, Answer::Acknowledged(_) | Answer::Unasked | Answer::Failed { .. })
+    pub fn is_complete(&self) -> bool {
+        matches!(self.status, SendStatus::Acknowledged(_) | SendStatus::NoAckRequested | SendStatus::Failed { .. })
     }
 }
 
@@ -81,7 +81,7 @@ pub struct Fate {
 
 /// The most important aspect of a record's [`Fate`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RecordVerdict {
     /// Committed, and the latest leader has it.
     Safe,
     /// Appended, but not committed yet.
@@ -98,15 +98,15 @@ pub enum Verdict {
 }
 
 impl Fate {
-    pub fn verdict(self) -> Verdict {
+    pub fn verdict(self) -> RecordVerdict {
         match self {
-            Fate { aborted: true, .. } => Verdict::Aborted,
-            Fate { lost: true, acknowledged: true, .. } => Verdict::LostAfterAck,
-            Fate { lost: true, read: true, .. } => Verdict::Vanished,
-            Fate { lost: true, .. } => Verdict::Lost,
-            Fate { failed: true, .. } => Verdict::Failed,
-            Fate { committed: true, .. } => Verdict::Safe,
-            _ => Verdict::Pending,
+            Fate { aborted: true, .. } => RecordVerdict::Aborted,
+            Fate { lost: true, acknowledged: true, .. } => RecordVerdict::LostAfterAck,
+            Fate { lost: true, read: true, .. } => RecordVerdict::Vanished,
+            Fate { lost: true, .. } => RecordVerdict::Lost,
+            Fate { failed: true, .. } => RecordVerdict::Failed,
+            Fate { committed: true, .. } => RecordVerdict::Safe,
+            _ => RecordVerdict::Pending,
         }
     }
 }
@@ -124,7 +124,7 @@ pub struct Failover {
     /// The latest acknowledged record that the new leader's log had.
     pub kept: Option<OffsetAndEpoch>,
     /// Whether a record was acknowledged before it was committed (acks=1) and still reached the new leader.
-    pub lucky: bool,
+    pub early_ack_survived: bool,
 }
 
 impl Failover {
@@ -166,13 +166,13 @@ impl RecordSet {
     }
 
     /// The indexes of the ranges that overlap `other`.
-    fn touching(&self, other: OffsetRange) -> std::ops::Range<usize> {
+    fn overlapping(&self, other: OffsetRange) -> std::ops::Range<usize> {
         let first = self.0.partition_point(|s| (s.epoch, s.to) <= (other.epoch, other.from));
         first..first + self.0[first..].iter().take_while(|s| s.epoch == other.epoch && s.from < other.to).count()
     }
 
     fn remove(&mut self, gone: OffsetRange) {
-        let touched = self.touching(gone);
+        let touched = self.overlapping(gone);
         let left = |s: &OffsetRange| [OffsetRange { to: s.to.min(gone.from), ..*s }, OffsetRange { from: s.from.max(gone.to), ..*s }];
         let left: Vec<OffsetRange> = self.0[touched.clone()].iter().flat_map(left).filter(|rest| rest.from < rest.to).collect();
         self.0.splice(touched, left);
@@ -184,7 +184,7 @@ impl RecordSet {
     }
 
     /// The records that are in both sets.
-    fn and(&self, others: &RecordSet) -> RecordSet {
+    fn intersection(&self, others: &RecordSet) -> RecordSet {
         self.clone().without(&self.clone().without(others))
     }
 
@@ -261,7 +261,7 @@ fn has(log: &Log, position: OffsetAndEpoch) -> bool {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Records {
+struct PartitionLedger {
     appended: RecordSet,
     acknowledged: RecordSet,
     failed: RecordSet,
@@ -269,10 +269,10 @@ struct Records {
     read: RecordSet,
     duplicated: RecordSet,
     /// The duplicates that were appended when the log already had a copy.
-    again: RecordSet,
+    extra_copies: RecordSet,
     /// Retried records that were appended after later records of the same client.
     late: RecordSet,
-    resent: Resent,
+    resent: RetryDetector,
     aborted: RecordSet,
     /// Which producer each record is from.
     producers: SortedMap<i32, RecordSet>,
@@ -284,8 +284,8 @@ struct Records {
 }
 
 #[allow(clippy::unwrap_or_default)] // `or_default` would build a value on every call, and nearly always drop it
-fn records_of<'a>(partitions: &'a mut SortedMap<TopicPartition, Records>, partition: &TopicPartition) -> &'a mut Records {
-    partitions.entry(partition.clone()).or_insert_with(Records::default)
+fn records_of<'a>(partitions: &'a mut SortedMap<TopicPartition, PartitionLedger>, partition: &TopicPartition) -> &'a mut PartitionLedger {
+    partitions.entry(partition.clone()).or_insert_with(PartitionLedger::default)
 }
 
 /// A producer's latest transaction, until it commits.
@@ -300,34 +300,34 @@ struct OpenTransaction {
 pub struct RecordLedger {
     /// Keyed by producer and transactional id.
     transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
-    partitions: SortedMap<TopicPartition, Records>,
-    sends: SortedMap<i32, VecDeque<Sent>>,
+    partitions: SortedMap<TopicPartition, PartitionLedger>,
+    sends: SortedMap<i32, VecDeque<LedgerSend>>,
 }
 
 impl RecordLedger {
     /// Processes a fact. Must be called before the next node of the cluster runs.
-    pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
+    pub(super) fn on_fact(&mut self, cluster: &Cluster, entry: &TraceEntry) {
         let node = entry.node;
         let log = |partition: &TopicPartition| cluster.brokers.get(&node.0)?.log(partition);
         match &entry.fact {
             Fact::RecordSent { record, partition, .. } => {
                 let sends = self.sends.entry(record.producer).or_default();
-                while sends.len() >= KEPT_SENDS && sends.front().is_some_and(Sent::is_answered) {
+                while sends.len() >= MAX_RECENT_SENDS && sends.front().is_some_and(LedgerSend::is_complete) {
                     sends.pop_front();
                 }
                 // A record that had to wait for its topic's metadata gets its partition after later ones.
                 let at = sends.partition_point(|sent| sent.record.number < record.number);
-                let answer = Answer::Sent { retried: false };
-                sends.insert(at, Sent { record: *record, partition: partition.clone(), appended: None, answer });
+                let answer = SendStatus::Sent { retried: false };
+                sends.insert(at, LedgerSend { record: *record, partition: partition.clone(), appended: None, status: answer });
             }
             Fact::BatchRetried { partition, .. } => {
                 for sent in self.sends.get_mut(&node.0).into_iter().flatten().filter(|sent| sent.partition == *partition) {
-                    if !sent.is_answered() {
-                        sent.answer = Answer::Sent { retried: true };
+                    if !sent.is_complete() {
+                        sent.status = SendStatus::Sent { retried: true };
                     }
                 }
                 if cluster.outside_client(node).is_some() {
-                    records_of(&mut self.partitions, partition).resent.returns(node);
+                    records_of(&mut self.partitions, partition).resent.on_retry(node);
                 }
             }
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client } => {
@@ -340,20 +340,20 @@ impl RecordLedger {
                 if let Some((client, log)) = client.zip(log)
                     && let Some(batch) = log.batches(*base_offset, base_offset + 1).next()
                 {
-                    records_of(&mut self.partitions, partition).compare(client, batch, log);
+                    records_of(&mut self.partitions, partition).check_external_batch(client, batch, log);
                 }
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
                     let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
                     let Some(sent) = self.sent_mut(*record) else { continue };
                     let before = sent.appended.filter(|before| log.is_some_and(|log| has(log, *before)));
-                    let has_failed = matches!(sent.answer, Answer::Failed { .. });
+                    let has_failed = matches!(sent.status, SendStatus::Failed { .. });
                     // A request delayed by a cut link can be appended after a later attempt has completed, or by a deposed leader.
-                    let is_late = sent.appended.is_some_and(|known| sent.is_answered() || known.epoch > position.epoch);
+                    let is_late = sent.appended.is_some_and(|known| sent.is_complete() || known.epoch > position.epoch);
                     if !is_late {
                         sent.appended = Some(position);
                     }
-                    if !is_late && !sent.is_answered() {
-                        sent.answer = Answer::Appended(position);
+                    if !is_late && !sent.is_complete() {
+                        sent.status = SendStatus::Appended(position);
                     }
                     if before.is_none() && !has_failed {
                         continue;
@@ -365,7 +365,7 @@ impl RecordLedger {
                     if let Some(before) = before {
                         of.duplicated.add_one(before);
                         of.duplicated.add_one(position);
-                        of.again.add_one(position);
+                        of.extra_copies.add_one(position);
                     }
                 }
             }
@@ -375,10 +375,10 @@ impl RecordLedger {
                 }
             }
             Fact::RecordAcknowledged { record, partition, offset, .. } => {
-                let log = leading(cluster, partition);
+                let log = leader_log(cluster, partition);
                 let position = self.sent_mut(*record).and_then(|sent| {
-                    let appended = match sent.answer {
-                        Answer::Appended(position) => Some(position),
+                    let appended = match sent.status {
+                        SendStatus::Appended(position) => Some(position),
                         // A duplicate is acknowledged with the offset of the first attempt (`ProducerStateManager`).
                         _ => offset.zip(log).and_then(|(offset, (log, _))| {
                             log.epochs.epoch_for_offset(offset).map(|epoch| OffsetAndEpoch { epoch, offset })
@@ -386,7 +386,7 @@ impl RecordLedger {
                     };
                     let position = offset.and(appended);
                     sent.appended = sent.appended.or(position);
-                    sent.answer = if offset.is_some() { Answer::Acknowledged(position) } else { Answer::Unasked };
+                    sent.status = if offset.is_some() { SendStatus::Acknowledged(position) } else { SendStatus::NoAckRequested };
                     position
                 });
                 if let Some(position) = position {
@@ -403,14 +403,14 @@ impl RecordLedger {
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, .. } => {
                 let acknowledged = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
                 let of = records_of(&mut self.partitions, partition);
-                of.acknowledge(acknowledged, leading(cluster, partition));
-                of.resent.answered(node, true);
+                of.acknowledge(acknowledged, leader_log(cluster, partition));
+                of.resent.on_completed(node, true);
                 if let Some(id) = transaction {
                     self.transactions.entry((node, id.clone())).or_default().acknowledged.push((partition.clone(), acknowledged));
                 }
             }
             Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
-                records_of(&mut self.partitions, partition).resent.answered(node, false);
+                records_of(&mut self.partitions, partition).resent.on_completed(node, false);
             }
             // The producers of deleted records are no longer needed.
             Fact::RecordsRemoved { partition, to, .. } => {
@@ -420,13 +420,13 @@ impl RecordLedger {
             }
             Fact::RecordFailed { record, partition, error, .. } => {
                 let Some(sent) = self.sent_mut(*record) else { return };
-                sent.answer = Answer::Failed { error: *error };
+                sent.status = SendStatus::Failed { error: *error };
                 if let Some((partition, position)) = partition.as_ref().zip(sent.appended) {
                     records_of(&mut self.partitions, partition).failed.add_one(position);
                 }
             }
             Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
-                let Some((log, _)) = leading(cluster, partition) else { return };
+                let Some((log, _)) = leader_log(cluster, partition) else { return };
                 records_of(&mut self.partitions, partition).read.add_from(log, *first_offset, last_offset + 1);
             }
             Fact::BecameLeader { partition, leader_epoch, .. } => {
@@ -455,14 +455,14 @@ impl RecordLedger {
         }
     }
 
-    fn sent_mut(&mut self, record: RecordId) -> Option<&mut Sent> {
+    fn sent_mut(&mut self, record: RecordId) -> Option<&mut LedgerSend> {
         let sends = self.sends.get_mut(&record.producer)?;
         let at = sends.binary_search_by_key(&record.number, |sent| sent.record.number).ok()?;
         sends.get_mut(at)
     }
 
     /// A producer's recent sends and all of its incomplete sends, oldest first.
-    pub fn sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &Sent> {
+    pub fn sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &LedgerSend> {
         self.sends.get(&producer.0).into_iter().flatten()
     }
 
@@ -501,7 +501,7 @@ impl RecordLedger {
 
     /// Records that were read, and lost without ever being acknowledged.
     pub fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
-        self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == Verdict::Vanished)
+        self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == RecordVerdict::Vanished)
     }
 
     /// Records that were appended twice, at all their positions.
@@ -511,7 +511,7 @@ impl RecordLedger {
 
     /// The extra copies of records that are in the log because a producer retried.
     pub fn stored_again(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
-        self.all(|records| &records.again).filter(|(partition, position)| !self.fate(partition, *position).lost)
+        self.all(|records| &records.extra_copies).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
     /// Records that an external client retried, and that were therefore stored after its later records.
@@ -530,13 +530,13 @@ impl RecordLedger {
         records.producers.iter().find(|(_, sent)| sent.has(position)).map(|(producer, _)| NodeId(*producer))
     }
 
-    fn all(&self, of: fn(&Records) -> &RecordSet) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    fn all(&self, of: fn(&PartitionLedger) -> &RecordSet) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.partitions.iter().flat_map(move |(partition, records)| of(records).iter().map(move |position| (partition, position)))
     }
 
     /// How many acknowledged records of a partition were lost.
-    pub fn lost_of(&self, partition: &TopicPartition) -> usize {
-        self.partitions.get(partition).map_or(0, Records::lost_after_acknowledgement)
+    pub fn lost_count(&self, partition: &TopicPartition) -> usize {
+        self.partitions.get(partition).map_or(0, PartitionLedger::lost_after_acknowledgement)
     }
 
     /// The acknowledged records of a partition that are in none of these logs.
@@ -552,20 +552,20 @@ impl RecordLedger {
     }
 }
 
-impl Records {
+impl PartitionLedger {
     /// Checks a batch from an external client against earlier batches, for duplicates and reordering.
-    fn compare(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) {
+    fn check_external_batch(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) {
         let new = OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: batch.next_offset() };
         match self.resent.append(client, batch, log) {
-            Some(Found::Twice(before)) => {
+            Some(RetryAnomaly::Duplicate(before)) => {
                 let count: i64 = before.iter().map(|old| old.to - old.from).sum();
                 let again = OffsetRange { to: new.to.min(new.from + count), ..new };
                 for range in before.into_iter().chain([again]) {
                     self.duplicated.add(range.epoch, range.from, range.to);
                 }
-                self.again.add(again.epoch, again.from, again.to);
+                self.extra_copies.add(again.epoch, again.from, again.to);
             }
-            Some(Found::Late) => self.late.add(new.epoch, new.from, new.to),
+            Some(RetryAnomaly::Reordered) => self.late.add(new.epoch, new.from, new.to),
             None => {}
         }
     }
@@ -588,7 +588,7 @@ impl Records {
         let OffsetRange { epoch, from, to } = acknowledged;
         self.acknowledged.add(epoch, from, to);
         let is_there = leading.is_none_or(|(log, _)| has(log, acknowledged.first()) && has(log, acknowledged.last()));
-        if is_there && self.lost.touching(acknowledged).is_empty() {
+        if is_there && self.lost.overlapping(acknowledged).is_empty() {
             if leading.is_none_or(|(_, high_watermark)| to > high_watermark) {
                 self.early = Some(acknowledged.last());
             }
@@ -596,7 +596,7 @@ impl Records {
         }
         // The response of a deposed leader can arrive after the next election.
         let all = RecordSet(vec![acknowledged]);
-        let mut lost = all.and(&self.lost);
+        let mut lost = all.intersection(&self.lost);
         for range in leading.map(|(log, _)| all.missing_in(log)).unwrap_or_default().0 {
             lost.add(epoch, range.from, range.to);
             self.lost.add(epoch, range.from, range.to);
@@ -614,17 +614,17 @@ impl Records {
         let kept = self.acknowledged.clone().without(&self.lost).0.last().map(OffsetRange::last);
         // In ZooKeeper mode a reassignment ends with two epochs at once. The leader takes over in both, but that is one election.
         let same = Some(self.failover).filter(|failover| failover.elected_in == elected_in).unwrap_or_default();
-        self.failover = Failover { leader_epoch, elected_in, lucky: lucky || same.lucky, kept, ..same };
-        self.failover.lose(&self.lost.and(&self.acknowledged).without(&before));
+        self.failover = Failover { leader_epoch, elected_in, early_ack_survived: lucky || same.early_ack_survived, kept, ..same };
+        self.failover.lose(&self.lost.intersection(&self.acknowledged).without(&before));
     }
 
     fn lost_after_acknowledgement(&self) -> usize {
-        self.lost.and(&self.acknowledged).len() as usize
+        self.lost.intersection(&self.acknowledged).len() as usize
     }
 }
 
 /// The log and high watermark of a partition's leader, once that broker knows that it leads.
-fn leading<'a>(cluster: &'a Cluster, partition: &TopicPartition) -> Option<(&'a Log, i64)> {
+fn leader_log<'a>(cluster: &'a Cluster, partition: &TopicPartition) -> Option<(&'a Log, i64)> {
     let registration = cluster.metadata()?.partition(partition)?;
     let replica = cluster.brokers.get(&registration.leader)?.replicas.get(partition)?;
     replica.leader().is_some().then_some((&replica.log, replica.high_watermark))

@@ -14,14 +14,14 @@ use std::rc::Rc;
 
 use super::command::{
     Acknowledgement, Command, ConfigResource, Configs, Describe, ElectionType, Fraction, Micros, NewCluster, NodeName, Profile, Rate, Send,
-    Subscription, TopicPartition, Truncation, When,
+    SubscriptionSpec, TopicPartition, Truncation, When,
 };
 use crate::kafka::config::nearest::nearest;
 use crate::kafka::config::{self, Scope};
 use crate::sim::{EPOCH, SECOND};
-pub use on::occurrences;
-pub(super) use on::{ALWAYS, PARTS, begins_act};
-pub(super) use outside::{REQUEST, client_name};
+pub use on::trigger_names;
+pub(super) use on::{ALWAYS, PARTS, starts_action};
+pub(super) use outside::{REQUEST_BASE64, client_name};
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[
@@ -109,7 +109,8 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ("outside", &["1 connect checkout broker-1", "1 request 1 ApiVersions AQA", "1 close"]),
 ];
 
-const CLUSTER: &[&str] = &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
+const CLUSTER_OPTIONS: &[&str] =
+    &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
 /// The Kafka versions that a cluster can simulate, by name.
 pub const PROFILES: &[(&str, Profile)] = &[
     ("4.4", Profile::Kafka44),
@@ -124,21 +125,21 @@ pub const PROFILES: &[(&str, Profile)] = &[
 pub const TRUNCATIONS: &[(&str, Truncation)] =
     &[("hw", Truncation::HighWatermark), ("kip101", Truncation::Kip101), ("kip279", Truncation::Kip279), ("kip320", Truncation::Kip320)];
 pub(super) const ELECTIONS: &[(&str, ElectionType)] = &[("preferred", ElectionType::Preferred), ("unclean", ElectionType::Unclean)];
-pub(super) const SWITCH: &[(&str, bool)] = &[("on", true), ("off", false)];
+pub(super) const ON_OFF: &[(&str, bool)] = &[("on", true), ("off", false)];
 pub(super) const ACKNOWLEDGEMENTS: &[(&str, Acknowledgement)] = &[
     ("accept", Acknowledgement::Accept),
     ("release", Acknowledgement::Release),
     ("reject", Acknowledgement::Reject),
     ("renew", Acknowledgement::Renew),
 ];
-pub(super) const UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000)];
+pub(super) const DURATION_UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000)];
 /// A century, so that adding a duration to an instant can't overflow.
-const LONGEST: Micros = 100 * 365 * 24 * 3_600_000_000;
+const MAX_DURATION: Micros = 100 * 365 * 24 * 3_600_000_000;
 /// The highest broker id. Higher ids belong to controllers.
-pub const MAX_BROKER: i32 = 3_000;
+pub const MAX_BROKER_ID: i32 = 3_000;
 // More brokers in a new cluster, or more records from one command, would freeze the browser.
-pub const MOST_BROKERS: i64 = 100;
-const MOST_RECORDS: i64 = 10_000;
+pub const MAX_BROKERS: i64 = 100;
+const MAX_RECORDS_PER_COMMAND: i64 = 10_000;
 
 /// The input that the parser expected at the position of a [`ParseError`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -255,7 +256,7 @@ impl Word {
     }
 
     fn broker(&self) -> Parsed<i32> {
-        node_id(&self.text).filter(|id| (0..=MAX_BROKER).contains(id)).ok_or_else(|| self.error(Expected::Broker))
+        node_id(&self.text).filter(|id| (0..=MAX_BROKER_ID).contains(id)).ok_or_else(|| self.error(Expected::Broker))
     }
 
     fn client(&self) -> Parsed<Rc<str>> {
@@ -295,8 +296,8 @@ impl Word {
 
     fn rate(&self) -> Parsed<Rate> {
         let rate = self.text.split_once('/').and_then(|(count, per)| {
-            let count = integer(count).filter(|n| (1..=MOST_RECORDS).contains(n))? as u32;
-            let per = match UNITS.iter().find(|(unit, _)| *unit == per) {
+            let count = integer(count).filter(|n| (1..=MAX_RECORDS_PER_COMMAND).contains(n))? as u32;
+            let per = match DURATION_UNITS.iter().find(|(unit, _)| *unit == per) {
                 Some((_, micros)) => *micros,
                 None => duration(per).filter(|per| *per > 0)?,
             };
@@ -326,9 +327,9 @@ fn integer(text: &str) -> Option<i64> {
 /// Parses the id of a broker or controller: `1`, or as the page names it, `broker-1` or `controller-3001`.
 fn node_id(text: &str) -> Option<i32> {
     let (number, ids) = if let Some(number) = text.strip_prefix("broker-") {
-        (number, 0..=MAX_BROKER)
+        (number, 0..=MAX_BROKER_ID)
     } else if let Some(number) = text.strip_prefix("controller-") {
-        (number, MAX_BROKER + 1..=i32::MAX)
+        (number, MAX_BROKER_ID + 1..=i32::MAX)
     } else {
         (text, i32::MIN..=i32::MAX)
     };
@@ -363,8 +364,8 @@ fn brokers(text: &str) -> Option<Vec<i32>> {
 fn duration(text: &str) -> Option<Micros> {
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let (count, unit) = text.split_at(digits);
-    let (_, micros) = UNITS.iter().find(|(name, _)| *name == unit)?;
-    count.parse::<Micros>().ok()?.checked_mul(*micros).filter(|span| *span <= LONGEST)
+    let (_, micros) = DURATION_UNITS.iter().find(|(name, _)| *name == unit)?;
+    count.parse::<Micros>().ok()?.checked_mul(*micros).filter(|span| *span <= MAX_DURATION)
 }
 
 fn when(text: &str) -> Option<When> {
@@ -375,7 +376,7 @@ fn when(text: &str) -> Option<When> {
     let micros = number(fraction).filter(|_| fraction.len() <= 6)? * 10_u64.pow(6 - fraction.len() as u32);
     let since = Micros::try_from(number(seconds)?).ok()?.checked_mul(SECOND)?.checked_add(micros as Micros)?;
     let steps = steps.map_or(Some(None), |steps| number(steps).map(Some))?;
-    (since <= LONGEST).then_some(When { at: EPOCH + since, steps })
+    (since <= MAX_DURATION).then_some(When { at: EPOCH + since, steps })
 }
 
 /// Splits a line into words, up to a comment. Also returns the column after its end.
@@ -465,13 +466,13 @@ fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
 }
 
 /// The words of a line that are still to be parsed.
-struct Line {
+struct LineParser {
     words: std::vec::IntoIter<Word>,
     end: usize,
     /// The API of the request that triggers the next command, if that command follows `on` with a request.
     request: Option<Api>,
     /// How deeply deferred commands are nested in this line so far.
-    waits: usize,
+    nesting_depth: usize,
 }
 
 /// Options and configurations at the end of a line.
@@ -481,10 +482,10 @@ struct Options {
     end: usize,
 }
 
-impl Line {
-    fn of(text: &str) -> Parsed<Line> {
+impl LineParser {
+    fn of(text: &str) -> Parsed<LineParser> {
         let (words, end) = words(text)?;
-        Ok(Line { words: words.into_iter(), end, request: None, waits: 0 })
+        Ok(LineParser { words: words.into_iter(), end, request: None, nesting_depth: 0 })
     }
 
     /// Parses the rest of the line as a command. Returns `None` if no words are left.
@@ -609,13 +610,13 @@ impl Command {
     /// # Errors
     /// Returns the column, the word found there and the expected input if the line is malformed.
     pub fn parse_line(line: &str) -> Result<Option<Command>, ParseError> {
-        Line::of(line)?.command()
+        LineParser::of(line)?.command()
     }
 }
 
 /// Parses a scenario line with an optional timestamp, such as `@9.5 kill 1`. The timestamp must not be before `last`.
 pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When>, Option<Command>)> {
-    let mut line = Line::of(line)?;
+    let mut line = LineParser::of(line)?;
     let Some(word) = line.next_if(|word| word.text.starts_with('@')) else { return Ok((None, line.command()?)) };
     let when = word.when()?;
     match last.filter(|last| when.at < last.at) {
@@ -624,7 +625,7 @@ pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When
     }
 }
 
-fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
+fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
     let request = line.request.take();
     let unknown = || {
         let faults = request.map(|_| "error");
@@ -690,7 +691,7 @@ fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
             let consumer = line.client()?;
             Command::Subscribe { consumer, topics: line.options(&["topics"], None)?.topics()? }
         }
-        "poll" => Command::Poll { consumer: line.client()?, on: line.choice(SWITCH)? },
+        "poll" => Command::Poll { consumer: line.client()?, on: line.choice(ON_OFF)? },
         "share" => {
             let consumer = line.client()?;
             let mut options = line.options(&["topics", "group"], Some(Scope::Consumer))?;
@@ -726,7 +727,7 @@ fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
         "resume" => Command::Resume { node: line.node()? },
         "power-loss" => {
             let node = line.node()?;
-            let keep = line.options(&["keep"], None)?.read("keep", kept)?;
+            let keep = line.options(&["keep"], None)?.read("keep", kept_records)?;
             Command::PowerLoss { node, keep }
         }
         "lose-disk" => Command::LoseDisk { node: line.node()? },
@@ -765,12 +766,12 @@ fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
         },
         "after" => {
             let delay = line.next(Expected::Duration)?.duration()?;
-            Command::After { delay, command: later(line)? }
+            Command::After { delay, command: deferred_command(line)? }
         }
         "on" => on::on(line)?,
         "delay" | "lose" => on::fault(word, request, line)?,
         "wait" => match line.next_if(|word| word.text == "on") {
-            Some(_) => Command::WaitOn(on::awaited(line)?),
+            Some(_) => Command::WaitOn(on::wait_trigger(line)?),
             None => Command::Wait { duration: line.next(Expected::Duration)?.duration()? },
         },
         "describe" => Command::Describe(describe(line)?),
@@ -783,13 +784,13 @@ fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
 }
 
 /// How deeply `after` and `on` can be nested in one line.
-const MOST_WAITS: usize = 8;
+const MAX_NESTING_DEPTH: usize = 8;
 
 /// Parses the command that `after` or `on` defers.
-fn later(line: &mut Line) -> Parsed<Rc<Command>> {
+fn deferred_command(line: &mut LineParser) -> Parsed<Rc<Command>> {
     let word = line.next(Expected::Delayed)?;
-    line.waits += 1;
-    if line.waits <= MOST_WAITS {
+    line.nesting_depth += 1;
+    if line.nesting_depth <= MAX_NESTING_DEPTH {
         let command = command(&word, line)?;
         if command.can_be_delayed() {
             return Ok(Rc::new(command));
@@ -798,13 +799,14 @@ fn later(line: &mut Line) -> Parsed<Rc<Command>> {
     Err(word.error(Expected::Delayed))
 }
 
-fn cluster(line: &mut Line) -> Parsed<Command> {
-    let mut options = line.options(CLUSTER, Some(Scope::Broker))?;
-    let brokers = options.read("brokers", |word| word.number(1, MOST_BROKERS))?;
+fn cluster(line: &mut LineParser) -> Parsed<Command> {
+    let mut options = line.options(CLUSTER_OPTIONS, Some(Scope::Broker))?;
+    let brokers = options.read("brokers", |word| word.number(1, MAX_BROKERS))?;
     let brokers = brokers.ok_or_else(|| options.missing(Expected::Given("brokers")))? as i32;
     let ids = options.read("ids", |word| {
         let given = word.brokers()?;
-        let are_good = (1..given.len()).all(|at| !given[..at].contains(&given[at])) && given.iter().all(|id| (0..=MAX_BROKER).contains(id));
+        let are_good =
+            (1..given.len()).all(|at| !given[..at].contains(&given[at])) && given.iter().all(|id| (0..=MAX_BROKER_ID).contains(id));
         if are_good && given.len() as i32 == brokers { Ok(given) } else { Err(word.error(Expected::Ids(brokers))) }
     })?;
     Ok(Command::Cluster(NewCluster {
@@ -814,16 +816,16 @@ fn cluster(line: &mut Line) -> Parsed<Command> {
         racks: options.take("racks").map(|racks| racks.names()).unwrap_or_default(),
         profile: options.read("profile", |word| word.choice(PROFILES))?.unwrap_or_default(),
         seed: options.read("seed", |word| word.number(0, i64::MAX))?.map(|seed| seed as u64),
-        elr: options.read("elr", |word| word.choice(SWITCH))?,
+        elr: options.read("elr", |word| word.choice(ON_OFF))?,
         truncate: options.read("truncate", |word| word.choice(TRUNCATIONS))?.unwrap_or_default(),
-        start_ms: options.read("start", |word| word.number(0, LONGEST / 1_000))?,
+        start_ms: options.read("start", |word| word.number(0, MAX_DURATION / 1_000))?,
         latency: options.read("latency", Word::duration)?,
-        uneven: options.read("uneven", |word| word.choice(SWITCH))?.unwrap_or_default(),
+        uneven: options.read("uneven", |word| word.choice(ON_OFF))?.unwrap_or_default(),
         configs: options.configs,
     }))
 }
 
-fn describe(line: &mut Line) -> Parsed<Describe> {
+fn describe(line: &mut LineParser) -> Parsed<Describe> {
     let known = [("topic", 't'), ("log", 'l'), ("group", 'g'), ("brokers", 'b'), ("quorum", 'q'), ("records", 'r')];
     Ok(match line.choice(&known)? {
         't' => Describe::Topic(line.topic()?),
@@ -835,7 +837,7 @@ fn describe(line: &mut Line) -> Parsed<Describe> {
     })
 }
 
-fn send(line: &mut Line, counted: bool) -> Parsed<Send> {
+fn send(line: &mut LineParser, counted: bool) -> Parsed<Send> {
     let topic = line.topic()?;
     let known: &[&str] = if counted { &["partition", "key", "value", "count"] } else { &["partition", "key", "value"] };
     let mut options = line.options(known, None)?;
@@ -844,11 +846,11 @@ fn send(line: &mut Line, counted: bool) -> Parsed<Send> {
         partition: options.read("partition", Word::int)?,
         key: options.take("key").map(|key| key.value()),
         value: options.take("value").map(|value| value.value()),
-        count: options.read("count", |word| word.number(1, MOST_RECORDS))?.map(|count| count as u32),
+        count: options.read("count", |word| word.number(1, MAX_RECORDS_PER_COMMAND))?.map(|count| count as u32),
     })
 }
 
-fn rate(line: &mut Line) -> Parsed<Command> {
+fn rate(line: &mut LineParser) -> Parsed<Command> {
     let producer = line.client()?;
     let topic = line.next(Expected::Topic)?;
     // A final `off` stops the stream. If a rate follows, `off` is a topic name.
@@ -861,15 +863,15 @@ fn rate(line: &mut Line) -> Parsed<Command> {
     Ok(Command::Rate { producer, rate, send: send(line, false)? })
 }
 
-fn consumer(line: &mut Line) -> Parsed<Command> {
+fn consumer(line: &mut LineParser) -> Parsed<Command> {
     let consumer = line.client()?;
     let mut options = line.options(&["topics", "assign", "group", "group.id", "process"], Some(Scope::Consumer))?;
     let subscription = match (options.take("topics"), options.take("assign")) {
         (Some(_), Some(assign)) => return Err(assign.error(Expected::Without("topics"))),
-        (Some(topics), None) => Subscription::Topics(topics.names()),
+        (Some(topics), None) => SubscriptionSpec::Topics(topics.names()),
         (None, Some(assign)) => {
             let partitions = assign.names().iter().map(|name| partition(name)).collect::<Option<Vec<_>>>();
-            Subscription::Partitions(partitions.ok_or_else(|| assign.error(Expected::Partition))?)
+            SubscriptionSpec::Partitions(partitions.ok_or_else(|| assign.error(Expected::Partition))?)
         }
         (None, None) => return Err(options.missing(Expected::Given("topics"))),
     };
@@ -882,7 +884,7 @@ fn consumer(line: &mut Line) -> Parsed<Command> {
     Ok(Command::Consumer { consumer, subscription, group, process, configs: options.configs })
 }
 
-fn kept(word: &Word) -> Parsed<Vec<(TopicPartition, i64)>> {
+fn kept_records(word: &Word) -> Parsed<Vec<(TopicPartition, i64)>> {
     let one = |item: &Rc<str>| {
         let (name, records) = item.rsplit_once(':')?;
         Some((partition(name)?, integer(records).filter(|n| *n >= 0)?))

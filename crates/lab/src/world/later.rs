@@ -2,22 +2,22 @@
 
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
-use super::command::{Command, NodeName, Occurrence};
-use super::trace::Entry;
-use crate::kafka::fact::{Fact, Subject};
-use crate::kafka::fault::{is_about, is_called};
+use super::command::{Command, NodeName, Trigger};
+use super::trace::TraceEntry;
+use crate::kafka::fact::{Fact, FactSubject};
+use crate::kafka::fault::{partition_matches_name, request_mentions};
 use crate::kafka::protocol::Request;
-use crate::sim::network::{Delivery, Ticket};
+use crate::sim::network::{NetworkDelivery, Ticket};
 use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Until {
+enum FireCondition {
     Instant(Micros),
     Occurrence {
-        occurrence: Occurrence,
+        occurrence: Trigger,
         /// How many more times the command fires, or `None` for no limit.
         times: Option<u32>,
         /// When the command last fired. It fires at most once per instant, because two commands that trigger each other would otherwise
@@ -28,16 +28,16 @@ enum Until {
 
 /// A deferred command and its condition.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Waiting {
+struct DeferredCommand {
     /// The id of the command that registered it.
     id: u64,
-    until: Until,
+    until: FireCondition,
     /// The whole `after`, `on` or `wait on` command, because the inner command may not be valid without its trigger.
     line: Rc<Command>,
 }
 
 /// The inner command of `after` or `on`. `None` for `wait on`, which only waits.
-fn act(line: &Command) -> Option<&Rc<Command>> {
+fn inner_command(line: &Command) -> Option<&Rc<Command>> {
     match line {
         Command::After { command, .. } | Command::On { command, .. } => Some(command),
         _ => None,
@@ -45,7 +45,7 @@ fn act(line: &Command) -> Option<&Rc<Command>> {
 }
 
 /// A deferred command that must be applied now.
-pub(super) struct Due {
+pub(super) struct DueCommand {
     /// The id of the command that registered it.
     pub(super) id: u64,
     pub(super) command: Rc<Command>,
@@ -55,20 +55,20 @@ pub(super) struct Due {
 
 /// The deferred commands, in the order in which they were registered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Later {
-    waiting: Vec<Waiting>,
+pub(super) struct DeferredCommands {
+    waiting: Vec<DeferredCommand>,
     /// The commands that have fired but have not been applied yet, with their ids.
     due: VecDeque<(u64, Rc<Command>, Option<Ticket>)>,
     /// Requests that have already been matched against the triggers and that their servers are still handling.
     seen: Vec<Ticket>,
 }
 
-impl Later {
+impl DeferredCommands {
     /// Registers an `after` command, which fires after `delay`.
     pub(super) fn after(&mut self, id: u64, delay: Micros, line: &Command, cluster: &mut Cluster) {
         let at = cluster.now + delay;
         cluster.set_alarm(at);
-        self.waiting.push(Waiting { id, until: Until::Instant(at), line: Rc::new(line.clone()) });
+        self.waiting.push(DeferredCommand { id, until: FireCondition::Instant(at), line: Rc::new(line.clone()) });
     }
 
     /// Registers a command that fires on a trigger. Brokers and controllers named in the trigger must exist, but a client may be declared
@@ -76,7 +76,7 @@ impl Later {
     pub(super) fn on(
         &mut self,
         id: u64,
-        occurrence: &Occurrence,
+        occurrence: &Trigger,
         times: Option<u32>,
         line: &Command,
         cluster: &Cluster,
@@ -86,19 +86,19 @@ impl Later {
                 cluster.node(name)?;
             }
         }
-        self.waiting.push(Waiting {
+        self.waiting.push(DeferredCommand {
             id,
-            until: Until::Occurrence { occurrence: occurrence.clone(), times, last: None },
+            until: FireCondition::Occurrence { occurrence: occurrence.clone(), times, last: None },
             line: Rc::new(line.clone()),
         });
         Ok(())
     }
 
     /// Cancels the `on` commands with this trigger, or all of them if `what` is `None`.
-    pub(super) fn off(&mut self, what: Option<&Occurrence>) {
+    pub(super) fn off(&mut self, what: Option<&Trigger>) {
         self.waiting.retain(|waiting| match &waiting.until {
-            Until::Occurrence { occurrence, .. } if act(&waiting.line).is_some() => {
-                what.is_some_and(|what| Occurrence { nth: what.nth, ..occurrence.clone() } != *what)
+            FireCondition::Occurrence { occurrence, .. } if inner_command(&waiting.line).is_some() => {
+                what.is_some_and(|what| Trigger { nth: what.nth, ..occurrence.clone() } != *what)
             }
             _ => true,
         });
@@ -106,13 +106,15 @@ impl Later {
 
     /// The ids of the triggered commands that still have a limited number of times to fire.
     pub(super) fn unfinished(&self) -> Vec<u64> {
-        let is_finite = |waiting: &&Waiting| matches!(waiting.until, Until::Occurrence { times: Some(_), .. });
+        let is_finite = |waiting: &&DeferredCommand| matches!(waiting.until, FireCondition::Occurrence { times: Some(_), .. });
         self.waiting.iter().filter(is_finite).map(|waiting| waiting.id).collect()
     }
 
     /// The `on` commands that have never fired.
-    pub(super) fn in_vain(&self) -> impl Iterator<Item = &Rc<Command>> {
-        let is_it = |waiting: &&Waiting| matches!(waiting.until, Until::Occurrence { last: None, .. }) && act(&waiting.line).is_some();
+    pub(super) fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
+        let is_it = |waiting: &&DeferredCommand| {
+            matches!(waiting.until, FireCondition::Occurrence { last: None, .. }) && inner_command(&waiting.line).is_some()
+        };
         self.waiting.iter().filter(is_it).map(|waiting| &waiting.line)
     }
 
@@ -122,10 +124,10 @@ impl Later {
     }
 
     /// Handles the alarm of the `after` command with this id.
-    pub(super) fn wake(&mut self, id: u64, now: Micros) {
-        let Later { waiting, due, .. } = self;
+    pub(super) fn on_alarm(&mut self, id: u64, now: Micros) {
+        let DeferredCommands { waiting, due, .. } = self;
         waiting.retain(|waiting| {
-            let is_due = waiting.id == id && matches!(waiting.until, Until::Instant(at) if at <= now);
+            let is_due = waiting.id == id && matches!(waiting.until, FireCondition::Instant(at) if at <= now);
             if is_due {
                 due.push_back((id, waiting.line.clone(), None));
             }
@@ -134,43 +136,44 @@ impl Later {
     }
 
     /// Matches a fact against the triggers.
-    pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
+    pub(super) fn on_fact(&mut self, cluster: &Cluster, entry: &TraceEntry) {
         if !self.waiting.is_empty() {
-            self.occurs(cluster.now, None, |occurrence| is_fact(cluster, occurrence, entry));
+            self.fire_matching(cluster.now, None, |occurrence| matches_fact(cluster, occurrence, entry));
         }
     }
 
     /// The next due command. Call this before the cluster dispatches its next delivery, which may be a trigger.
-    pub(super) fn next(&mut self, cluster: &Cluster) -> Option<Due> {
+    pub(super) fn next(&mut self, cluster: &Cluster) -> Option<DueCommand> {
         if self.due.is_empty() && !self.waiting.is_empty() {
-            self.look(cluster);
+            self.match_next_request(cluster);
         }
         let (id, line, request) = self.due.pop_front()?;
-        act(&line).map(|command| Due { id, command: command.clone(), request })
+        inner_command(&line).map(|command| DueCommand { id, command: command.clone(), request })
     }
 
     /// Matches the request that will be delivered next against the triggers.
-    fn look(&mut self, cluster: &Cluster) {
-        let Some((_, Delivery::Request { to, from, ticket, request })) = cluster.network.deliveries.front() else { return };
+    fn match_next_request(&mut self, cluster: &Cluster) {
+        let Some((_, NetworkDelivery::Request { to, from, ticket, request })) = cluster.network.deliveries.front() else { return };
         if self.seen.contains(ticket) {
             return;
         }
-        self.seen.retain(|seen| cluster.network.serves(*seen));
+        self.seen.retain(|seen| cluster.network.is_serving(*seen));
         self.seen.push(*ticket);
-        self.occurs(cluster.now, Some(*ticket), |occurrence| {
-            is_request(occurrence, cluster, (*from, *to), request)
+        self.fire_matching(cluster.now, Some(*ticket), |occurrence| {
+            matches_request(occurrence, cluster, (*from, *to), request)
                 && occurrence.about.as_ref().is_none_or(|about| {
-                    let goes_on = || cluster.brokers.get(&to.0).is_some_and(|broker| broker.goes_on_with(*ticket, request, about));
-                    is_about(request, about) || goes_on()
+                    let goes_on =
+                        || cluster.brokers.get(&to.0).is_some_and(|broker| broker.fetch_session_includes(*ticket, request, about));
+                    request_mentions(request, about) || goes_on()
                 })
         });
     }
 
     /// Counts a match for every trigger that satisfies `is_it`, and queues the commands that fire.
-    fn occurs(&mut self, now: Micros, request: Option<Ticket>, is_it: impl Fn(&Occurrence) -> bool) {
-        let Later { waiting, due, .. } = self;
+    fn fire_matching(&mut self, now: Micros, request: Option<Ticket>, is_it: impl Fn(&Trigger) -> bool) {
+        let DeferredCommands { waiting, due, .. } = self;
         waiting.retain_mut(|waiting| {
-            let Until::Occurrence { occurrence, times, last } = &mut waiting.until else { return true };
+            let FireCondition::Occurrence { occurrence, times, last } = &mut waiting.until else { return true };
             if !is_it(occurrence) {
                 return true;
             }
@@ -178,12 +181,12 @@ impl Later {
                 occurrence.nth -= 1;
                 return true;
             }
-            let is_fault = matches!(act(&waiting.line).map(|command| &**command), Some(Command::Fault { call: None, .. }));
+            let is_fault = matches!(inner_command(&waiting.line).map(|command| &**command), Some(Command::Fault { call: None, .. }));
             if !is_fault && *last == Some(now) {
                 return true;
             }
             *last = Some(now);
-            if act(&waiting.line).is_some() {
+            if inner_command(&waiting.line).is_some() {
                 due.push_back((waiting.id, waiting.line.clone(), request));
             }
             *times = times.map(|times| times - 1);
@@ -193,7 +196,7 @@ impl Later {
 }
 
 /// Whether a request has the trigger's API, sender and receiver.
-fn is_request(occurrence: &Occurrence, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
+fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
     let is_node = |name: &NodeName, node: NodeId| cluster.node_name(node) == *name;
     // Follower fetches and forwarded admin requests use the same APIs as clients. They match only if `from` names the server.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
@@ -204,7 +207,7 @@ fn is_request(occurrence: &Occurrence, cluster: &Cluster, (from, to): (NodeId, N
 }
 
 /// Whether a fact matches the trigger. A fact about an internal topic matches only if the trigger names its subject.
-fn is_fact(cluster: &Cluster, occurrence: &Occurrence, entry: &Entry) -> bool {
+fn matches_fact(cluster: &Cluster, occurrence: &Trigger, entry: &TraceEntry) -> bool {
     let name: &'static str = (&entry.fact).into();
     let is_kind = match &entry.fact {
         // The partition lost its leader, which does not count as an election.
@@ -214,9 +217,9 @@ fn is_fact(cluster: &Cluster, occurrence: &Occurrence, entry: &Entry) -> bool {
         _ => name == occurrence.name,
     };
     let is_about = |about: &Rc<str>| match entry.subject() {
-        Subject::Records(partition, _) | Subject::Partition(partition) => is_called(partition, about),
-        Subject::Topic(name) | Subject::Group(name) | Subject::Transaction(name) => name == about,
-        Subject::Node(node) => cluster.name(node) == *about || cluster.node_name(node).to_string() == **about,
+        FactSubject::Records(partition, _) | FactSubject::Partition(partition) => partition_matches_name(partition, about),
+        FactSubject::Topic(name) | FactSubject::Group(name) | FactSubject::Transaction(name) => name == about,
+        FactSubject::Node(node) => cluster.name(node) == *about || cluster.node_name(node).to_string() == **about,
     };
     is_kind
         && occurrence.about.as_ref().map_or_else(|| !entry.fact.is_internal(), is_about)

@@ -23,19 +23,19 @@ use crate::kafka::broker::Broker;
 use crate::kafka::protocol::Request;
 use crate::kafka::record::RecordId;
 use crate::sim::{Micros, NodeId, Origin};
-use answers::{Answers, Pending};
+use answers::{CommandTracker, PendingCommand};
 use cluster::apply::{CommandId, Refusal};
 pub use cluster::{
-    ADMIN, Answered, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, InHand, OutsideNode, ProducerNode, Reply,
-    ShareNode, Trouble, Write, apply,
+    ADMIN, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, MessageFaultCommands, OutsideFailure, OutsideNode,
+    OutsideReply, OutsideWrite, OutsideWriteResult, ProducerNode, ShareNode, apply,
 };
 use command::Command;
-use fate::{Answer, RecordLedger, Sent};
-use later::{Due, Later};
+use fate::{LedgerSend, RecordLedger, SendStatus};
+use later::{DeferredCommands, DueCommand};
 use std::ops::Deref;
 use std::rc::Rc;
-use store::Unreadable;
-use trace::Entry;
+use store::LoadWorldError;
+use trace::TraceEntry;
 
 /// A cluster with its observers. The observers receive each fact before the next node runs. Only commands change the cluster, never
 /// observers.
@@ -45,19 +45,19 @@ pub struct World {
     /// Tracks the fate of every record.
     pub ledger: RecordLedger,
     /// Tracks pending commands and their output.
-    answers: Answers,
+    answers: CommandTracker,
     /// The deferred commands of `after` and `on`.
-    later: Later,
+    later: DeferredCommands,
     /// Facts not drained yet, oldest first.
-    pub facts: Vec<Entry>,
+    pub facts: Vec<TraceEntry>,
     /// Loads the stored world of a `world` command. This is a function pointer so that the linker can drop the state deserializers, a tenth
     /// of the code, from a program that only uses [`World::without_loader`].
-    load: fn(&str) -> Result<World, Unreadable>,
+    load: fn(&str) -> Result<World, LoadWorldError>,
 }
 
 impl Default for World {
     fn default() -> World {
-        World::with_loader(World::stored)
+        World::with_loader(World::from_stored)
     }
 }
 
@@ -77,7 +77,7 @@ impl World {
 
     /// Like [`World::new`], but the world rejects the `world` command.
     pub fn without_loader() -> World {
-        World::with_loader(|_| Err(Unreadable::Version))
+        World::with_loader(|_| Err(LoadWorldError::Version))
     }
 
     /// A new, empty world with the same loader as this one.
@@ -85,7 +85,7 @@ impl World {
         World::with_loader(self.load)
     }
 
-    fn with_loader(load: fn(&str) -> Result<World, Unreadable>) -> World {
+    fn with_loader(load: fn(&str) -> Result<World, LoadWorldError>) -> World {
         let (cluster, ledger, answers, later, facts) = Default::default();
         World { cluster, ledger, answers, later, facts, load }
     }
@@ -101,16 +101,16 @@ impl World {
         }
         // `Command::Outside` is never rejected. Other commands may change state before they are rejected, so they run on a clone.
         if let Command::Outside(_) = command {
-            return self.accept(command);
+            return self.apply_in_place(command);
         }
         let mut world = self.clone();
-        let id = world.accept(command)?;
+        let id = world.apply_in_place(command)?;
         *self = world;
         Ok(id)
     }
 
     /// Applies a command. On an error, the world may be partly modified.
-    fn accept(&mut self, command: &Command) -> Result<CommandId, Refusal> {
+    fn apply_in_place(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         if let Command::World(text) = command {
             *self = (self.load)(text).map_err(Refusal::World)?;
             // Do not consume an id, so that later commands keep their original ids.
@@ -118,32 +118,32 @@ impl World {
         }
         self.cluster.replies.clear();
         let id = self.answers.next_id();
-        let pending = self.give(id, command)?;
-        let answer = if pending.is_none() { self.answer(command) } else { Vec::new() };
+        let pending = self.dispatch(id, command)?;
+        let answer = if pending.is_none() { self.immediate_output(command) } else { Vec::new() };
         self.answers.accept(id, pending, answer, &mut self.cluster);
         self.settle();
         Ok(CommandId(id))
     }
 
     /// Routes a command to the component that executes it. Returns the condition for its completion, if it is not complete yet.
-    fn give(&mut self, id: u64, command: &Command) -> Result<Option<Pending>, Refusal> {
+    fn dispatch(&mut self, id: u64, command: &Command) -> Result<Option<PendingCommand>, Refusal> {
         self.cluster.attribute_to(id);
         match command {
             Command::After { delay, .. } => self.later.after(id, *delay, command, &mut self.cluster),
             Command::On { occurrence, times, .. } => self.later.on(id, occurrence, *times, command, &self.cluster)?,
             Command::Off(occurrence) => self.later.off(occurrence.as_ref()),
-            Command::WaitOn(None) => return Ok(Some(Pending::Later { ids: self.later.unfinished() })),
+            Command::WaitOn(None) => return Ok(Some(PendingCommand::Later { ids: self.later.unfinished() })),
             Command::WaitOn(Some(occurrence)) => {
                 self.later.on(id, occurrence, Some(1), command, &self.cluster)?;
-                return Ok(Some(Pending::Later { ids: vec![id] }));
+                return Ok(Some(PendingCommand::Later { ids: vec![id] }));
             }
-            _ => return self.answers.give(command, &mut self.cluster),
+            _ => return self.answers.apply(command, &mut self.cluster),
         }
         Ok(None)
     }
 
     /// The output of a command that completes immediately.
-    fn answer(&mut self, command: &Command) -> Vec<String> {
+    fn immediate_output(&mut self, command: &Command) -> Vec<String> {
         match command {
             Command::Describe(what) => describe::describe(self, what),
             Command::Read { consumer } => match self.client(consumer) {
@@ -155,8 +155,8 @@ impl World {
     }
 
     /// The `on` commands that have not fired so far.
-    pub fn waits_in_vain(&self) -> impl Iterator<Item = &Rc<Command>> {
-        self.later.in_vain()
+    pub fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
+        self.later.never_fired()
     }
 
     /// Takes a command's output, or returns `None` if it is not available yet. The output is empty if the command prints nothing.
@@ -166,20 +166,20 @@ impl World {
 
     /// Takes the replies to external clients from the last step or command. The next step or command discards them, since a replay has no
     /// clients to send them to.
-    pub fn take_replies(&mut self) -> Vec<Reply> {
+    pub fn take_replies(&mut self) -> Vec<OutsideReply> {
         std::mem::take(&mut self.cluster.replies)
     }
 
     /// The number of commands that have not completed yet.
-    pub fn waiting(&self) -> usize {
-        self.answers.waiting()
+    pub fn pending_command_count(&self) -> usize {
+        self.answers.pending_count()
     }
 
     /// Handles the next event; returns false if the queue is empty.
     pub fn step(&mut self) -> bool {
         let Some(event) = self.cluster.handle_next() else { return false };
         if let cluster::Event::Alarm { origin: Origin::Command(id) } = event {
-            self.later.wake(id, self.cluster.now);
+            self.later.on_alarm(id, self.cluster.now);
         }
         self.settle();
         true
@@ -187,42 +187,42 @@ impl World {
 
     /// Delivers the cluster's messages and runs due deferred commands, then completes the commands whose conditions are met.
     fn settle(&mut self) {
-        self.observed(Cluster::tell);
+        self.with_observers(Cluster::report_facts);
         loop {
-            self.do_what_is_due();
-            if !self.observed(Cluster::hand_out) {
+            self.run_due_commands();
+            if !self.with_observers(Cluster::deliver_next) {
                 break;
             }
         }
-        if self.waiting() > 0 {
+        if self.pending_command_count() > 0 {
             self.answers.check(&mut self.cluster, &self.later);
-            self.observed(Cluster::tell);
+            self.with_observers(Cluster::report_facts);
         }
     }
 
     /// Applies the deferred commands that are due. A command that is no longer possible is ignored.
-    fn do_what_is_due(&mut self) {
-        while let Some(Due { id, command, request }) = self.later.next(&self.cluster) {
+    fn run_due_commands(&mut self) {
+        while let Some(DueCommand { id, command, request }) = self.later.next(&self.cluster) {
             if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
                 self.cluster.attribute_to(id);
                 self.cluster.inject(request, *fault);
             } else {
                 // The output of a deferred command is discarded.
-                _ = self.give(id, &command);
-                self.cluster.forget_undeliverable();
+                _ = self.dispatch(id, &command);
+                self.cluster.drop_undeliverable();
             }
-            self.observed(Cluster::tell);
+            self.with_observers(Cluster::report_facts);
         }
     }
 
     /// Runs `act` on the cluster, with a callback that passes the emitted facts to the observers.
-    fn observed<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> T) -> T {
+    fn with_observers<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<TraceEntry>)) -> T) -> T {
         let World { cluster, ledger, answers, later, facts, .. } = self;
         act(cluster, &mut |cluster, entries| {
             for entry in entries.iter() {
-                ledger.hear(cluster, entry);
-                answers.hear(&entry.fact);
-                later.hear(cluster, entry);
+                ledger.on_fact(cluster, entry);
+                answers.on_fact(&entry.fact);
+                later.on_fact(cluster, entry);
             }
             // Usually the earlier facts have been drained, so a swap avoids copying.
             if facts.is_empty() { std::mem::swap(facts, entries) } else { facts.append(entries) }
@@ -249,24 +249,24 @@ impl World {
     }
 
     /// Reseeds the randomness of message latencies, so that the run continues with different timing.
-    pub fn change_chance(&mut self, number: u64) {
-        self.cluster.change_chance(number);
+    pub fn reseed(&mut self, number: u64) {
+        self.cluster.reseed(number);
     }
 
     /// Takes the facts added since the last call.
-    pub fn drain_facts(&mut self) -> Vec<Entry> {
+    pub fn drain_facts(&mut self) -> Vec<TraceEntry> {
         std::mem::take(&mut self.facts)
     }
 
     /// Whether a record was sent by a `send` command rather than by a `rate` stream.
-    pub fn is_by_hand(&self, record: RecordId) -> bool {
+    pub fn is_sent_manually(&self, record: RecordId) -> bool {
         self.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.has_sent(record)) && self.answers.has_sent(record)
     }
 
     /// Whether a record sent with acks=0 is lost: the current leader does not have it, and no request in flight carries it. The producer is
     /// never notified.
-    pub fn is_gone(&self, sent: &Sent) -> bool {
-        if sent.answer != Answer::Unasked {
+    pub fn is_silently_lost(&self, sent: &LedgerSend) -> bool {
+        if sent.status != SendStatus::NoAckRequested {
             return false;
         }
         if let Some(position) = sent.appended {

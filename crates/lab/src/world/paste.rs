@@ -6,19 +6,19 @@
 mod build;
 
 use super::command::Configs;
-use super::grammar::{MAX_BROKER, MOST_BROKERS};
+use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
 use crate::kafka::config::nearest::{distance, nearest};
-use crate::kafka::config::{self, ConfigError, Expectation, Scope, Valid};
+use crate::kafka::config::{self, ConfigError, Expectation, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::borrow::Cow;
 use std::rc::Rc;
 
 /// The maximum number of partitions of an imported topic.
-const MOST_PARTITIONS: i32 = 10_000;
+const MAX_PARTITIONS: i32 = 10_000;
 
 /// The input that was expected where a pasted line has an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Expected {
+pub enum PasteExpected {
     /// A line in the output format of one of the tools.
     Line,
     /// A field of `kafka-topics.sh --describe`.
@@ -54,43 +54,43 @@ pub enum Expected {
 
 /// An error in a pasted line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
+pub struct PasteError {
     /// Byte position in the line.
     pub at: usize,
     /// The text at that position; empty at the end of the line.
     pub found: String,
-    pub expected: Expected,
+    pub expected: PasteExpected,
     /// A likely correction.
-    pub instead: Option<String>,
+    pub suggestion: Option<String>,
 }
 
 /// The result of parsing one pasted line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum LineStatus {
     Blank,
     Understood,
     /// Not part of the output, or about something that is not simulated: prompts, warnings, users.
     LeftOut,
-    Wrong(Problem),
+    Wrong(PasteError),
 }
 
 /// A pasted line and the result of parsing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct PastedLine {
     pub text: Rc<str>,
-    pub verdict: Verdict,
+    pub status: LineStatus,
 }
 
 /// A broker that appears in the pasted text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broker {
+pub struct PastedBroker {
     pub id: i32,
     pub rack: Option<Rc<str>>,
 }
 
 /// A partition that appears in the pasted text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Partition {
+pub struct PastedPartition {
     pub number: i32,
     /// The index of the line that describes the partition.
     pub line: usize,
@@ -100,18 +100,18 @@ pub struct Partition {
 
 /// A topic that appears in the pasted text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Topic {
+pub struct PastedTopic {
     pub name: Rc<str>,
     /// The `PartitionCount` in the topic's header line.
     pub count: Option<i32>,
     pub configs: Configs,
     /// Ordered by number.
-    pub partitions: Vec<Partition>,
+    pub partitions: Vec<PastedPartition>,
 }
 
-impl Topic {
+impl PastedTopic {
     /// The number of partitions, including those that the text does not describe.
-    pub fn size(&self) -> usize {
+    pub fn partition_count(&self) -> usize {
         let last = self.partitions.last().map_or(0, |partition| partition.number + 1);
         self.count.unwrap_or(0).max(last) as usize
     }
@@ -147,11 +147,11 @@ pub enum Remark {
 /// The cluster description parsed from pasted tool output.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Paste {
-    pub lines: Vec<Line>,
+    pub lines: Vec<PastedLine>,
     /// Ordered by id.
-    pub brokers: Vec<Broker>,
+    pub brokers: Vec<PastedBroker>,
     /// In the order of the text.
-    pub topics: Vec<Topic>,
+    pub topics: Vec<PastedTopic>,
     /// The voters of the quorum, ordered by id.
     pub voters: Vec<i32>,
     /// Configurations of the brokers.
@@ -165,7 +165,7 @@ pub struct Paste {
     pub remarks: Vec<Remark>,
 }
 
-type Read<T> = Result<T, Problem>;
+type PasteResult<T> = Result<T, PasteError>;
 
 /// A part of a line and its byte position.
 #[derive(Clone, Copy)]
@@ -175,26 +175,26 @@ struct Part<'a> {
 }
 
 impl Part<'_> {
-    fn wrong(self, expected: Expected, instead: Option<String>) -> Problem {
-        Problem { at: self.at, found: self.text.to_owned(), expected, instead }
+    fn error(self, expected: PasteExpected, instead: Option<String>) -> PasteError {
+        PasteError { at: self.at, found: self.text.to_owned(), expected, suggestion: instead }
     }
 
-    fn number(self) -> Read<i32> {
+    fn number(self) -> PasteResult<i32> {
         self.text.parse().map_err(|_| {
             let mut numbers = self.text.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());
             // Suggest a correction only if the text contains exactly one number.
             let only = numbers.next().filter(|digits| digits.len() < 10 && numbers.next().is_none());
-            self.wrong(Expected::Number, only.map(str::to_owned))
+            self.error(PasteExpected::Number, only.map(str::to_owned))
         })
     }
 
-    fn broker(self) -> Read<i32> {
+    fn broker(self) -> PasteResult<i32> {
         let id = self.number()?;
-        if id >= 0 { Ok(id) } else { Err(self.wrong(Expected::Number, None)) }
+        if id >= 0 { Ok(id) } else { Err(self.error(PasteExpected::Number, None)) }
     }
 
     /// Parses broker ids separated by commas; there may be none.
-    fn ids(self) -> Read<Vec<i32>> {
+    fn ids(self) -> PasteResult<Vec<i32>> {
         let mut ids: Vec<i32> = Vec::new();
         if self.text.is_empty() {
             return Ok(ids);
@@ -203,12 +203,12 @@ impl Part<'_> {
         for text in self.text.split(',') {
             let id = text.trim();
             if id.is_empty() || !id.bytes().all(|b| b.is_ascii_digit()) {
-                return Err(self.wrong(Expected::Ids, nearest_ids(self.text)));
+                return Err(self.error(PasteExpected::Ids, nearest_ids(self.text)));
             }
             let part = Part { at, text: id };
             let id = part.broker()?;
             if ids.contains(&id) {
-                return Err(self.wrong(Expected::Once, nearest_ids(self.text)));
+                return Err(self.error(PasteExpected::Once, nearest_ids(self.text)));
             }
             ids.push(id);
             at += text.len() + 1;
@@ -289,7 +289,7 @@ fn typo<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a 
 
 /// Splits a line into fields and their values. A field name ends the previous value even without whitespace, because many web pages drop
 /// the tabs.
-fn fields(line: &str) -> Read<Vec<(&'static str, Part<'_>)>> {
+fn fields(line: &str) -> PasteResult<Vec<(&'static str, Part<'_>)>> {
     // Each entry is the field name, the start of the name and the start of the value.
     let mut found: Vec<(&'static str, usize, usize)> = Vec::new();
     for (colon, _) in line.match_indices(':') {
@@ -304,7 +304,7 @@ fn fields(line: &str) -> Read<Vec<(&'static str, Part<'_>)>> {
         if name.is_none()
             && let Some(near) = typo(word.text, FIELDS)
         {
-            return Err(word.wrong(Expected::Field, Some(near.to_owned())));
+            return Err(word.error(PasteExpected::Field, Some(near.to_owned())));
         }
         if !word.text.is_empty() {
             // A field from another version gets an empty name.
@@ -324,8 +324,8 @@ fn field<'a>(fields: &[(&'static str, Part<'a>)], name: &str) -> Option<Part<'a>
     fields.iter().find(|(field, _)| *field == name).map(|(_, value)| *value)
 }
 
-fn given<'a>(fields: &[(&'static str, Part<'a>)], name: &'static str, line: &str) -> Read<Part<'a>> {
-    let end = Problem { at: line.len(), found: String::new(), expected: Expected::Given(name), instead: None };
+fn required_field<'a>(fields: &[(&'static str, Part<'a>)], name: &'static str, line: &str) -> PasteResult<Part<'a>> {
+    let end = PasteError { at: line.len(), found: String::new(), expected: PasteExpected::Given(name), suggestion: None };
     field(fields, name).ok_or(end)
 }
 
@@ -347,7 +347,7 @@ enum Section {
 }
 
 /// Whether a line is noise from the shell, the tools' scripts or the JVM rather than part of the output.
-fn is_aside(line: &str) -> bool {
+fn is_noise(line: &str) -> bool {
     const BEGINNINGS: &[&str] = &[
         "$",
         "#",
@@ -375,35 +375,35 @@ pub fn read(text: &str) -> Paste {
     let mut paste = Paste::default();
     let mut section = Section::None;
     for line in text.lines() {
-        let verdict = paste.line(line, &mut section).unwrap_or_else(Verdict::Wrong);
-        paste.lines.push(Line { text: line.into(), verdict });
+        let verdict = paste.line(line, &mut section).unwrap_or_else(LineStatus::Wrong);
+        paste.lines.push(PastedLine { text: line.into(), status: verdict });
     }
-    paste.close();
+    paste.finish();
     paste
 }
 
 impl Paste {
     /// The number of lines with an error.
-    pub fn wrong(&self) -> usize {
-        self.lines.iter().filter(|line| matches!(line.verdict, Verdict::Wrong(_))).count()
+    pub fn error_count(&self) -> usize {
+        self.lines.iter().filter(|line| matches!(line.status, LineStatus::Wrong(_))).count()
     }
 
     /// The number of lines that are neither blank nor ignored.
-    pub fn counted(&self) -> usize {
-        self.lines.iter().filter(|line| !matches!(line.verdict, Verdict::Blank | Verdict::LeftOut)).count()
+    pub fn relevant_line_count(&self) -> usize {
+        self.lines.iter().filter(|line| !matches!(line.status, LineStatus::Blank | LineStatus::LeftOut)).count()
     }
 
     /// Whether the text describes a cluster that can be built. Lines with errors are left out of that cluster.
-    pub fn is_cluster(&self) -> bool {
+    pub fn describes_cluster(&self) -> bool {
         !self.brokers.is_empty()
     }
 
     /// The whole text, with the suggested correction applied to the line at index `line`.
-    pub fn mended(&self, line: usize) -> String {
+    pub fn with_correction(&self, line: usize) -> String {
         let mut text = String::new();
         for (at, one) in self.lines.iter().enumerate() {
-            match &one.verdict {
-                Verdict::Wrong(Problem { at: place, found, instead: Some(instead), .. }) if at == line => {
+            match &one.status {
+                LineStatus::Wrong(PasteError { at: place, found, suggestion: Some(instead), .. }) if at == line => {
                     text.push_str(one.text.get(..*place).unwrap_or(""));
                     text.push_str(instead);
                     text.push_str(one.text.get(place + found.len()..).unwrap_or(""));
@@ -415,18 +415,18 @@ impl Paste {
         text
     }
 
-    fn line(&mut self, line: &str, section: &mut Section) -> Read<Verdict> {
+    fn line(&mut self, line: &str, section: &mut Section) -> PasteResult<LineStatus> {
         let trimmed = line.trim();
         let words = words(line);
-        let Some(first) = words.first().copied() else { return Ok(Verdict::Blank) };
+        let Some(first) = words.first().copied() else { return Ok(LineStatus::Blank) };
         // In quoted text, a marker such as `>` precedes `Topic:`.
         if words.iter().take(2).any(|word| word.text.starts_with("Topic:")) {
             *section = Section::None;
-            return self.topic_line(line).map(|()| Verdict::Understood);
+            return self.topic_line(line).map(|()| LineStatus::Understood);
         }
         if first.text == "NodeId" {
             *section = Section::Replication;
-            return Ok(Verdict::Understood);
+            return Ok(LineStatus::Understood);
         }
         if let Some((title, configs)) = trimmed.split_once(" are").filter(|(title, _)| title.contains("onfig") && title.contains(" for ")) {
             *section = self.section(&words)?;
@@ -435,33 +435,33 @@ impl Paste {
                 let (at, topic) = (first.at + title.len() + " are".len(), self.topic(topic));
                 self.topic_configs(topic, line, Part { at, text: configs })?;
             }
-            return Ok(if *section == Section::Other { Verdict::LeftOut } else { Verdict::Understood });
+            return Ok(if *section == Section::Other { LineStatus::LeftOut } else { LineStatus::Understood });
         }
         if let Section::Nodes { are_voters } = *section
             && trimmed.starts_with('{')
         {
-            return self.nodes(Part { at: first.at, text: trimmed }, are_voters).map(|()| Verdict::Understood);
+            return self.nodes(Part { at: first.at, text: trimmed }, are_voters).map(|()| LineStatus::Understood);
         }
-        if is_aside(trimmed) {
-            return Ok(Verdict::LeftOut);
+        if is_noise(trimmed) {
+            return Ok(LineStatus::LeftOut);
         }
         if let Some(name) = STATUS.iter().find(|name| first.text.strip_suffix(':') == Some(name)) {
             *section = self.status(name, line, first)?;
-            return Ok(Verdict::Understood);
+            return Ok(LineStatus::Understood);
         }
         if trimmed.contains(" sensitive=") {
             return self.config(line, section);
         }
         match section {
-            Section::Replication => self.replication(&words).map(|()| Verdict::Understood),
-            Section::Other => Ok(Verdict::LeftOut),
-            Section::Broker(_) | Section::Topic(_) => Err(Part { at: first.at, text: trimmed }.wrong(Expected::Config, None)),
+            Section::Replication => self.replication(&words).map(|()| LineStatus::Understood),
+            Section::Other => Ok(LineStatus::LeftOut),
+            Section::Broker(_) | Section::Topic(_) => Err(Part { at: first.at, text: trimmed }.error(PasteExpected::Config, None)),
             Section::None | Section::Nodes { .. } => {
                 let name = first.text.trim_end_matches(':');
                 let known = ["Topic"].into_iter().chain(STATUS);
                 let near = if first.text.ends_with(':') { typo(name, known) } else { None };
                 let part = if near.is_some() { Part { at: first.at, text: name } } else { Part { at: first.at, text: trimmed } };
-                Err(part.wrong(Expected::Line, near.map(str::to_owned)))
+                Err(part.error(PasteExpected::Line, near.map(str::to_owned)))
             }
         }
     }
@@ -471,12 +471,12 @@ impl Paste {
     fn topic(&mut self, name: &str) -> usize {
         let known = self.topics.iter().position(|topic| *topic.name == *name);
         known.unwrap_or_else(|| {
-            self.topics.push(Topic { name: name.into(), count: None, configs: Vec::new(), partitions: Vec::new() });
+            self.topics.push(PastedTopic { name: name.into(), count: None, configs: Vec::new(), partitions: Vec::new() });
             self.topics.len() - 1
         })
     }
 
-    fn topic_line(&mut self, line: &str) -> Read<()> {
+    fn topic_line(&mut self, line: &str) -> PasteResult<()> {
         let fields = match fields(line) {
             Ok(fields) => fields,
             Err(problem) => {
@@ -487,9 +487,9 @@ impl Paste {
                 return Err(problem);
             }
         };
-        let name = given(&fields, "Topic", line)?;
+        let name = required_field(&fields, "Topic", line)?;
         if name.text.is_empty() {
-            return Err(name.wrong(Expected::Given("Topic"), None));
+            return Err(name.error(PasteExpected::Given("Topic"), None));
         }
         match self.partition_named(&fields)? {
             Some((topic, at)) => self.partition_line(&fields, line, topic, at),
@@ -498,38 +498,38 @@ impl Paste {
     }
 
     /// Finds the partition that a line is about, and adds it to its topic.
-    fn partition_named(&mut self, fields: &[(&'static str, Part<'_>)]) -> Read<Option<(usize, usize)>> {
+    fn partition_named(&mut self, fields: &[(&'static str, Part<'_>)]) -> PasteResult<Option<(usize, usize)>> {
         let (Some(name), Some(part)) = (field(fields, "Topic"), field(fields, "Partition")) else { return Ok(None) };
         let number = part.number()?;
         if number < 0 {
-            return Err(part.wrong(Expected::Number, None));
+            return Err(part.error(PasteExpected::Number, None));
         }
-        if number >= MOST_PARTITIONS {
-            return Err(part.wrong(Expected::FewerPartitions, None));
+        if number >= MAX_PARTITIONS {
+            return Err(part.error(PasteExpected::FewerPartitions, None));
         }
         let line = self.lines.len();
         let topic = self.topic(name.text);
         let partitions = &mut self.topics[topic].partitions;
         let at = partitions.iter().position(|p| p.number >= number).unwrap_or(partitions.len());
         if partitions.get(at).is_some_and(|p| p.number == number) {
-            return Err(part.wrong(Expected::NewPartition, None));
+            return Err(part.error(PasteExpected::NewPartition, None));
         }
-        partitions.insert(at, Partition { number, line, state: None });
+        partitions.insert(at, PastedPartition { number, line, state: None });
         Ok(Some((topic, at)))
     }
 
-    fn header(&mut self, fields: &[(&'static str, Part<'_>)], line: &str, name: &str) -> Read<()> {
-        let (part, topic) = (given(fields, "PartitionCount", line)?, self.topic(name));
+    fn header(&mut self, fields: &[(&'static str, Part<'_>)], line: &str, name: &str) -> PasteResult<()> {
+        let (part, topic) = (required_field(fields, "PartitionCount", line)?, self.topic(name));
         let count = part.number()?;
-        if count > MOST_PARTITIONS {
-            return Err(part.wrong(Expected::FewerPartitions, None));
+        if count > MAX_PARTITIONS {
+            return Err(part.error(PasteExpected::FewerPartitions, None));
         }
         self.topics[topic].count = Some(count);
         field(fields, "Configs").map_or(Ok(()), |configs| self.topic_configs(topic, line, configs))
     }
 
     /// Parses `name=value,name=value`. An invalid entry does not prevent the others from being read.
-    fn topic_configs(&mut self, topic: usize, line: &str, configs: Part<'_>) -> Read<()> {
+    fn topic_configs(&mut self, topic: usize, line: &str, configs: Part<'_>) -> PasteResult<()> {
         // A piece without `=` belongs to the value before it: `cleanup.policy=compact,delete`.
         let mut pieces: Vec<Part<'_>> = Vec::new();
         let mut at = configs.at;
@@ -545,14 +545,14 @@ impl Paste {
             let read = match piece.text.split_once('=') {
                 Some((name, value)) => self.topic_config(topic, piece, name.trim(), value.trim()),
                 None if piece.text.trim().is_empty() => Ok(()),
-                None => Err(piece.wrong(Expected::Config, None)),
+                None => Err(piece.error(PasteExpected::Config, None)),
             };
             result = result.and(read);
         }
         result
     }
 
-    fn topic_config(&mut self, topic: usize, piece: Part<'_>, name: &str, value: &str) -> Read<()> {
+    fn topic_config(&mut self, topic: usize, piece: Part<'_>, name: &str, value: &str) -> PasteResult<()> {
         let Some(value) = self.value(Scope::Topic, piece, name, value)? else { return Ok(()) };
         let configs = &mut self.topics[topic].configs;
         if !configs.iter().any(|(other, _)| **other == *name) {
@@ -562,52 +562,52 @@ impl Paste {
     }
 
     /// The value to use for a configuration, or `None` if this Kafka version does not have it. Invalid values and likely typos are errors.
-    fn value(&mut self, scope: Scope, piece: Part<'_>, name: &str, value: &str) -> Read<Option<Rc<str>>> {
+    fn value(&mut self, scope: Scope, piece: Part<'_>, name: &str, value: &str) -> PasteResult<Option<Rc<str>>> {
         let Err(error) = config::check(scope, name, value) else { return Ok(Some(value.into())) };
         match error.expected {
             Expectation::Name { .. } => match typo(name, config::keys(scope).map(|key| key.name)) {
-                Some(near) => Err(Part { at: piece.at, text: name }.wrong(Expected::Valid(Box::new(error)), Some(near.to_owned()))),
+                Some(near) => Err(Part { at: piece.at, text: name }.error(PasteExpected::Valid(Box::new(error)), Some(near.to_owned()))),
                 None => {
                     self.remark(Remark::UnknownConfig { name: name.to_owned() });
                     Ok(None)
                 }
             },
-            Expectation::Valid(Valid::Range { low, high, .. }) => {
+            Expectation::Valid(ValidValues::Range { low, high, .. }) => {
                 let is_below = |bound: &str| value.parse::<i64>().ok() < bound.parse::<i64>().ok();
                 let taken = if is_below(&low) { low } else { high.unwrap_or(low) };
                 self.remark(Remark::OutOfRange { name: name.to_owned(), value: value.to_owned(), taken: taken.clone() });
                 Ok(Some((&*taken).into()))
             }
-            _ => Err(piece.wrong(Expected::Valid(Box::new(error)), None)),
+            _ => Err(piece.error(PasteExpected::Valid(Box::new(error)), None)),
         }
     }
 
-    fn partition_line(&mut self, fields: &[(&'static str, Part<'_>)], line: &str, topic: usize, at: usize) -> Read<()> {
-        let replicas_part = given(fields, "Replicas", line)?;
+    fn partition_line(&mut self, fields: &[(&'static str, Part<'_>)], line: &str, topic: usize, at: usize) -> PasteResult<()> {
+        let replicas_part = required_field(fields, "Replicas", line)?;
         let mut replicas = replicas_part.ids()?;
         if replicas.is_empty() {
-            return Err(replicas_part.wrong(Expected::Ids, None));
+            return Err(replicas_part.error(PasteExpected::Ids, None));
         }
-        let among = |part: Part<'_>| -> Read<Vec<i32>> {
+        let among = |part: Part<'_>| -> PasteResult<Vec<i32>> {
             let ids = part.ids()?;
             if ids.iter().all(|id| replicas.contains(id)) {
                 return Ok(ids);
             }
             let fit: Vec<String> = ids.iter().filter(|id| replicas.contains(id)).map(i32::to_string).collect();
-            Err(part.wrong(Expected::Replicas, Some(fit.join(",")).filter(|fit| !fit.is_empty())))
+            Err(part.error(PasteExpected::Replicas, Some(fit.join(",")).filter(|fit| !fit.is_empty())))
         };
-        let isr = among(given(fields, "Isr", line)?)?;
-        let leader_part = given(fields, "Leader", line)?;
+        let isr = among(required_field(fields, "Isr", line)?)?;
+        let leader_part = required_field(fields, "Leader", line)?;
         let leader = match leader_part.text {
             "none" | "-1" => NO_LEADER,
             text if text.bytes().all(|b| b.is_ascii_digit()) && !text.is_empty() => leader_part.broker()?,
             text => {
                 let digits = nearest_ids(text).filter(|id| !id.contains(','));
-                return Err(leader_part.wrong(Expected::Leader, digits.or_else(|| nearest(text, ["none"]).map(str::to_owned))));
+                return Err(leader_part.error(PasteExpected::Leader, digits.or_else(|| nearest(text, ["none"]).map(str::to_owned))));
             }
         };
         if leader >= 0 && !isr.contains(&leader) {
-            return Err(leader_part.wrong(Expected::Leader, None));
+            return Err(leader_part.error(PasteExpected::Leader, None));
         }
         let list = |name: &str| field(fields, name).filter(|part| part.text != "N/A");
         let elr = list("Elr").map(&among).transpose()?;
@@ -641,20 +641,20 @@ impl Paste {
     }
 
     /// Adds a broker, ordered by id, and returns its index.
-    fn broker(&mut self, id: i32, said_by: Part<'_>) -> Read<usize> {
+    fn broker(&mut self, id: i32, said_by: Part<'_>) -> PasteResult<usize> {
         let at = self.brokers.iter().position(|b| b.id >= id).unwrap_or(self.brokers.len());
         if self.brokers.get(at).is_none_or(|b| b.id != id) {
-            if self.brokers.len() as i64 >= MOST_BROKERS {
-                return Err(said_by.wrong(Expected::FewerBrokers, None));
+            if self.brokers.len() as i64 >= MAX_BROKERS {
+                return Err(said_by.error(PasteExpected::FewerBrokers, None));
             }
-            self.brokers.insert(at, Broker { id, rack: None });
+            self.brokers.insert(at, PastedBroker { id, rack: None });
         }
         Ok(at)
     }
 
     // ---- kafka-configs.sh
 
-    fn section(&mut self, words: &[Part<'_>]) -> Read<Section> {
+    fn section(&mut self, words: &[Part<'_>]) -> PasteResult<Section> {
         // `All configs for broker 101 are:`, `Dynamic configs for topic orders are:`, `Default configs for brokers in the cluster are:`.
         let kind = words.iter().position(|word| word.text == "for").and_then(|at| Some((words.get(at + 1)?, words.get(at + 2)?)));
         let Some((kind, name)) = kind else { return Ok(Section::Other) };
@@ -675,15 +675,15 @@ impl Paste {
     }
 
     /// Parses `  name=value sensitive=false synonyms={SOURCE:name=value, …}`.
-    fn config(&mut self, line: &str, section: &Section) -> Read<Verdict> {
+    fn config(&mut self, line: &str, section: &Section) -> PasteResult<LineStatus> {
         let begin = line.len() - line.trim_start().len();
         let end = line.rfind(" sensitive=").unwrap_or(line.len());
         let piece = Part { at: begin, text: line.get(begin..end).unwrap_or("") };
-        let Some((name, value)) = piece.text.split_once('=') else { return Err(piece.wrong(Expected::Config, None)) };
+        let Some((name, value)) = piece.text.split_once('=') else { return Err(piece.error(PasteExpected::Config, None)) };
         let rest = Part { at: end + 1, text: line.get(end + 1..).unwrap_or("").trim_end() };
         let source = match rest.text.split_once("synonyms={") {
             Some((_, synonyms)) if synonyms.ends_with('}') => synonyms.split(':').next().unwrap_or(""),
-            _ => return Err(rest.wrong(Expected::Config, None)),
+            _ => return Err(rest.error(PasteExpected::Config, None)),
         };
         let is_set = !matches!(source, "DEFAULT_CONFIG" | "}") && value != "null";
         match section {
@@ -699,14 +699,14 @@ impl Paste {
             }
             Section::Broker(_) if is_set => self.broker_config(piece, name, value)?,
             Section::Broker(_) | Section::Topic(_) => {}
-            Section::Other => return Ok(Verdict::LeftOut),
-            Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.wrong(Expected::Section, None)),
+            Section::Other => return Ok(LineStatus::LeftOut),
+            Section::None | Section::Replication | Section::Nodes { .. } => return Err(piece.error(PasteExpected::Section, None)),
         }
-        Ok(Verdict::Understood)
+        Ok(LineStatus::Understood)
     }
 
     /// Keeps a broker's configuration if it is simulated and not specific to one host.
-    fn broker_config(&mut self, piece: Part<'_>, name: &str, value: &str) -> Read<()> {
+    fn broker_config(&mut self, piece: Part<'_>, name: &str, value: &str) -> PasteResult<()> {
         let is_read = config::lookup(Scope::Broker, name).is_some_and(|key| key.simulated);
         if !is_read || matches!(name, "node.id" | "broker.id" | "log.dirs" | "log.dir") {
             return Ok(());
@@ -723,26 +723,26 @@ impl Paste {
     // ---- kafka-metadata-quorum.sh
 
     /// Parses a line of `describe --status`, and returns the section of the following lines.
-    fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> Read<Section> {
+    fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> PasteResult<Section> {
         let behind = first.at + first.text.len();
         let rest = line.get(behind..).unwrap_or("");
         let value = Part { at: behind + rest.len() - rest.trim_start().len(), text: rest.trim() };
         let are_voters = name == "CurrentVoters";
         if !are_voters && name != "CurrentObservers" {
             if name != "ClusterId" && value.text.parse::<i64>().is_err() {
-                return Err(value.wrong(Expected::Number, None));
+                return Err(value.error(PasteExpected::Number, None));
             }
             return Ok(Section::None);
         }
         if !value.text.starts_with('[') || !value.text.ends_with([']', ',']) {
-            return Err(value.wrong(Expected::Nodes, None));
+            return Err(value.error(PasteExpected::Nodes, None));
         }
         self.nodes(value, are_voters)?;
         Ok(Section::Nodes { are_voters })
     }
 
     /// Parses a list of nodes, or a part of one: `[{"id": 1, "directoryId": …}, …]` since 3.9, `[1,2,3]` before.
-    fn nodes(&mut self, list: Part<'_>, are_voters: bool) -> Read<()> {
+    fn nodes(&mut self, list: Part<'_>, are_voters: bool) -> PasteResult<()> {
         let ids: Vec<&str> = if list.text.contains('{') {
             let nodes = list.text.split("\"id\":").skip(1);
             nodes.map(|node| node.trim_start().split(|c: char| !c.is_ascii_digit()).next().unwrap_or("")).collect()
@@ -753,20 +753,20 @@ impl Paste {
     }
 
     /// Parses a row of `describe --replication`, which begins with the id and ends with the status.
-    fn replication(&mut self, words: &[Part<'_>]) -> Read<()> {
+    fn replication(&mut self, words: &[Part<'_>]) -> PasteResult<()> {
         let (Some(id), Some(status)) = (words.first(), words.last()) else { return Ok(()) };
         id.number()?;
         let is_voter = match status.text {
             "Leader" | "Follower" => true,
             "Observer" => false,
             other => {
-                return Err(status.wrong(Expected::Status, nearest(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
+                return Err(status.error(PasteExpected::Status, nearest(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
             }
         };
         self.node(*id, is_voter)
     }
 
-    fn node(&mut self, part: Part<'_>, is_voter: bool) -> Read<()> {
+    fn node(&mut self, part: Part<'_>, is_voter: bool) -> PasteResult<()> {
         let id = part.broker()?;
         let nodes = if is_voter { &mut self.voters } else { &mut self.observers };
         let at = nodes.iter().position(|node| *node >= id).unwrap_or(nodes.len());
@@ -785,7 +785,7 @@ impl Paste {
     }
 
     /// Completes the result after the last line: decides which observers are brokers, and adds the remaining remarks.
-    fn close(&mut self) {
+    fn finish(&mut self) {
         // If all voters have higher ids than all brokers, an observer with an id in the voters' range is a controller too.
         let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
         let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
@@ -797,17 +797,17 @@ impl Paste {
         }
         for topic in &self.topics {
             let described = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
-            let remark = match topic.size().saturating_sub(described) {
+            let remark = match topic.partition_count().saturating_sub(described) {
                 _ if described == 0 => Remark::NoPartitions { topic: topic.name.clone() },
                 0 => continue,
                 partitions => Remark::Undescribed { topic: topic.name.clone(), partitions },
             };
             self.remarks.push(remark);
         }
-        if self.brokers.iter().any(|broker| broker.id > MAX_BROKER) {
+        if self.brokers.iter().any(|broker| broker.id > MAX_BROKER_ID) {
             self.remark(Remark::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
         }
-        self.look_at_partitions();
+        self.add_partition_remarks();
         if self.voters.iter().enumerate().any(|(at, id)| *id != super::FIRST_CONTROLLER + at as i32) {
             let ids = self.voters.clone();
             self.remark(Remark::Voters { ids });

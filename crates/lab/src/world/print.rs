@@ -3,15 +3,15 @@
 use std::fmt::{self, Write};
 
 use super::command::{
-    Configs, Describe, Fault, Fraction, Micros, NewCluster, NodeName, Occurrence, Profile, Rate, Send, TopicPartition, Truncation, When,
+    Configs, Describe, Fraction, Micros, NewCluster, NodeName, Profile, Rate, RequestFault, Send, TopicPartition, Trigger, Truncation, When,
 };
-use super::grammar::{PARTS, PROFILES, SWITCH, TRUNCATIONS, UNITS, begins_act};
+use super::grammar::{DURATION_UNITS, ON_OFF, PARTS, PROFILES, TRUNCATIONS, starts_action};
 use crate::sim::{EPOCH, SECOND};
 
 /// A word or value: bare if it parses back to itself, otherwise a JSON string.
-pub(super) struct Text<'a>(pub(super) &'a str);
+pub(super) struct QuoteIfNeeded<'a>(pub(super) &'a str);
 
-impl fmt::Display for Text<'_> {
+impl fmt::Display for QuoteIfNeeded<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.0.starts_with('"') && !self.0.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#') {
             return f.write_str(self.0);
@@ -42,12 +42,12 @@ impl fmt::Display for Quoted<'_> {
 }
 
 /// A positional argument. It also needs quotes if it is empty or would be parsed as an option.
-pub(super) struct Alone<'a>(pub(super) &'a str);
+pub(super) struct Positional<'a>(pub(super) &'a str);
 
-impl fmt::Display for Alone<'_> {
+impl fmt::Display for Positional<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let quoted = self.0.is_empty() || (self.0.contains('=') && format!("{}", Text(self.0)) == self.0);
-        if quoted { Quoted(self.0).fmt(f) } else { Text(self.0).fmt(f) }
+        let quoted = self.0.is_empty() || (self.0.contains('=') && format!("{}", QuoteIfNeeded(self.0)) == self.0);
+        if quoted { Quoted(self.0).fmt(f) } else { QuoteIfNeeded(self.0).fmt(f) }
     }
 }
 
@@ -61,14 +61,14 @@ pub(super) fn joined<T: fmt::Display>(items: &[T], separator: &str) -> String {
 }
 
 /// Displays a duration in the largest unit that divides it evenly.
-pub struct Span(pub Micros);
+pub struct DisplayDuration(pub Micros);
 
-impl fmt::Display for Span {
+impl fmt::Display for DisplayDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0 == 0 {
             return f.write_str("0s");
         }
-        let (unit, micros) = UNITS.iter().rev().find(|(_, micros)| self.0 % micros == 0).unwrap_or(&UNITS[0]);
+        let (unit, micros) = DURATION_UNITS.iter().rev().find(|(_, micros)| self.0 % micros == 0).unwrap_or(&DURATION_UNITS[0]);
         write!(f, "{}{unit}", self.0 / micros)
     }
 }
@@ -98,9 +98,9 @@ impl fmt::Display for NodeName {
 
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match UNITS.iter().find(|(_, micros)| *micros == self.per) {
+        match DURATION_UNITS.iter().find(|(_, micros)| *micros == self.per) {
             Some((unit, _)) => write!(f, "{}/{unit}", self.count),
-            None => write!(f, "{}/{}", self.count, Span(self.per)),
+            None => write!(f, "{}/{}", self.count, DisplayDuration(self.per)),
         }
     }
 }
@@ -127,19 +127,19 @@ impl fmt::Display for NewCluster {
             write!(f, " controllers={}", self.controllers)?;
         }
         if !self.racks.is_empty() {
-            write!(f, " racks={}", Text(&joined(&self.racks, ",")))?;
+            write!(f, " racks={}", QuoteIfNeeded(&joined(&self.racks, ",")))?;
         }
         if self.profile != Profile::default() {
             write!(f, " profile={}", self.profile)?;
         }
         option(f, "seed", &self.seed)?;
-        option(f, "elr", &self.elr.map(|elr| word_of(SWITCH, &elr)))?;
+        option(f, "elr", &self.elr.map(|elr| word_of(ON_OFF, &elr)))?;
         if self.truncate != Truncation::default() {
             write!(f, " truncate={}", word_of(TRUNCATIONS, &self.truncate))?;
         }
         option(f, "start", &self.start_ms)?;
-        option(f, "latency", &self.latency.map(Span))?;
-        option(f, "uneven", &self.uneven.then(|| word_of(SWITCH, &true)))?;
+        option(f, "latency", &self.latency.map(DisplayDuration))?;
+        option(f, "uneven", &self.uneven.then(|| word_of(ON_OFF, &true)))?;
         configs(f, &self.configs)
     }
 }
@@ -147,32 +147,32 @@ impl fmt::Display for NewCluster {
 impl fmt::Display for Send {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         option(f, "partition", &self.partition)?;
-        option(f, "key", &self.key.as_deref().map(Text))?;
-        option(f, "value", &self.value.as_deref().map(Text))?;
+        option(f, "key", &self.key.as_deref().map(QuoteIfNeeded))?;
+        option(f, "value", &self.value.as_deref().map(QuoteIfNeeded))?;
         option(f, "count", &self.count)
     }
 }
 
 /// A fault in the words of a command: `lose response`.
-pub(super) struct FaultText(pub(super) Fault);
+pub(super) struct FaultText(pub(super) RequestFault);
 
 impl fmt::Display for FaultText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Fault::Error(error) => write!(f, "error {error}"),
-            Fault::Delay(part, by) => write!(f, "delay {} {}", word_of(PARTS, part), Span(*by)),
-            Fault::Lose(part) => write!(f, "lose {}", word_of(PARTS, part)),
+            RequestFault::Error(error) => write!(f, "error {error}"),
+            RequestFault::Delay(part, by) => write!(f, "delay {} {}", word_of(PARTS, part), DisplayDuration(*by)),
+            RequestFault::Lose(part) => write!(f, "lose {}", word_of(PARTS, part)),
         }
     }
 }
 
-impl fmt::Display for Occurrence {
+impl fmt::Display for Trigger {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)?;
         match &self.about {
             // Unquoted, the word would be parsed as the start of the action.
-            Some(about) if begins_act(about) => write!(f, " {}", Quoted(about))?,
-            Some(about) => write!(f, " {}", Alone(about))?,
+            Some(about) if starts_action(about) => write!(f, " {}", Quoted(about))?,
+            Some(about) => write!(f, " {}", Positional(about))?,
             None => {}
         }
         option(f, "from", &self.from)?;
@@ -189,15 +189,15 @@ pub(super) fn option(f: &mut fmt::Formatter<'_>, name: &str, value: &Option<impl
 }
 
 pub(super) fn configs(f: &mut fmt::Formatter<'_>, configs: &Configs) -> fmt::Result {
-    configs.iter().try_for_each(|(name, value)| write!(f, " {name}={}", Text(value)))
+    configs.iter().try_for_each(|(name, value)| write!(f, " {name}={}", QuoteIfNeeded(value)))
 }
 
 impl fmt::Display for Describe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Describe::Topic(topic) => write!(f, "describe topic {}", Alone(topic)),
-            Describe::Log(partition) => write!(f, "describe log {}", one(partition)),
-            Describe::Group(group) => write!(f, "describe group {}", Alone(group)),
+            Describe::Topic(topic) => write!(f, "describe topic {}", Positional(topic)),
+            Describe::Log(partition) => write!(f, "describe log {}", partition_arg(partition)),
+            Describe::Group(group) => write!(f, "describe group {}", Positional(group)),
             Describe::Brokers => f.write_str("describe brokers"),
             Describe::Quorum => f.write_str("describe quorum"),
             Describe::Records { all } => f.write_str(if *all { "describe records all" } else { "describe records" }),
@@ -206,6 +206,6 @@ impl fmt::Display for Describe {
 }
 
 /// Formats a partition as a positional argument.
-pub(super) fn one(partition: &TopicPartition) -> String {
-    Alone(&partition.to_string()).to_string()
+pub(super) fn partition_arg(partition: &TopicPartition) -> String {
+    Positional(&partition.to_string()).to_string()
 }

@@ -2,7 +2,7 @@
 //!
 //! Test reports, the page and the search for failures that break a promise all use this module, so it produces no text.
 
-use super::account::{Again, Case, Client, Report};
+use super::account::{AccountReport, ReportedClient, Reread, WorstCase};
 use super::command::Promise;
 use super::{World, describe};
 use crate::sim::{Micros, SECOND};
@@ -10,25 +10,25 @@ use crate::world::script::answer_matches;
 
 /// Whether a promise was kept, with the evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct PromiseVerdict {
     pub promise: Promise,
     pub is_kept: bool,
     /// For a broken promise, the number of violating records. For a kept promise, the number of records checked.
     pub records: u64,
     /// The worst case, which may be set even if the promise was kept.
-    pub worst: Option<Case>,
+    pub worst: Option<WorstCase>,
     /// Whether `records` counts records that are missing before later ones. The worst case is then the record after the first gap.
     pub has_holes: bool,
     /// The largest range of records that was read twice.
-    pub again: Option<Again>,
+    pub again: Option<Reread>,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
 
-impl Verdict {
+impl PromiseVerdict {
     /// The instant of the worst case.
     pub fn at(&self) -> Option<Micros> {
-        self.again.as_ref().map(|again| again.at).or_else(|| self.worst.as_ref().map(Case::at))
+        self.again.as_ref().map(|again| again.at).or_else(|| self.worst.as_ref().map(WorstCase::at))
     }
 
     /// The number of the fact that shows the worst case.
@@ -39,43 +39,51 @@ impl Verdict {
 
 impl Promise {
     /// The promises that apply to every application that relies on Kafka's guarantees. They are checked if a run declares no promises.
-    pub const USUAL: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
+    pub const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
 
     /// Evaluates the promise against a run's report and its final world.
-    pub fn judge(&self, report: &Report, world: &World) -> Verdict {
+    pub fn judge(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
         let worst = &report.worst;
-        let acknowledged = || report.all(|tally| tally.acknowledged);
-        let verdict = |wrong: u64, judged: u64, worst: &Option<Case>| {
+        let acknowledged = || report.total(|tally| tally.acknowledged);
+        let verdict = |wrong: u64, judged: u64, worst: &Option<WorstCase>| {
             let (is_kept, records) = (wrong == 0, if wrong > 0 { wrong } else { judged });
-            Verdict { promise: self.clone(), is_kept, records, worst: worst.clone(), has_holes: false, again: None, answer: Vec::new() }
+            PromiseVerdict {
+                promise: self.clone(),
+                is_kept,
+                records,
+                worst: worst.clone(),
+                has_holes: false,
+                again: None,
+                answer: Vec::new(),
+            }
         };
-        let lasts_longer = |case: &Option<Case>, than: Micros| u64::from(case.as_ref().is_some_and(|case| case.lasts() > than));
+        let lasts_longer = |case: &Option<WorstCase>, than: Micros| u64::from(case.as_ref().is_some_and(|case| case.duration() > than));
         match self {
             Promise::NothingLost => verdict(report.lost(), acknowledged(), &worst.lost),
             Promise::NothingReadLost => {
-                verdict(report.all(|tally| tally.lost_after_read), report.all(|tally| tally.read), &worst.lost_after_read)
+                verdict(report.total(|tally| tally.lost_after_read), report.total(|tally| tally.read), &worst.lost_after_read)
             }
             Promise::StoredOnce => {
-                verdict(report.all(|tally| tally.stored_twice), report.all(|tally| tally.retried.values().sum()), &worst.stored_twice)
+                verdict(report.total(|tally| tally.stored_twice), report.total(|tally| tally.retried.values().sum()), &worst.stored_twice)
             }
             Promise::KeyOrder if worst.hole.is_some() => {
-                Verdict { has_holes: true, ..verdict(report.all(|tally| tally.holes), 0, &worst.hole) }
+                PromiseVerdict { has_holes: true, ..verdict(report.total(|tally| tally.holes), 0, &worst.hole) }
             }
             Promise::KeyOrder => {
                 let wrong = report.independent().map(|client| client.tally.out_of_order).sum();
                 verdict(wrong, acknowledged(), &worst.out_of_order)
             }
-            Promise::ReadWithin(span) => verdict(lasts_longer(&worst.unread, *span), report.all(|tally| tally.read), &worst.unread),
+            Promise::ReadWithin(span) => verdict(lasts_longer(&worst.unread, *span), report.total(|tally| tally.read), &worst.unread),
             Promise::OnlineWithin(span) => verdict(lasts_longer(&worst.offline, *span), report.partitions.len() as u64, &worst.offline),
             Promise::ReadOnce => {
                 let groups =
-                    || report.clients.iter().filter(|client| matches!(client.client, Client::Group(_))).map(|client| &client.tally);
+                    || report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_))).map(|client| &client.tally);
                 let verdict = verdict(groups().map(|tally| tally.read_twice).sum(), groups().map(|tally| tally.read).sum(), &None);
-                Verdict { again: worst.read_twice.clone(), ..verdict }
+                PromiseVerdict { again: worst.read_twice.clone(), ..verdict }
             }
             Promise::Answer { what, answer: expected } => {
                 let answer = describe::describe(world, what);
-                Verdict { is_kept: answer_matches(expected, &answer), answer, ..verdict(0, 0, &None) }
+                PromiseVerdict { is_kept: answer_matches(expected, &answer), answer, ..verdict(0, 0, &None) }
             }
         }
     }
@@ -86,7 +94,7 @@ impl Promise {
     }
 
     /// How long a run must continue after its last action before the verdict is certain.
-    pub fn patience(&self) -> Micros {
+    pub fn required_wait(&self) -> Micros {
         match self {
             Promise::ReadWithin(span) | Promise::OnlineWithin(span) => *span,
             // Give the cluster time to settle.

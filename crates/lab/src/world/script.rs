@@ -12,7 +12,7 @@ use super::grammar::parse_timed;
 
 /// A command of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct ScriptStep {
     /// The command's line number, starting at 1.
     pub line_no: usize,
     /// The comment above the command, without `#`.
@@ -29,7 +29,7 @@ pub struct Step {
 /// A parsed scenario file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Script {
-    pub steps: Vec<Step>,
+    pub steps: Vec<ScriptStep>,
     /// The timestamp at which the run ends, or `None` if it ends when the last command completes.
     pub end: Option<When>,
     /// The source text after the last step.
@@ -37,7 +37,7 @@ pub struct Script {
 }
 
 /// The line between a command and its expected output.
-pub const ANSWER: &str = "----";
+pub const ANSWER_SEPARATOR: &str = "----";
 
 impl Script {
     /// Parses a scenario file.
@@ -50,16 +50,16 @@ impl Script {
         let mut last: Option<When> = None;
         let mut lines = text.split_inclusive('\n').zip(1..).peekable();
         while let Some((raw, line_no)) = lines.next() {
-            let line = bare(raw);
+            let line = strip_line_ending(raw);
             let answers = match script.steps.last_mut() {
                 // The separator starts an expected output only directly below a command.
-                Some(step) if line == ANSWER && step.expected.is_none() && script.rest.is_empty() => Some(step),
+                Some(step) if line == ANSWER_SEPARATOR && step.expected.is_none() && script.rest.is_empty() => Some(step),
                 _ => None,
             };
             if let Some(step) = answers {
                 let mut expected = Vec::new();
-                while let Some((answer, _)) = lines.next_if(|(answer, _)| !bare(answer).trim().is_empty()) {
-                    expected.push(bare(answer).to_owned());
+                while let Some((answer, _)) = lines.next_if(|(answer, _)| !strip_line_ending(answer).trim().is_empty()) {
+                    expected.push(strip_line_ending(answer).to_owned());
                 }
                 step.expected = Some(expected);
                 continue;
@@ -71,7 +71,7 @@ impl Script {
                 Some(command) => {
                     let text = std::mem::take(&mut script.rest) + raw;
                     let when = script.end.take();
-                    script.steps.push(Step { line_no, comment: comment.take(), when, command, expected: None, text });
+                    script.steps.push(ScriptStep { line_no, comment: comment.take(), when, command, expected: None, text });
                 }
                 None => {
                     script.rest.push_str(raw);
@@ -84,7 +84,9 @@ impl Script {
                             comment.push_str(words.strip_prefix(' ').unwrap_or(words));
                         }
                         // Of several comments separated by blank lines, only the last belongs to the command.
-                        None if comment.is_some() && lines.peek().is_some_and(|(next, _)| bare(next).trim_start().starts_with('#')) => {
+                        None if comment.is_some()
+                            && lines.peek().is_some_and(|(next, _)| strip_line_ending(next).trim_start().starts_with('#')) =>
+                        {
                             comment = None
                         }
                         None => {}
@@ -110,7 +112,7 @@ impl Script {
                 if !text.ends_with('\n') {
                     text.push('\n');
                 }
-                let _ = writeln!(text, "{ANSWER}");
+                let _ = writeln!(text, "{ANSWER_SEPARATOR}");
             }
             for line in answer {
                 let _ = writeln!(text, "{line}");
@@ -128,7 +130,7 @@ impl Script {
     }
 
     /// The number of setup commands, which are those before the first timestamp.
-    pub fn opening(&self) -> usize {
+    pub fn setup_len(&self) -> usize {
         self.steps.iter().take_while(|step| step.when.is_none()).count()
     }
 
@@ -147,7 +149,7 @@ fn separate(text: &mut String, answered: bool, next: &str) {
 }
 
 /// A line without its line ending.
-fn bare(line: &str) -> &str {
+fn strip_line_ending(line: &str) -> &str {
     let line = line.strip_suffix('\n').unwrap_or(line);
     line.strip_suffix('\r').unwrap_or(line)
 }

@@ -4,14 +4,14 @@
 //! The options are those of 4.1.1. `$B` stands for the bootstrap servers.
 
 use super::command::{
-    Command, ConfigResource, Configs, Describe, ElectionType, NewCluster, NodeName, Placement, Send, Subscription, TopicPartition,
+    Command, ConfigResource, Configs, Describe, ElectionType, NewCluster, NodeName, Placement, Send, SubscriptionSpec, TopicPartition,
 };
 use crate::sim::{MILLISECOND, Micros};
 use std::rc::Rc;
 
 /// A hint shown beside an exported block.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Note {
+pub enum ExportNote {
     None,
     /// Kafka has no script for this. The block holds shell commands to run on the listed hosts.
     OnHost(String),
@@ -29,24 +29,24 @@ pub enum Note {
 
 /// A fragment of a block's text: literal text or a placeholder.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Piece {
+pub struct BlockFragment {
     pub text: String,
     /// Whether this is a placeholder that the user has to replace.
-    pub to_fill: bool,
+    pub is_placeholder: bool,
 }
 
 /// The shell commands exported for one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Block {
+pub struct ShellBlock {
     /// The time passed to [`ShellScripts::block`].
     pub at: Micros,
-    pub note: Note,
-    pub text: Vec<Piece>,
+    pub note: ExportNote,
+    pub text: Vec<BlockFragment>,
 }
 
-impl Block {
+impl ShellBlock {
     /// The whole text, for the clipboard.
-    pub fn to_copy(&self) -> String {
+    pub fn to_text(&self) -> String {
         self.text.iter().map(|piece| piece.text.as_str()).collect()
     }
 }
@@ -57,29 +57,29 @@ pub struct ShellScripts {
     producers: Vec<(Rc<str>, Configs)>,
     consumers: Vec<(Rc<str>, Option<Rc<str>>)>,
     cuts: Vec<(NodeName, NodeName)>,
-    text: Vec<Piece>,
+    text: Vec<BlockFragment>,
 }
 
-const SERVERS: &str = "--bootstrap-server $B";
+const BOOTSTRAP_OPTION: &str = "--bootstrap-server $B";
 /// The width in characters at which a command continues on the next line.
-const WIDTH: usize = 64;
+const MAX_LINE_CHARS: usize = 64;
 
 impl ShellScripts {
     /// Exports a command; `None` if there is nothing to do for it, as for `wait`.
-    pub fn block(&mut self, at: Micros, command: &Command) -> Option<Block> {
+    pub fn block(&mut self, at: Micros, command: &Command) -> Option<ShellBlock> {
         let note = self.write(command)?;
-        Some(Block { at, note, text: std::mem::take(&mut self.text) })
+        Some(ShellBlock { at, note, text: std::mem::take(&mut self.text) })
     }
 
     fn plain(&mut self, text: &str) {
         match self.text.last_mut() {
-            Some(last) if !last.to_fill => last.text.push_str(text),
-            _ => self.text.push(Piece { text: text.to_owned(), to_fill: false }),
+            Some(last) if !last.is_placeholder => last.text.push_str(text),
+            _ => self.text.push(BlockFragment { text: text.to_owned(), is_placeholder: false }),
         }
     }
 
-    fn fill(&mut self, text: &str) {
-        self.text.push(Piece { text: text.to_owned(), to_fill: true });
+    fn placeholder(&mut self, text: &str) {
+        self.text.push(BlockFragment { text: text.to_owned(), is_placeholder: true });
     }
 
     fn end_line(&mut self) {
@@ -92,7 +92,7 @@ impl ShellScripts {
     fn script(&mut self, name: &str, options: &[String]) {
         let mut line = format!("bin/{name}");
         for option in options {
-            if line.chars().count() + option.chars().count() >= WIDTH {
+            if line.chars().count() + option.chars().count() >= MAX_LINE_CHARS {
                 self.plain(&line);
                 self.plain(" \\\n");
                 line = format!("  {option}");
@@ -104,16 +104,16 @@ impl ShellScripts {
         self.plain(&line);
     }
 
-    fn topics(&mut self, action: &str, options: &[String]) -> Note {
-        let mut all = vec![SERVERS.to_owned(), action.to_owned()];
+    fn topics(&mut self, action: &str, options: &[String]) -> ExportNote {
+        let mut all = vec![BOOTSTRAP_OPTION.to_owned(), action.to_owned()];
         all.extend_from_slice(options);
         self.script("kafka-topics.sh", &all);
-        Note::None
+        ExportNote::None
     }
 
-    fn reset_offset(&mut self, group: &str, partition: &TopicPartition, offset: i64) -> Note {
+    fn reset_offset(&mut self, group: &str, partition: &TopicPartition, offset: i64) -> ExportNote {
         let options = [
-            SERVERS.to_owned(),
+            BOOTSTRAP_OPTION.to_owned(),
             format!("--group {}", quoted(group)),
             "--reset-offsets".to_owned(),
             format!("--topic {}", quoted(&format!("{}:{}", partition.topic, partition.partition))),
@@ -121,15 +121,15 @@ impl ShellScripts {
             "--execute".to_owned(),
         ];
         self.script("kafka-consumer-groups.sh", &options);
-        Note::EmptyGroup
+        ExportNote::EmptyGroup
     }
 
-    fn scenario(&mut self, command: &Command) -> Note {
+    fn scenario(&mut self, command: &Command) -> ExportNote {
         self.plain(&command.to_string());
-        Note::Nothing
+        ExportNote::Nothing
     }
 
-    fn write(&mut self, command: &Command) -> Option<Note> {
+    fn write(&mut self, command: &Command) -> Option<ExportNote> {
         Some(match command {
             Command::Wait { .. } | Command::WaitOn(_) | Command::Await { .. } | Command::Read { .. } => return None,
             Command::World(_) | Command::Outside(_) => return None,
@@ -141,11 +141,11 @@ impl ShellScripts {
             Command::Cluster(cluster) => self.cluster(cluster),
             Command::Broker { broker, rack } => {
                 self.node(*broker, "broker", rack.as_deref(), &Vec::new());
-                Note::ScriptOnHost(broker.to_string())
+                ExportNote::ScriptOnHost(broker.to_string())
             }
             Command::Unregister { broker } => {
-                self.script("kafka-cluster.sh", &["unregister".to_owned(), SERVERS.to_owned(), format!("--id {broker}")]);
-                Note::None
+                self.script("kafka-cluster.sh", &["unregister".to_owned(), BOOTSTRAP_OPTION.to_owned(), format!("--id {broker}")]);
+                ExportNote::None
             }
             Command::Topic { topic, placement, configs } => {
                 let mut options = vec![format!("--topic {}", quoted(topic))];
@@ -195,9 +195,9 @@ impl ShellScripts {
                     all.push_str(if at > 0 { "," } else { "" });
                     all.push_str(&format!("{name}={value}"));
                 }
-                let options = [SERVERS.to_owned(), "--alter".to_owned(), entity, format!("--add-config {}", quoted(&all))];
+                let options = [BOOTSTRAP_OPTION.to_owned(), "--alter".to_owned(), entity, format!("--add-config {}", quoted(&all))];
                 self.script("kafka-configs.sh", &options);
-                Note::None
+                ExportNote::None
             }
             Command::Produce { producer, send } => self.produce(command, producer, send, true),
             Command::Send { producer, send } => self.produce(command, producer, send, false),
@@ -208,7 +208,7 @@ impl ShellScripts {
             }
             Command::RateOff { producer } => {
                 self.plain("Ctrl-C");
-                Note::AtClient(producer.clone())
+                ExportNote::AtClient(producer.clone())
             }
             Command::Consumer { consumer, subscription, group, configs, .. } => {
                 self.consumers.retain(|(name, _)| name != consumer);
@@ -224,12 +224,12 @@ impl ShellScripts {
             Command::DeleteRecords { partition, offset } => {
                 let of = format!("{{\"topic\":\"{}\",\"partition\":{},\"offset\":{offset}}}", partition.topic, partition.partition);
                 self.plain(&format!("echo {} > delete.json\n", quoted(&format!("{{\"version\":1,\"partitions\":[\n  {of}]}}"))));
-                self.script("kafka-delete-records.sh", &[SERVERS.to_owned(), "--offset-json-file delete.json".to_owned()]);
-                Note::None
+                self.script("kafka-delete-records.sh", &[BOOTSTRAP_OPTION.to_owned(), "--offset-json-file delete.json".to_owned()]);
+                ExportNote::None
             }
             Command::Close { client } => {
                 self.plain("Ctrl-C");
-                Note::AtClient(client.clone())
+                ExportNote::AtClient(client.clone())
             }
             Command::Freeze { client } => self.signal("-STOP", &NodeName::Client(client.clone())),
             Command::Thaw { client } => self.signal("-CONT", &NodeName::Client(client.clone())),
@@ -238,31 +238,31 @@ impl ShellScripts {
             Command::Resume { node } => self.signal("-CONT", node),
             Command::Stop { node: NodeName::Node(id) } => {
                 self.script("kafka-server-stop.sh", &[format!("--node-id={id}")]);
-                Note::ScriptOnHost(id.to_string())
+                ExportNote::ScriptOnHost(id.to_string())
             }
             Command::Stop { node } => self.signal("-TERM", node),
             Command::Start { node: NodeName::Node(id), configs } => {
                 self.plain("bin/kafka-server-start.sh -daemon ");
-                self.fill(&format!("node-{id}.properties"));
+                self.placeholder(&format!("node-{id}.properties"));
                 for (name, value) in configs {
                     self.plain(&format!(" \\\n  --override {}", quoted(&format!("{name}={value}"))));
                 }
-                Note::ScriptOnHost(id.to_string())
+                ExportNote::ScriptOnHost(id.to_string())
             }
             Command::PowerLoss { node, keep: None } => {
                 self.plain("echo b | sudo tee /proc/sysrq-trigger");
-                Note::OnHost(node.to_string())
+                ExportNote::OnHost(node.to_string())
             }
             Command::LoseDisk { node } => {
                 self.kill("-9");
                 self.plain("\nrm -rf ");
-                self.fill("LOG_DIRS");
-                Note::OnHost(node.to_string())
+                self.placeholder("LOG_DIRS");
+                ExportNote::OnHost(node.to_string())
             }
             Command::LoseDir { node, .. } => {
                 self.plain("sudo umount -l ");
-                self.fill("LOG_DIR");
-                Note::OnHost(node.to_string())
+                self.placeholder("LOG_DIR");
+                ExportNote::OnHost(node.to_string())
             }
             Command::Cut { from, to, one_way } => {
                 self.cuts.push((from.clone(), to.clone()));
@@ -272,7 +272,7 @@ impl ShellScripts {
                     self.end_line();
                     self.drop_packets("-A", to, from);
                 }
-                Note::OnHost(if *one_way { to.to_string() } else { format!("{to}, {from}") })
+                ExportNote::OnHost(if *one_way { to.to_string() } else { format!("{to}, {from}") })
             }
             Command::Heal { between } => return self.heal(between.as_ref()),
             Command::Slow { from, to, latency, jitter, loss } => {
@@ -286,39 +286,42 @@ impl ShellScripts {
                 self.slow(from, to, &netem);
                 self.end_line();
                 self.slow(to, from, &netem);
-                Note::OnHost(format!("{from}, {to}"))
+                ExportNote::OnHost(format!("{from}, {to}"))
             }
             Command::Elect { election, partition } => {
                 let election = if *election == ElectionType::Preferred { "preferred" } else { "unclean" };
-                let mut options = vec![SERVERS.to_owned(), format!("--election-type {election}")];
+                let mut options = vec![BOOTSTRAP_OPTION.to_owned(), format!("--election-type {election}")];
                 options.push(format!("--topic {}", quoted(&partition.topic)));
                 options.push(format!("--partition {}", partition.partition));
                 self.script("kafka-leader-election.sh", &options);
-                Note::None
+                ExportNote::None
             }
             Command::Reassign { partition, replicas } => self.reassign(partition, replicas.as_deref()),
             Command::Describe(Describe::Topic(topic)) => self.topics("--describe", &[format!("--topic {}", quoted(topic))]),
             Command::Describe(Describe::Group(group)) => {
-                let options = [SERVERS.to_owned(), "--describe".to_owned(), format!("--group {}", quoted(group))];
+                let options = [BOOTSTRAP_OPTION.to_owned(), "--describe".to_owned(), format!("--group {}", quoted(group))];
                 self.script("kafka-consumer-groups.sh", &options);
-                Note::None
+                ExportNote::None
             }
             Command::Describe(Describe::Quorum) => {
                 for what in ["--status", "--replication"] {
                     self.end_line();
-                    self.script("kafka-metadata-quorum.sh", &[SERVERS.to_owned(), "describe".to_owned(), what.to_owned()]);
+                    self.script("kafka-metadata-quorum.sh", &[BOOTSTRAP_OPTION.to_owned(), "describe".to_owned(), what.to_owned()]);
                 }
-                Note::None
+                ExportNote::None
             }
             Command::Describe(Describe::Brokers) => {
-                self.script("kafka-cluster.sh", &["list-endpoints".to_owned(), SERVERS.to_owned(), "--include-fenced-brokers".to_owned()]);
-                Note::None
+                self.script(
+                    "kafka-cluster.sh",
+                    &["list-endpoints".to_owned(), BOOTSTRAP_OPTION.to_owned(), "--include-fenced-brokers".to_owned()],
+                );
+                ExportNote::None
             }
             Command::Describe(Describe::Log(partition)) => {
                 self.plain("bin/kafka-dump-log.sh --print-data-log --files \\\n  ");
-                self.fill("LOG_DIR");
+                self.placeholder("LOG_DIR");
                 self.plain(&format!("/{partition}/00000000000000000000.log"));
-                Note::ScriptOnHost("…".to_owned())
+                ExportNote::ScriptOnHost("…".to_owned())
             }
             // Kafka has no tool for the remaining commands, so print them unchanged.
             _ => self.scenario(command),
@@ -327,7 +330,7 @@ impl ShellScripts {
 
     // ---- nodes
 
-    fn cluster(&mut self, cluster: &NewCluster) -> Note {
+    fn cluster(&mut self, cluster: &NewCluster) -> ExportNote {
         let voters = cluster.controllers.max(1);
         let mut all = String::new();
         for number in 0..voters {
@@ -343,7 +346,7 @@ impl ShellScripts {
             }
         }
         all.push_str(&joined(&ids, ", "));
-        Note::ScriptOnHost(all)
+        ExportNote::ScriptOnHost(all)
     }
 
     /// Writes the node's properties, formats its directories and starts it.
@@ -358,21 +361,21 @@ impl ShellScripts {
         }
         said.push_str("\nbin/kafka-storage.sh format --cluster-id ");
         self.plain(&said);
-        self.fill("CLUSTER_ID");
+        self.placeholder("CLUSTER_ID");
         self.plain(" --config ");
-        self.fill(&file);
+        self.placeholder(&file);
         self.plain("\nbin/kafka-server-start.sh -daemon ");
-        self.fill(&file);
+        self.placeholder(&file);
     }
 
     fn kill(&mut self, signal: &str) {
         self.plain(&format!("kill {signal} "));
-        self.fill("PID");
+        self.placeholder("PID");
     }
 
-    fn signal(&mut self, signal: &str, node: &NodeName) -> Note {
+    fn signal(&mut self, signal: &str, node: &NodeName) -> ExportNote {
         self.kill(signal);
-        Note::OnHost(node.to_string())
+        ExportNote::OnHost(node.to_string())
     }
 
     // ---- links
@@ -380,11 +383,11 @@ impl ShellScripts {
     /// Must run on the host where the packets arrive.
     fn drop_packets(&mut self, action: &str, from: &NodeName, to: &NodeName) {
         self.plain(&format!("sudo iptables {action} INPUT -j DROP -s "));
-        self.fill(&format!("HOST_OF_{from}"));
+        self.placeholder(&format!("HOST_OF_{from}"));
         self.plain(&format!("  # on the host of {to}"));
     }
 
-    fn heal(&mut self, between: Option<&(NodeName, NodeName)>) -> Option<Note> {
+    fn heal(&mut self, between: Option<&(NodeName, NodeName)>) -> Option<ExportNote> {
         let mut healed = Vec::new();
         self.cuts.retain(|(from, to)| {
             let is_meant = between.is_none_or(|(a, b)| (from, to) == (a, b) || (from, to) == (b, a));
@@ -400,23 +403,23 @@ impl ShellScripts {
             hosts.push_str(if hosts.is_empty() { "" } else { ", " });
             hosts.push_str(&to.to_string());
         }
-        if healed.is_empty() { None } else { Some(Note::OnHost(hosts)) }
+        if healed.is_empty() { None } else { Some(ExportNote::OnHost(hosts)) }
     }
 
     /// Delays only packets to this one host, with netem behind a filter.
     fn slow(&mut self, from: &NodeName, to: &NodeName, netem: &str) {
         self.plain(&format!("# on the host of {from}\nsudo tc qdisc add dev "));
-        self.fill("eth0");
+        self.placeholder("eth0");
         self.plain(" root handle 1: prio\nsudo tc qdisc add dev ");
-        self.fill("eth0");
+        self.placeholder("eth0");
         self.plain(&format!(" parent 1:3 handle 30: netem {netem}\nsudo tc filter add dev "));
-        self.fill("eth0");
+        self.placeholder("eth0");
         self.plain(" parent 1: protocol ip u32 \\\n  match ip dst ");
-        self.fill(&format!("HOST_OF_{to}"));
+        self.placeholder(&format!("HOST_OF_{to}"));
         self.plain(" flowid 1:3");
     }
 
-    fn reassign(&mut self, partition: &TopicPartition, replicas: Option<&[i32]>) -> Note {
+    fn reassign(&mut self, partition: &TopicPartition, replicas: Option<&[i32]>) -> ExportNote {
         // To cancel a reassignment, the script needs the partition but ignores the replicas.
         let list = joined(replicas.unwrap_or_default(), ",");
         let TopicPartition { topic, partition } = partition;
@@ -424,14 +427,14 @@ impl ShellScripts {
             format!("{{\"version\":1,\"partitions\":[\n  {{\"topic\":\"{topic}\",\"partition\":{partition},\"replicas\":[{list}]}}]}}");
         self.plain(&format!("echo {} > reassign.json\n", quoted(&json)));
         let action = if replicas.is_some() { "--execute" } else { "--cancel" };
-        let options = [SERVERS.to_owned(), "--reassignment-json-file reassign.json".to_owned(), action.to_owned()];
+        let options = [BOOTSTRAP_OPTION.to_owned(), "--reassignment-json-file reassign.json".to_owned(), action.to_owned()];
         self.script("kafka-reassign-partitions.sh", &options);
-        Note::None
+        ExportNote::None
     }
 
     // ---- clients
 
-    fn produce(&mut self, command: &Command, producer: &Rc<str>, send: &Send, waits: bool) -> Note {
+    fn produce(&mut self, command: &Command, producer: &Rc<str>, send: &Send, waits: bool) -> ExportNote {
         // The console producer can't choose a partition, and reads one record per line.
         let has_ends = |text: &Option<Rc<str>>| text.as_deref().is_some_and(|text| text.contains('\n'));
         if send.partition.is_some() || has_ends(&send.key) || has_ends(&send.value) {
@@ -454,10 +457,10 @@ impl ShellScripts {
             more.push(format!("--property null.marker={null}"));
         }
         self.console_producer(producer, send, separator, more);
-        Note::None
+        ExportNote::None
     }
 
-    fn rate(&mut self, command: &Command, producer: &Rc<str>, send: &Send, pause: &str) -> Note {
+    fn rate(&mut self, command: &Command, producer: &Rc<str>, send: &Send, pause: &str) -> ExportNote {
         if send.partition.is_some() {
             return self.scenario(command);
         }
@@ -477,11 +480,11 @@ impl ShellScripts {
         }
         self.plain(&format!("i=$((i+1)); sleep {pause}; done{} |\n  ", if send.key.is_some() { "; done" } else { "" }));
         self.console_producer(producer, send, separator, Vec::new());
-        Note::AtClient(producer.clone())
+        ExportNote::AtClient(producer.clone())
     }
 
     fn console_producer(&mut self, producer: &Rc<str>, send: &Send, separator: char, more: Vec<String>) {
-        let mut options = vec![SERVERS.to_owned(), format!("--topic {}", quoted(&send.topic))];
+        let mut options = vec![BOOTSTRAP_OPTION.to_owned(), format!("--topic {}", quoted(&send.topic))];
         let configs = self.producers.iter().find(|(name, _)| name == producer).map(|(_, configs)| configs.clone()).unwrap_or_default();
         for (name, value) in &configs {
             options.push(format!("--producer-property {}", quoted(&format!("{name}={value}"))));
@@ -494,29 +497,29 @@ impl ShellScripts {
         self.script("kafka-console-producer.sh", &options);
     }
 
-    fn consume(&mut self, consumer: &Rc<str>, subscription: &Subscription, group: Option<&str>, configs: &Configs) -> Note {
+    fn consume(&mut self, consumer: &Rc<str>, subscription: &SubscriptionSpec, group: Option<&str>, configs: &Configs) -> ExportNote {
         let mut tail = vec![format!("--consumer-property client.id={consumer}")];
         for (name, value) in configs {
             tail.push(format!("--consumer-property {}", quoted(&format!("{name}={value}"))));
         }
         tail.push("--property print.key=true".to_owned());
         match subscription {
-            Subscription::Topics(topics) => {
+            SubscriptionSpec::Topics(topics) => {
                 let topics = match topics.as_slice() {
                     [topic] => format!("--topic {}", quoted(topic)),
                     // Several topics become a regular expression, so dots must be escaped.
                     many => format!("--include {}", quoted(&many.join("|").replace('.', "\\."))),
                 };
-                let mut options = vec![SERVERS.to_owned(), topics];
+                let mut options = vec![BOOTSTRAP_OPTION.to_owned(), topics];
                 options.extend(group.map(|group| format!("--group {}", quoted(group))));
                 options.append(&mut tail);
                 self.script("kafka-console-consumer.sh", &options);
-                Note::AtClient(consumer.clone())
+                ExportNote::AtClient(consumer.clone())
             }
-            Subscription::Partitions(partitions) => {
+            SubscriptionSpec::Partitions(partitions) => {
                 for partition in partitions {
                     self.end_line();
-                    let mut options = vec![SERVERS.to_owned(), format!("--topic {}", quoted(&partition.topic))];
+                    let mut options = vec![BOOTSTRAP_OPTION.to_owned(), format!("--topic {}", quoted(&partition.topic))];
                     options.push(format!("--partition {}", partition.partition));
                     // With `--partition`, the script seeks by itself: to the end, unless told otherwise.
                     if configs.iter().any(|(name, value)| &**name == "auto.offset.reset" && &**value == "earliest") {
@@ -525,7 +528,7 @@ impl ShellScripts {
                     options.extend_from_slice(&tail);
                     self.script("kafka-console-consumer.sh", &options);
                 }
-                Note::Terminals
+                ExportNote::Terminals
             }
         }
     }

@@ -4,10 +4,10 @@
 //! then fail an assertion.
 
 use super::World;
-use super::answers::Answers;
+use super::answers::CommandTracker;
 use super::cluster::Cluster;
 use super::fate::RecordLedger;
-use super::later::Later;
+use super::later::DeferredCommands;
 use crate::kafka::log::shared::SharedChunks;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -18,22 +18,22 @@ use serde::{Deserialize, Serialize};
 /// The format version. Increase it whenever a type in the state changes; `tests/stored.rs` checks this.
 const VERSION: u8 = 6;
 /// The maximum decompressed size, so that a short link cannot exhaust memory.
-const MOST: usize = 256 << 20;
+const MAX_UNPACKED_BYTES: usize = 256 << 20;
 /// A higher level would shrink the text further, but take ten times as long.
 const DEFLATE_LEVEL: u8 = 1;
 
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct StoredWorld {
     cluster: Cluster,
     ledger: RecordLedger,
-    answers: Answers,
-    later: Later,
+    answers: CommandTracker,
+    later: DeferredCommands,
     chunks: SharedChunks,
 }
 
 /// Why a stored world cannot be loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unreadable {
+pub enum LoadWorldError {
     /// The text is corrupt or is not a stored world.
     Damaged,
     /// The world was stored by an incompatible version of this program.
@@ -45,22 +45,23 @@ impl World {
     pub fn store(&self) -> Vec<u8> {
         let World { mut cluster, ledger, answers, later, .. } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
-        postcard::to_allocvec(&Stored { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
+        postcard::to_allocvec(&StoredWorld { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
     }
 
     /// Loads a world from the text that [`pack`] produced.
-    pub(super) fn stored(text: &str) -> Result<World, Unreadable> {
-        let data = URL_SAFE_NO_PAD.decode(text).map_err(|_| Unreadable::Damaged)?;
-        let [version, a, b, c, d, deflated @ ..] = &data[..] else { return Err(Unreadable::Damaged) };
+    pub(super) fn from_stored(text: &str) -> Result<World, LoadWorldError> {
+        let data = URL_SAFE_NO_PAD.decode(text).map_err(|_| LoadWorldError::Damaged)?;
+        let [version, a, b, c, d, deflated @ ..] = &data[..] else { return Err(LoadWorldError::Damaged) };
         if crc32c::crc32c(deflated) != u32::from_be_bytes([*a, *b, *c, *d]) {
-            return Err(Unreadable::Damaged);
+            return Err(LoadWorldError::Damaged);
         }
         if *version != VERSION {
-            return Err(Unreadable::Version);
+            return Err(LoadWorldError::Version);
         }
-        let bytes = decompress_to_vec_with_limit(deflated, MOST).map_err(|_| Unreadable::Damaged)?;
-        let Stored { mut cluster, ledger, answers, later, chunks } = postcard::from_bytes(&bytes).map_err(|_| Unreadable::Damaged)?;
-        chunks.put_into(cluster.logs_mut()).ok_or(Unreadable::Damaged)?;
+        let bytes = decompress_to_vec_with_limit(deflated, MAX_UNPACKED_BYTES).map_err(|_| LoadWorldError::Damaged)?;
+        let StoredWorld { mut cluster, ledger, answers, later, chunks } =
+            postcard::from_bytes(&bytes).map_err(|_| LoadWorldError::Damaged)?;
+        chunks.put_into(cluster.logs_mut()).ok_or(LoadWorldError::Damaged)?;
         Ok(World { cluster, ledger, answers, later, ..World::new() })
     }
 }

@@ -1,13 +1,13 @@
 //! The trace: every fact with its time, node and cause.
 
-use crate::kafka::fact::{Fact, Subject};
+use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::timer::Timer;
 use crate::sim::{Micros, NodeId, Origin};
 use serde::{Deserialize, Serialize};
 
 /// The kind of input that a node was handling when it emitted a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Cause {
+pub enum TraceCause {
     Command,
     /// A message, or the end of a connection.
     Message,
@@ -18,19 +18,19 @@ pub enum Cause {
 
 /// A fact in the trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct TraceEntry {
     pub step: u64,
     pub at: Micros,
     pub node: NodeId,
-    pub cause: Cause,
+    pub cause: TraceCause,
     /// The command or earlier fact that led to this fact. A node that emits no fact of its own passes on the origin that it received.
     pub origin: Origin,
     pub fact: Fact,
 }
 
-impl Entry {
+impl TraceEntry {
     /// The subject of the fact, or else the node that emitted it.
-    pub fn subject(&self) -> Subject<'_> {
-        self.fact.subject().unwrap_or(Subject::Node(self.node))
+    pub fn subject(&self) -> FactSubject<'_> {
+        self.fact.subject().unwrap_or(FactSubject::Node(self.node))
     }
 }

@@ -1,10 +1,10 @@
 //! The comparison of two side-by-side runs: their outcomes, the first difference with its cause, and follow-up actions.
 
-use crate::app::act::{Act, Time};
-use crate::app::stage::racks::{ComparisonView, DifferenceView};
-use crate::app::ui::{Ui, ViewProps, explained, focus_unless_held, icon};
+use crate::app::act::{Act, TimeAct};
+use crate::app::stage::side_by_side::{ComparisonView, DifferenceView};
+use crate::app::ui::{Ui, ViewProps, explained, focus_if_lost, icon};
 use kafka_playground::text::Word;
-use kafka_playground::text::twin::{Figure, differences_passed, figures};
+use kafka_playground::text::twin::{ComparedStat, compared_stats, differences_passed};
 use yew::prelude::*;
 
 #[function_component]
@@ -13,7 +13,7 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
     // Focus the panel, because the row that the user clicked no longer exists.
     let place = use_node_ref();
     let panel = place.clone();
-    use_effect_with(change.clone(), move |_| focus_unless_held(&panel));
+    use_effect_with(change.clone(), move |_| focus_if_lost(&panel));
     html! {
         <section ref={place} class="panel alternatives" tabindex="-1">
             <header><h2><code>{ change }</code></h2>{ ui.icon_button("x", Word::Close, Act::Compare(None)) }</header>
@@ -22,7 +22,7 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
             } else if let Some([a, b]) = outcomes {
                 <table class="alternatives-figures">
                     <thead><tr><td /><th scope="col">{ "A" }</th><th scope="col">{ "B" }</th></tr></thead>
-                    <tbody>{ for figures(ui.lang, [a, b]).into_iter().map(figure) }</tbody>
+                    <tbody>{ for compared_stats(ui.lang, [a, b]).into_iter().map(figure) }</tbody>
                 </table>
                 if let Some(first) = first {
                     { difference(ui, Word::FirstDifference, first) }
@@ -40,7 +40,7 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
                         type="button"
                         class="button is-primary"
                         disabled={next.is_none()}
-                        onclick={ui.act(Act::Time(Time::At(next.unwrap_or_default())))}
+                        onclick={ui.act(Act::Time(TimeAct::At(next.unwrap_or_default())))}
                     >
                         { icon("next") }{ ui.say(Word::NextDifference) }<kbd aria-hidden="true">{ "]" }</kbd>
                     </button>
@@ -59,7 +59,7 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
     }
 }
 
-fn figure(Figure { label, values, differs, is_loss }: Figure) -> Html {
+fn figure(ComparedStat { label, values, differs, is_loss }: ComparedStat) -> Html {
     html! {
         <tr class={differs.then_some("is-different")}>
             <th scope="row">{ label }</th>
@@ -75,7 +75,7 @@ fn difference(ui: &Ui, title: Word, DifferenceView { at, clock, headline, becaus
         <>
             <h3>
                 { ui.say(title) }
-                <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(Time::At(*at)))}>{ &**clock }</button>
+                <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(TimeAct::At(*at)))}>{ &**clock }</button>
             </h3>
             <p>{ explained(headline) }{ " " }{ explained(because) }</p>
         </>

@@ -4,7 +4,7 @@ mod comparison;
 mod view;
 
 use crate::app::act::RailPage;
-use crate::app::browser::frames::work;
+use crate::app::browser::frames::run_within_budget;
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
@@ -12,12 +12,12 @@ use comparison::Comparison;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::text::twin::alternatives;
 use std::rc::Rc;
-pub(super) use view::entry;
-use view::{AlternativesView, Panel};
+pub(super) use view::open_button;
+use view::{AlternativesPanel, AlternativesView};
 use yew::{Html, html};
 
 /// How many steps the twins simulate between two checks of the frame's time budget.
-const STEPS: usize = 500;
+const STEPS_PER_SLICE: usize = 500;
 
 #[derive(Default)]
 pub(crate) struct AlternativesState {
@@ -32,7 +32,7 @@ impl AlternativesState {
             self.all = None;
             return false;
         }
-        if screen.run.racks.change().is_some() {
+        if screen.run.side_by_side.change().is_some() {
             return false;
         }
         let player = &screen.run.session.borrow().player;
@@ -44,19 +44,19 @@ impl AlternativesState {
             self.all = None;
         }
         let all = self.all.get_or_insert_with(|| Alternatives::new(lab));
-        work(|| all.advance(STEPS))
+        run_within_budget(|| all.advance(STEPS_PER_SLICE))
     }
 
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
-        if screen.run.has_moved && screen.run.racks.is_open() {
-            screen.say(screen.run.racks.said());
+        if screen.run.has_moved && screen.run.side_by_side.is_open() {
+            screen.announce(screen.run.side_by_side.caption_text());
         }
         let Some(all) = &self.all else { return };
         let view = AlternativesView {
             at: clock_at(all.run().now()).into(),
-            outcome: *all.outcome(),
+            outcome: *all.metrics(),
             rows: alternatives(screen.ui.lang, &all.rows),
-            is_old: all.run().now() != screen.run.session.borrow().player.lab.now(),
+            is_stale: all.run().now() != screen.run.session.borrow().player.lab.now(),
             is_in_past: screen.run.session.borrow().player.lab.is_in_past(),
         };
         set_if_changed(&mut self.view, view);
@@ -64,9 +64,9 @@ impl AlternativesState {
 
     /// Renders the list of alternatives, or the comparison if a twin is shown side by side.
     pub(crate) fn view(&self, ui: &Ui, run: &RunView) -> Html {
-        match run.racks.change() {
-            Some(_) => html! { <Comparison {ui} view={&run.racks.comparison} /> },
-            None => html! { <Panel {ui} view={&self.view} /> },
+        match run.side_by_side.change() {
+            Some(_) => html! { <Comparison {ui} view={&run.side_by_side.comparison} /> },
+            None => html! { <AlternativesPanel {ui} view={&self.view} /> },
         }
     }
 }

@@ -1,27 +1,27 @@
 //! Renders the "Change one thing" panel: the run's outcome, and the outcome with each change. Clicking a row opens that twin.
 
-use crate::app::act::{Act, RailPage, Time};
+use crate::app::act::{Act, RailPage, TimeAct};
 use crate::app::ui::{Ui, ViewProps, aria};
-use kafka_playground::lab::alternatives::Sort;
-use kafka_playground::lab::comparison::Outcome;
+use kafka_playground::lab::alternatives::ChangeKind;
+use kafka_playground::lab::comparison::RunMetrics;
 use kafka_playground::text::Word;
-use kafka_playground::text::twin::{Alike, outcome};
+use kafka_playground::text::twin::{ChangeGroup, outcome};
 use yew::prelude::*;
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct AlternativesView {
     /// The instant up to which the run was repeated.
     pub(crate) at: AttrValue,
-    pub(crate) outcome: Outcome,
-    pub(crate) rows: Vec<Alike>,
+    pub(crate) outcome: RunMetrics,
+    pub(crate) rows: Vec<ChangeGroup>,
     /// Whether the playhead has moved since the results were computed.
-    pub(crate) is_old: bool,
+    pub(crate) is_stale: bool,
     /// Whether the run continues past the playhead, and so past the part that was repeated.
     pub(crate) is_in_past: bool,
 }
 
 /// Renders the button that opens this panel from a lost record.
-pub(crate) fn entry(ui: &Ui) -> Html {
+pub(crate) fn open_button(ui: &Ui) -> Html {
     html! {
         <button type="button" class="button alternatives-entry" onclick={ui.act(Act::Open(RailPage::Alternatives))}>
             { ui.say(Word::CompareOtherSettings) }
@@ -30,7 +30,7 @@ pub(crate) fn entry(ui: &Ui) -> Html {
 }
 
 #[function_component]
-pub(crate) fn Panel(ViewProps { ui, view }: &ViewProps<AlternativesView>) -> Html {
+pub(crate) fn AlternativesPanel(ViewProps { ui, view }: &ViewProps<AlternativesView>) -> Html {
     let groups = view.rows.chunk_by(|one, next| one.sort == next.sort);
     html! {
         <section class="panel alternatives">
@@ -39,11 +39,11 @@ pub(crate) fn Panel(ViewProps { ui, view }: &ViewProps<AlternativesView>) -> Htm
             if view.is_in_past {
                 <p class="note">
                     { ui.say(Word::ComparedUpToHere) }{ " " }
-                    <button type="button" class="link-button" onclick={ui.act(Act::Time(Time::Last))}>{ ui.say(Word::CompareWholeRun) }</button>
+                    <button type="button" class="link-button" onclick={ui.act(Act::Time(TimeAct::Last))}>{ ui.say(Word::CompareWholeRun) }</button>
                 </p>
             }
             <p class="alternatives-own"><b>{ ui.say(Word::ThisRun) }</b>{ ": " }{ outcome(ui.lang, &view.outcome) }</p>
-            <div class={view.is_old.then_some("is-old")} aria-busy={aria(view.rows.iter().any(|row| row.result.is_none()))}>
+            <div class={view.is_stale.then_some("is-old")} aria-busy={aria(view.rows.iter().any(|row| row.result.is_none()))}>
                 { for groups.map(|rows| group(ui, rows)) }
             </div>
             <p class="dim">{ ui.say(Word::ChangeAnything) }</p>
@@ -51,11 +51,11 @@ pub(crate) fn Panel(ViewProps { ui, view }: &ViewProps<AlternativesView>) -> Htm
     }
 }
 
-fn group(ui: &Ui, rows: &[Alike]) -> Html {
+fn group(ui: &Ui, rows: &[ChangeGroup]) -> Html {
     let word = match rows.first().map(|row| row.sort) {
-        Some(Sort::Act) => Word::WhatYouDid,
-        Some(Sort::Version) => Word::KafkaVersion,
-        Some(Sort::Chance) => Word::Chance,
+        Some(ChangeKind::Act) => Word::WhatYouDid,
+        Some(ChangeKind::Version) => Word::KafkaVersion,
+        Some(ChangeKind::Chance) => Word::Chance,
         _ => Word::ASetting,
     };
     html! {

@@ -5,7 +5,7 @@ pub(crate) mod view;
 use crate::app::act::{Act, Tab};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
-use crate::app::session::Given;
+use crate::app::session::AppliedLine;
 use crate::app::ui::Ui;
 use kafka_playground::lab::change::Change;
 use kafka_playground::text::{Word, help, twin};
@@ -17,63 +17,63 @@ use view::{Console, ConsoleError, ConsoleLine};
 use wasm_bindgen_futures::spawn_local;
 use yew::{Html, html};
 
-const ROOM: usize = 30;
+const MAX_HISTORY_LINES: usize = 30;
 
 #[derive(Default)]
 pub(crate) struct ConsoleState {
     lines: Rc<Vec<ConsoleLine>>,
     last: u64,
     /// The number of the `twin` line that is waiting for its comparison result.
-    compares: Option<u64>,
+    pending_comparison: Option<u64>,
 }
 
 impl ConsoleState {
     /// Executes a line that the user entered.
-    pub(crate) fn line(&mut self, line: &str, screen: &mut Screen) {
+    pub(crate) fn submit_line(&mut self, line: &str, screen: &mut Screen) {
         // On a phone, the sheet must be open for the output to be visible.
-        screen.open.tab(Tab::Console);
+        screen.open.show_tab(Tab::Console);
         if let Some(answer) = help(screen.ui.lang, line) {
             screen.run.refused = None;
-            let number = self.asked(line);
-            return self.answered(number, Some(answer));
+            let number = self.push_line(line);
+            return self.on_output(number, Some(answer));
         }
         if let Some(change) = line.trim().strip_prefix("twin ") {
             let change = {
                 let lab = &screen.run.session.borrow().player.lab;
                 Change::parse(change, &lab.commands()[..lab.applied()])
             };
-            let Some(change) = screen.run.taken(change, line) else { return };
-            self.compares = Some(self.asked(line));
+            let Some(change) = screen.run.record_result(change, line) else { return };
+            self.pending_comparison = Some(self.push_line(line));
             return screen.compare(Some(change));
         }
-        let given = screen.run.session.borrow_mut().line(line);
-        match screen.run.taken(given, line) {
-            Some(Given::Command(answer)) => {
-                let (number, on) = (self.asked(line), screen.ui.on.clone());
+        let given = screen.run.session.borrow_mut().apply_line(line);
+        match screen.run.record_result(given, line) {
+            Some(AppliedLine::Command(answer)) => {
+                let (number, on) = (self.push_line(line), screen.ui.on.clone());
                 // A local command gets no result once the user leaves its run. In a live run, a missing result means that the server is
                 // unreachable.
                 let is_live = screen.run.session.borrow().player.is_live();
                 let silence = is_live.then(|| vec![screen.ui.say(Word::ClusterSilent).to_owned()]);
                 spawn_local(async move { on.emit(Act::Answered(number, answer.await.ok().or(silence))) });
             }
-            Some(Given::Scene) => screen.begin_again(),
-            Some(Given::Nothing) | None => {}
+            Some(AppliedLine::Scene) => screen.on_run_replaced(),
+            Some(AppliedLine::Nothing) | None => {}
         }
     }
 
     /// Adds an accepted line to the history and returns the number that identifies its output.
-    fn asked(&mut self, line: &str) -> u64 {
+    fn push_line(&mut self, line: &str) -> u64 {
         self.last += 1;
         let lines = Rc::make_mut(&mut self.lines);
         lines.push(ConsoleLine { number: self.last, line: line.into(), answer: None });
-        if lines.len() > ROOM {
+        if lines.len() > MAX_HISTORY_LINES {
             lines.remove(0);
         }
         self.last
     }
 
     /// Stores the output of line `number`. `None` means that the user left the run before the output arrived, so the line is removed.
-    pub(crate) fn answered(&mut self, number: u64, answer: Option<Vec<String>>) {
+    pub(crate) fn on_output(&mut self, number: u64, answer: Option<Vec<String>>) {
         let lines = Rc::make_mut(&mut self.lines);
         let Some(at) = lines.iter().position(|line| line.number == number) else { return };
         match answer {
@@ -84,25 +84,26 @@ impl ConsoleState {
 
     /// Completes the pending `twin` line once its comparison has finished or was closed.
     pub(crate) fn refresh(&mut self, screen: &Screen) {
-        let Some(number) = self.compares else { return };
-        let answer = screen.run.racks.pair().map(|pair| {
+        let Some(number) = self.pending_comparison else { return };
+        let answer = screen.run.side_by_side.pair().map(|pair| {
             let said = pair.twin.stopped.as_ref().map(|stopped| twin::not_repeated(screen.ui.lang, stopped).text());
             said.or_else(|| pair.comparison.as_ref().map(|comparison| twin::result(screen.ui.lang, comparison)))
         });
         if answer != Some(None) {
-            self.compares = None;
-            self.answered(number, answer.flatten().map(|said| vec![said]));
+            self.pending_comparison = None;
+            self.on_output(number, answer.flatten().map(|said| vec![said]));
         }
     }
 
     pub(crate) fn view(&self, ui: &Ui, run: &RunView) -> Html {
-        let error = |(error, line): &(LineError, Rc<str>)| Rc::new(ConsoleError { error: error.clone(), instead: mended(error, line) });
+        let error =
+            |(error, line): &(LineError, Rc<str>)| Rc::new(ConsoleError { error: error.clone(), suggestion: corrected_line(error, line) });
         html! { <Console {ui} lines={&self.lines} error={run.refused.as_ref().map(error)} cluster={&run.scene.view} /> }
     }
 }
 
 /// Returns the line with the misspelled word replaced by the closest match.
-fn mended(error: &LineError, line: &str) -> Option<Rc<str>> {
+fn corrected_line(error: &LineError, line: &str) -> Option<Rc<str>> {
     let (found, nearest) = match error {
         LineError::Unreadable(ParseError { found, nearest, .. }) | LineError::Refused(Refusal::Unknown { found, nearest }) => {
             (found, nearest)

@@ -3,7 +3,7 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
 use js_sys::Reflect;
-use kafka_playground::lab::is_whole;
+use kafka_playground::lab::is_complete_scenario;
 use kafka_playground::scene::complete::{Completion, complete};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::{Word, line_error};
@@ -14,7 +14,7 @@ use web_sys::{DataTransfer, HtmlElement, HtmlInputElement};
 use yew::html::Scope;
 use yew::prelude::*;
 
-const SHOWN: usize = 20;
+const MAX_COMPLETIONS: usize = 20;
 
 /// A line in the console's history.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,7 +30,7 @@ pub(crate) struct ConsoleLine {
 pub(crate) struct ConsoleError {
     pub(crate) error: LineError,
     /// A suggested correction of the line.
-    pub(crate) instead: Option<Rc<str>>,
+    pub(crate) suggestion: Option<Rc<str>>,
 }
 
 #[derive(PartialEq, Properties)]
@@ -69,7 +69,7 @@ pub(crate) struct Console {
     /// The candidates from the last tab completion.
     choices: Vec<String>,
     /// Whether the next render must scroll to the newest line or its output.
-    is_new: bool,
+    needs_scroll: bool,
     /// The number of the newest line whose output the user has hidden.
     closed: u64,
 }
@@ -92,7 +92,7 @@ impl Component for Console {
     type Properties = ConsoleProps;
 
     fn create(_: &Context<Self>) -> Self {
-        Console { field: NodeRef::default(), answers: NodeRef::default(), recalled: 0, choices: Vec::new(), is_new: false, closed: 0 }
+        Console { field: NodeRef::default(), answers: NodeRef::default(), recalled: 0, choices: Vec::new(), needs_scroll: false, closed: 0 }
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: ConsoleMsg) -> bool {
@@ -135,13 +135,13 @@ impl Component for Console {
         {
             input.set_value("");
         }
-        self.is_new = ctx.props().lines.last() != old.lines.last();
+        self.needs_scroll = ctx.props().lines.last() != old.lines.last();
         true
     }
 
     /// Scrolls to the start of the newest output, so that long output is read from the top.
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        if std::mem::take(&mut self.is_new)
+        if std::mem::take(&mut self.needs_scroll)
             && let Some(answers) = self.answers.cast::<HtmlElement>()
             && let Some(newest) = answers.first_element_child().and_then(|newest| newest.dyn_into::<HtmlElement>().ok())
         {
@@ -160,7 +160,7 @@ impl Component for Console {
         // The input field holds a single line, so a pasted multi-line scenario is submitted directly.
         let onpaste = ui.act_of(|event: Event| {
             let pasted = Reflect::get(&event, &"clipboardData".into()).ok()?.dyn_into::<DataTransfer>().ok()?.get_data("text").ok()?;
-            let is_scenario = pasted.trim().contains('\n') && is_whole(&pasted);
+            let is_scenario = pasted.trim().contains('\n') && is_complete_scenario(&pasted);
             is_scenario.then(|| {
                 event.prevent_default();
                 Act::Line(pasted.into())
@@ -172,7 +172,7 @@ impl Component for Console {
             <section class="console" aria-label={ui.say(Word::Console)}>
                 if lines.last().is_some_and(|line| line.number > self.closed) {
                     <ol ref={&self.answers} class="console-answers" tabindex="0" aria-label={ui.say(Word::Console)}>
-                        { for lines.iter().rev().filter(|line| line.number > self.closed).map(|line| answered(ui, line)) }
+                        { for lines.iter().rev().filter(|line| line.number > self.closed).map(|line| history_entry(ui, line)) }
                     </ol>
                     <button
                         type="button"
@@ -185,12 +185,12 @@ impl Component for Console {
                     </button>
                 }
                 if let Some(error) = error {
-                    { refused(ui, ctx.link(), error) }
+                    { error_view(ui, ctx.link(), error) }
                 }
                 if !self.choices.is_empty() {
                     <p class="console-choices" role="status">
-                        { for self.choices.iter().take(SHOWN).map(|word| html! { <><code>{ word }</code>{ " " }</> }) }
-                        { if self.choices.len() > SHOWN { "…" } else { "" } }
+                        { for self.choices.iter().take(MAX_COMPLETIONS).map(|word| html! { <><code>{ word }</code>{ " " }</> }) }
+                        { if self.choices.len() > MAX_COMPLETIONS { "…" } else { "" } }
                     </p>
                 }
                 <form class="console-form" {onsubmit}>
@@ -239,7 +239,7 @@ fn key(event: &KeyboardEvent, cluster: &ClusterView, choices: &[String]) -> Opti
     }
 }
 
-fn answered(ui: &Ui, line: &ConsoleLine) -> Html {
+fn history_entry(ui: &Ui, line: &ConsoleLine) -> Html {
     html! {
         <li key={line.number}>
             <code>{ &*line.line }</code>
@@ -252,11 +252,11 @@ fn answered(ui: &Ui, line: &ConsoleLine) -> Html {
     }
 }
 
-fn refused(ui: &Ui, link: &Scope<Console>, error: &ConsoleError) -> Html {
+fn error_view(ui: &Ui, link: &Scope<Console>, error: &ConsoleError) -> Html {
     let instead = |line: &Rc<str>| {
         let replacement = line.clone();
         let onclick = link.callback(move |_| ConsoleMsg::Replace(replacement.clone()));
         html! { <>{ " " }<button type="button" class="text-button" {onclick}><code>{ &**line }</code></button></> }
     };
-    html! { <p class="console-error" id="console-error" role="alert">{ rich(&line_error(ui.lang, &error.error)) }{ error.instead.as_ref().map(instead) }</p> }
+    html! { <p class="console-error" id="console-error" role="alert">{ rich(&line_error(ui.lang, &error.error)) }{ error.suggestion.as_ref().map(instead) }</p> }
 }

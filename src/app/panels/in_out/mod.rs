@@ -8,7 +8,7 @@ pub(crate) mod view;
 use crate::app::screen::Screen;
 use crate::app::session::runs::Source;
 use crate::app::ui::{Ui, focus};
-use kafka_playground::lab::{Lab, is_whole};
+use kafka_playground::lab::{Lab, is_complete_scenario};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::line_error;
 use kafka_playground::world::error::ScenarioError;
@@ -24,21 +24,21 @@ pub(crate) struct InOutState {
     /// Whether the pasted text is already a complete scenario.
     is_scenario: bool,
     paste: Rc<Paste>,
-    refused: Option<Rc<str>>,
+    error: Option<Rc<str>>,
     field: NodeRef,
 }
 
 impl InOutState {
     pub(crate) fn paste(&mut self, text: &str) {
-        let is_scenario = is_whole(text);
+        let is_scenario = is_complete_scenario(text);
         let paste = if is_scenario { Paste::default() } else { paste::read(text) };
         let field = self.field.clone();
-        *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), refused: None, field };
+        *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), error: None, field };
     }
 
     /// Applies the suggested correction to a pasted line.
-    pub(crate) fn mend(&mut self, line: usize) {
-        self.paste(&self.paste.mended(line));
+    pub(crate) fn apply_correction(&mut self, line: usize) {
+        self.paste(&self.paste.with_correction(line));
         focus(&self.field);
     }
 
@@ -50,7 +50,7 @@ impl InOutState {
             // Start paused: without traffic, minutes pass in seconds, and the controller would move leaders before the user saw them.
             Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
             Some(Err(ScenarioError { line, cause: error })) => {
-                self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into())
+                self.error = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into())
             }
             None => {}
         }
@@ -60,6 +60,6 @@ impl InOutState {
         let mut scripts = ShellScripts::default();
         let given = lab.commands().iter().take(lab.applied());
         let blocks = given.flat_map(|recorded| scripts.block(recorded.when.at - EPOCH, &recorded.command)).collect();
-        html! { <InOut {ui} text={&self.text} is_scenario={self.is_scenario} paste={&self.paste} refused={&self.refused} field={&self.field} blocks={Rc::new(blocks)} /> }
+        html! { <InOut {ui} text={&self.text} is_scenario={self.is_scenario} paste={&self.paste} refused={&self.error} field={&self.field} blocks={Rc::new(blocks)} /> }
     }
 }

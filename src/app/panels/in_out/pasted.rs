@@ -3,15 +3,15 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, aria, icon, rich};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{Line, Paste, Problem, Verdict};
+use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PastedLine};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 /// Limits the valid lines that are shown, because more would only slow down rendering.
-const LINES: usize = 240;
+const MAX_SHOWN_LINES: usize = 240;
 /// The most summary entries shown per category.
-const REMARKS: usize = 12;
+const MAX_REMARKS: usize = 12;
 
 const EXAMPLE: &str = "Topic: orders  PartitionCount: 4  ReplicationFactor: 3  Configs: min.insync.replicas=2";
 
@@ -44,13 +44,13 @@ pub(super) fn lines(ui: &Ui, paste: &Paste) -> Html {
     let mut rows = Vec::new();
     let mut left = 0;
     for (at, line) in paste.lines.iter().enumerate() {
-        match &line.verdict {
-            Verdict::Wrong(problem) => {
+        match &line.status {
+            LineStatus::Wrong(problem) => {
                 rows.push(row(at, line));
-                rows.push(wrong(ui, at, problem));
+                rows.push(problem_row(ui, at, problem));
             }
-            Verdict::Blank => {}
-            _ if rows.len() < LINES => rows.push(row(at, line)),
+            LineStatus::Blank => {}
+            _ if rows.len() < MAX_SHOWN_LINES => rows.push(row(at, line)),
             _ => left += 1,
         }
     }
@@ -64,14 +64,14 @@ pub(super) fn lines(ui: &Ui, paste: &Paste) -> Html {
     }
 }
 
-fn row(at: usize, line: &Line) -> Html {
-    let (class, mark) = match line.verdict {
-        Verdict::Wrong(_) => ("pasted-line bad", "✕"),
-        Verdict::LeftOut => ("pasted-line is-out", "–"),
+fn row(at: usize, line: &PastedLine) -> Html {
+    let (class, mark) = match line.status {
+        LineStatus::Wrong(_) => ("pasted-line bad", "✕"),
+        LineStatus::LeftOut => ("pasted-line is-out", "–"),
         _ => ("pasted-line", "✓"),
     };
-    let text = match &line.verdict {
-        Verdict::Wrong(problem) if !problem.found.is_empty() => underlined(&line.text, problem),
+    let text = match &line.status {
+        LineStatus::Wrong(problem) if !problem.found.is_empty() => underlined(&line.text, problem),
         _ => html! { &*line.text },
     };
     html! {
@@ -79,16 +79,16 @@ fn row(at: usize, line: &Line) -> Html {
     }
 }
 
-fn underlined(line: &str, problem: &Problem) -> Html {
+fn underlined(line: &str, problem: &PasteError) -> Html {
     let (before, rest) = line.split_at_checked(problem.at).unwrap_or((line, ""));
     let (found, after) = rest.split_at_checked(problem.found.len()).unwrap_or((rest, ""));
     html! { <>{ before }<u>{ found }</u>{ after }</> }
 }
 
-fn wrong(ui: &Ui, at: usize, problem: &Problem) -> Html {
+fn problem_row(ui: &Ui, at: usize, problem: &PasteError) -> Html {
     let mend = |instead: &String| {
         html! {
-            <button type="button" class="text-button bordered" onclick={ui.act(Act::Mend(at))}>
+            <button type="button" class="text-button bordered" onclick={ui.act(Act::CorrectLine(at))}>
                 { ui.say(Word::Mend) }{ " " }<code>{ instead }</code>
             </button>
         }
@@ -96,7 +96,7 @@ fn wrong(ui: &Ui, at: usize, problem: &Problem) -> Html {
     html! {
         <li class="pasted-error">
             <span>{ rich(&in_out::problem(ui.lang, at + 1, problem)) }</span>
-            { problem.instead.as_ref().map(mend) }
+            { problem.suggestion.as_ref().map(mend) }
         </li>
     }
 }
@@ -114,16 +114,16 @@ pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
     });
     html! {
         <ul class="understood-list">
-            for said in understood.take(REMARKS) {
+            for said in understood.take(MAX_REMARKS) {
                 <li>{ icon("check") }<span>{ rich(&said) }</span></li>
             }
-            for remark in paste.remarks.iter().take(REMARKS) {
+            for remark in paste.remarks.iter().take(MAX_REMARKS) {
                 <li><i>{ "i" }</i><span>{ rich(&in_out::remark(lang, remark)) }</span></li>
             }
-            if paste.remarks.len() > REMARKS {
-                <li><i /><span>{ in_out::more(lang, paste.remarks.len() - REMARKS) }</span></li>
+            if paste.remarks.len() > MAX_REMARKS {
+                <li><i /><span>{ in_out::more(lang, paste.remarks.len() - MAX_REMARKS) }</span></li>
             }
-            for said in unknown.take(REMARKS) {
+            for said in unknown.take(MAX_REMARKS) {
                 <li class="bad">{ icon("x") }<span>{ rich(&said) }</span></li>
             }
         </ul>
@@ -134,7 +134,7 @@ pub(super) fn load(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&s
     let why = if is_scenario && refused.is_none() {
         html! { ui.say(Word::WholeScenario) }
     } else {
-        rich(&in_out::load(ui.lang, paste, refused))
+        rich(&in_out::load_status(ui.lang, paste, refused))
     };
     html! {
         <div class="pasted-load">
@@ -142,7 +142,7 @@ pub(super) fn load(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&s
                 type="button"
                 class="send-button"
                 aria-describedby="paste-why"
-                aria-disabled={aria(!is_scenario && !paste.is_cluster())}
+                aria-disabled={aria(!is_scenario && !paste.describes_cluster())}
                 onclick={ui.act(Act::Load)}
             >
                 { ui.say(Word::LoadCluster) }

@@ -1,25 +1,25 @@
 //! A small diagram of the pasted cluster: brokers are rows and partitions are columns; a leader is a square and a follower is a ring.
 
 use crate::app::ui::Ui;
-use kafka_playground::scene::measure::{Face, fitted};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{Broker, Partition, Paste, Topic};
+use kafka_playground::world::paste::{Paste, PastedBroker, PastedPartition, PastedTopic};
 use yew::prelude::*;
 
 /// Limits the partitions that are drawn, because more would only slow down rendering.
-const COLUMNS: usize = 160;
+const MAX_COLUMNS: usize = 160;
 /// The x position of the first column. The broker names are to its left.
-const LEFT: usize = 123;
-const ROW: usize = 30;
+const LEFT_MARGIN_PX: usize = 123;
+const ROW_HEIGHT_PX: usize = 30;
 /// Columns at least this wide are labelled with their partition's name. Narrower columns share their topic's label.
-const NAMED: usize = 54;
+const MIN_LABELLED_COLUMN_PX: usize = 54;
 
 pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
     let brokers = &paste.brokers;
     let count = paste.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>();
-    let shown = count.min(COLUMNS);
+    let shown = count.min(MAX_COLUMNS);
     let step = (248 / shown.max(1)).clamp(16, 62);
-    let (width, height) = (LEFT + step * shown.max(1), 28 + ROW * brokers.len());
+    let (width, height) = (LEFT_MARGIN_PX + step * shown.max(1), 28 + ROW_HEIGHT_PX * brokers.len());
     let partitions = paste.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
     let label = in_out::size(ui.lang, brokers.len(), count);
     html! {
@@ -35,7 +35,7 @@ pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
                 for (at, (topic, partition)) in partitions.take(shown).enumerate() {
                     { column(brokers, at, step, topic, partition) }
                 }
-                if step < NAMED {
+                if step < MIN_LABELLED_COLUMN_PX {
                     { topic_names(&paste.topics, shown, step) }
                 }
                 for (row, one) in brokers.iter().enumerate() {
@@ -49,8 +49,8 @@ pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
     }
 }
 
-fn column(brokers: &[Broker], at: usize, step: usize, topic: &Topic, partition: &Partition) -> Html {
-    let x = LEFT + step * at;
+fn column(brokers: &[PastedBroker], at: usize, step: usize, topic: &PastedTopic, partition: &PastedPartition) -> Html {
+    let x = LEFT_MARGIN_PX + step * at;
     let middle = x + step / 2 - 4;
     let name = || {
         let name = format!("{}-{}", topic.name, partition.number);
@@ -63,20 +63,20 @@ fn column(brokers: &[Broker], at: usize, step: usize, topic: &Topic, partition: 
                 x={x.to_string()}
                 y="2"
                 width={(step - 8).to_string()}
-                height={(22 + ROW * brokers.len()).to_string()}
+                height={(22 + ROW_HEIGHT_PX * brokers.len()).to_string()}
                 rx="6"
             />
-            if step >= NAMED {
+            if step >= MIN_LABELLED_COLUMN_PX {
                 <text class="text-11 mono strong" x={middle.to_string()} y="17" text-anchor="middle">{ name() }</text>
             }
             for (row, broker) in brokers.iter().enumerate() {
-                { replica(partition, broker.id, middle, 41 + ROW * row) }
+                { replica(partition, broker.id, middle, 41 + ROW_HEIGHT_PX * row) }
             }
         </>
     }
 }
 
-fn replica(partition: &Partition, broker: i32, x: usize, y: usize) -> Html {
+fn replica(partition: &PastedPartition, broker: i32, x: usize, y: usize) -> Html {
     let Some(state) = &partition.state else {
         return html! { <text class="text-12 dim" x={x.to_string()} y={(y + 4).to_string()} text-anchor="middle">{ "?" }</text> };
     };
@@ -91,26 +91,26 @@ fn replica(partition: &Partition, broker: i32, x: usize, y: usize) -> Html {
 }
 
 /// Renders each topic's name above its columns, truncated to their width.
-fn topic_names(topics: &[Topic], shown: usize, step: usize) -> Html {
+fn topic_names(topics: &[PastedTopic], shown: usize, step: usize) -> Html {
     let mut names = Vec::new();
     let mut at = 0;
     for topic in topics {
         let columns = topic.partitions.len().min(shown - at);
         if columns > 0 {
-            let name = fitted(&topic.name, Face::Mono, 11.0, (step * columns - 8) as f64);
-            names.push(html! { <text class="text-11 mono strong" x={(LEFT + step * at + 2).to_string()} y="17">{ name }</text> });
+            let name = truncate_to_width(&topic.name, FontFace::Mono, 11.0, (step * columns - 8) as f64);
+            names.push(html! { <text class="text-11 mono strong" x={(LEFT_MARGIN_PX + step * at + 2).to_string()} y="17">{ name }</text> });
         }
         at += columns;
     }
     names.into_iter().collect()
 }
 
-fn broker(ui: &Ui, row: usize, broker: &Broker, width: usize) -> Html {
+fn broker(ui: &Ui, row: usize, broker: &PastedBroker, width: usize) -> Html {
     let rack = broker.rack.as_ref().map(|rack| format!(" {} {rack}", ui.say(Word::Rack)));
     html! {
         <>
-            <path class="hairline" d={format!("M4 {}H{}", 55 + ROW * row, width - 4)} />
-            <text class="text-12" x="6" y={(45 + ROW * row).to_string()}>
+            <path class="hairline" d={format!("M4 {}H{}", 55 + ROW_HEIGHT_PX * row, width - 4)} />
+            <text class="text-12" x="6" y={(45 + ROW_HEIGHT_PX * row).to_string()}>
                 <tspan class="strong">{ format!("broker-{}", broker.id) }</tspan>
                 <tspan class="dim">{ rack }</tspan>
             </text>

@@ -3,37 +3,37 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::text::{Word, clock_short, in_out};
-use kafka_playground::world::shell_scripts::Block;
+use kafka_playground::world::shell_scripts::ShellBlock;
 use yew::prelude::*;
 
 /// Limits the scripts that are shown, because more would only slow down rendering.
-const BLOCKS: usize = 120;
+const MAX_SHOWN_BLOCKS: usize = 120;
 
-pub(super) fn scripts(ui: &Ui, blocks: &[Block]) -> Html {
+pub(super) fn scripts(ui: &Ui, blocks: &[ShellBlock]) -> Html {
     html! {
         <>
             <ol class="scripts" tabindex="0" aria-label={ui.say(Word::Scripts)}>
-                { for blocks.iter().take(BLOCKS).enumerate().map(|(at, block)| script(ui, at, block)) }
-                if blocks.len() > BLOCKS {
-                    <li class="dim">{ in_out::more(ui.lang, blocks.len() - BLOCKS) }</li>
+                { for blocks.iter().take(MAX_SHOWN_BLOCKS).enumerate().map(|(at, block)| script(ui, at, block)) }
+                if blocks.len() > MAX_SHOWN_BLOCKS {
+                    <li class="dim">{ in_out::more(ui.lang, blocks.len() - MAX_SHOWN_BLOCKS) }</li>
                 }
             </ol>
-            <p class="dim scripts-foot">{ rich(&in_out::to_fill_in(ui.lang)) }</p>
+            <p class="dim scripts-foot">{ rich(&in_out::fill_in_note(ui.lang)) }</p>
         </>
     }
 }
 
-fn script(ui: &Ui, at: usize, block: &Block) -> Html {
+fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
     html! {
         <li key={at} class="script">
             <div class="script-head">
                 <time class="num">{ clock_short(block.at) }</time>
                 <span class="script-note">{ in_out::note(ui.lang, &block.note) }</span>
-                { copy(ui, "", Word::Copy) }
+                { copy_button(ui, "", Word::Copy) }
             </div>
             <pre class="mono">
                 for piece in &block.text {
-                    if piece.to_fill { <span class="script-gap">{ &piece.text }</span> } else { { &piece.text } }
+                    if piece.is_placeholder { <span class="script-gap">{ &piece.text }</span> } else { { &piece.text } }
                 }
             </pre>
         </li>
@@ -42,7 +42,7 @@ fn script(ui: &Ui, at: usize, block: &Block) -> Html {
 
 /// Renders a copy button. `boot.js` does the copying: it takes the text of the elements that match `selector`, or of the enclosing script
 /// if `selector` is empty.
-pub(super) fn copy(ui: &Ui, selector: &'static str, label: Word) -> Html {
+pub(super) fn copy_button(ui: &Ui, selector: &'static str, label: Word) -> Html {
     html! {
         <button type="button" class="text-button bordered" data-copy={selector} onclick={ui.act(Act::Say(ui.say(Word::CopiedText)))}>
             { icon("copy") }{ ui.say(label) }

@@ -2,12 +2,12 @@
 
 use super::pasted::{field, lines, load, summary};
 use super::picture::picture;
-use super::shell_scripts::{copy, scripts};
+use super::shell_scripts::{copy_button, scripts};
 use crate::app::act::{Act, MainView};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, in_out};
 use kafka_playground::world::paste::Paste;
-use kafka_playground::world::shell_scripts::Block;
+use kafka_playground::world::shell_scripts::ShellBlock;
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -25,7 +25,7 @@ pub(crate) struct InOutProps {
     /// The text area for pasting.
     pub(crate) field: NodeRef,
     /// The current run as shell commands.
-    pub(crate) blocks: Rc<Vec<Block>>,
+    pub(crate) blocks: Rc<Vec<ShellBlock>>,
 }
 
 #[function_component]
@@ -36,7 +36,7 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
             <section class="view-part" aria-labelledby="paste-in">
                 <header>
                     <h2 id="paste-in">{ ui.say(Word::PasteCluster) }</h2>
-                    <span class="dim">{ rich(&in_out::outputs(ui.lang)) }</span>
+                    <span class="dim">{ rich(&in_out::supported_outputs(ui.lang)) }</span>
                 </header>
                 { field(ui, text, place) }
                 if !paste.lines.is_empty() {
@@ -51,7 +51,7 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
             <section class="view-part" aria-labelledby="take-out">
                 <header>
                     <h2 id="take-out">{ ui.say(Word::TakeAway) }</h2>
-                    { copy(ui, ".script", Word::CopyAll) }
+                    { copy_button(ui, ".script", Word::CopyAll) }
                     <span class="dim">{ ui.say(Word::TakeAwayWhy) }</span>
                 </header>
                 { scripts(ui, blocks) }

@@ -5,27 +5,27 @@ mod moves;
 mod table;
 pub(crate) mod view;
 
-use crate::app::act::{KeysAct, MainView, RailPage, Tab, Which};
+use crate::app::act::{KeyFilter, KeysAct, MainView, RailPage, Tab};
 use crate::app::browser::window_width;
 use crate::app::screen::Screen;
 use crate::app::ui::{Ui, set_if_changed};
-use kafka_playground::scene::inside::keys::{CLIENTS, Keys, MOST_PARTITIONS, Moved, Placed, agreement, example};
+use kafka_playground::scene::inside::keys::{CLIENTS, KeyCounts, KeyMovement, KeyPlacement, MAX_PARTITIONS, count_agreeing_keys, example};
 use std::rc::Rc;
-use view::{Detail, KeysView, Main};
+use view::{KeyDetail, KeysMain, KeysView};
 use yew::{AttrValue, Html, html};
 
 /// How many keys are rendered initially; "more" adds a multiple of this. Rendering all keys would be slow.
-const ROWS: usize = 100;
+const INITIAL_ROWS: usize = 100;
 
 pub(crate) struct KeysState {
     text: AttrValue,
-    keys: Rc<Keys>,
+    keys: Rc<KeyCounts>,
     /// The two compared clients, as indexes into `CLIENTS`. They are equal until the user picks a second client.
     clients: [usize; 2],
     topic: Option<Rc<str>>,
     /// The increased partition count that the user wants to preview.
-    more: Option<u32>,
-    which: Which,
+    new_partition_count: Option<u32>,
+    which: KeyFilter,
     rows: usize,
     selected: Option<usize>,
     view: Rc<KeysView>,
@@ -35,13 +35,13 @@ impl Default for KeysState {
     fn default() -> KeysState {
         let text = example();
         KeysState {
-            keys: Rc::new(Keys::read(&text)),
+            keys: Rc::new(KeyCounts::read(&text)),
             text: text.into(),
             clients: [0, 0],
             topic: None,
-            more: None,
-            which: Which::All,
-            rows: ROWS,
+            new_partition_count: None,
+            which: KeyFilter::All,
+            rows: INITIAL_ROWS,
             selected: None,
             view: Rc::default(),
         }
@@ -52,24 +52,24 @@ impl KeysState {
     pub(crate) fn act(&mut self, act: KeysAct, screen: &mut Screen) {
         if matches!(act, KeysAct::Select(Some(_))) {
             screen.select(None);
-            screen.open.page(RailPage::None);
-            screen.open.tab(Tab::Selected);
+            screen.open.show_page(RailPage::None);
+            screen.open.show_tab(Tab::Selected);
         }
         match act {
             KeysAct::Paste(text) => self.read(&text),
-            KeysAct::Generate(pattern) => self.read(&Keys::generate(&pattern)),
+            KeysAct::Generate(pattern) => self.read(&KeyCounts::generate(&pattern)),
             KeysAct::Client(which, client) => self.clients[which % 2] = client,
-            KeysAct::Topic(topic) => (self.topic, self.more) = (Some(topic), None),
-            KeysAct::Partitions(count) => self.more = Some(count),
-            KeysAct::List(which) => (self.which, self.rows) = (which, ROWS),
-            KeysAct::MoreRows => self.rows += ROWS * 4,
+            KeysAct::Topic(topic) => (self.topic, self.new_partition_count) = (Some(topic), None),
+            KeysAct::Partitions(count) => self.new_partition_count = Some(count),
+            KeysAct::List(which) => (self.which, self.rows) = (which, INITIAL_ROWS),
+            KeysAct::MoreRows => self.rows += INITIAL_ROWS * 4,
             KeysAct::Select(key) => self.selected = key,
         }
     }
 
     fn read(&mut self, text: &str) {
-        (self.text, self.keys) = (text.to_owned().into(), Rc::new(Keys::read(text)));
-        (self.rows, self.selected) = (ROWS, None);
+        (self.text, self.keys) = (text.to_owned().into(), Rc::new(KeyCounts::read(text)));
+        (self.rows, self.selected) = (INITIAL_ROWS, None);
     }
 
     /// Rebuilds the view for the current state of the cluster.
@@ -81,15 +81,16 @@ impl KeysState {
         let chosen = cluster.topics.iter().find(|topic| Some(&topic.name) == self.topic.as_ref());
         let topic = chosen.or(cluster.topics.first());
         let partitions = topic.map_or(4, |topic| topic.partitions.len() as u32).max(1);
-        let more = self.more.filter(|more| *more > partitions).unwrap_or(partitions + 2).min(MOST_PARTITIONS);
+        let more = self.new_partition_count.filter(|more| *more > partitions).unwrap_or(partitions + 2).min(MAX_PARTITIONS);
         let clients = self.clients.map(|index| CLIENTS[index.min(CLIENTS.len() - 1)]);
         let before = &self.view;
         let is_known = Rc::ptr_eq(&before.keys, &self.keys) && before.clients == self.clients && before.placed.partitions == partitions;
         let (placed, agree) = if is_known {
             (before.placed.clone(), before.agree.clone())
         } else {
-            let agree = CLIENTS.iter().map(|client| agreement(&self.keys, clients[0].hash(), client.hash(), partitions)).collect();
-            (Rc::new(Placed::new(&self.keys, clients.map(|client| client.hash()), partitions)), agree)
+            let agree =
+                CLIENTS.iter().map(|client| count_agreeing_keys(&self.keys, clients[0].hash(), client.hash(), partitions)).collect();
+            (Rc::new(KeyPlacement::new(&self.keys, clients.map(|client| client.hash()), partitions)), agree)
         };
         let is_same =
             is_known && (before.moved.to, before.which, before.rows, before.selected) == (more, self.which, self.rows, self.selected);
@@ -98,7 +99,7 @@ impl KeysState {
         }
         let moved = match is_known && before.moved.to == more {
             true => before.moved.clone(),
-            false => Rc::new(Moved::new(&self.keys, clients[0].hash(), partitions, more)),
+            false => Rc::new(KeyMovement::new(&self.keys, clients[0].hash(), partitions, more)),
         };
         let moves = |key: &str| {
             let to = clients[0].hash().partition(key.as_bytes(), more);
@@ -106,9 +107,9 @@ impl KeysState {
         };
         let all = self.keys.rows.iter().zip(&placed.places).enumerate().map(|(at, (row, places))| (at, *places, moves(&row.key)));
         let listed = all.filter(|(_, places, moves)| match self.which {
-            Which::All => true,
-            Which::Differ => places[0] != places[1],
-            Which::Move => moves.is_some(),
+            KeyFilter::All => true,
+            KeyFilter::Differ => places[0] != places[1],
+            KeyFilter::Move => moves.is_some(),
         });
         let mut listed: Vec<_> = listed.collect();
         let hidden = listed.len().saturating_sub(self.rows);
@@ -133,11 +134,11 @@ impl KeysState {
     }
 
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        html! { <Main {ui} view={&self.view} /> }
+        html! { <KeysMain {ui} view={&self.view} /> }
     }
 
     /// Renders the rail's details for the selected key.
     pub(crate) fn detail(&self, ui: &Ui) -> Html {
-        html! { <Detail {ui} view={&self.view} /> }
+        html! { <KeyDetail {ui} view={&self.view} /> }
     }
 }

@@ -3,7 +3,7 @@
 use super::view::{KeysView, topics};
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::{Ui, rich};
-use kafka_playground::scene::inside::keys::Moved;
+use kafka_playground::scene::inside::keys::KeyMovement;
 use kafka_playground::scene::path::n;
 use kafka_playground::text::{Word, keys as say};
 use kafka_playground::world::command::Command;
@@ -15,7 +15,7 @@ const HEIGHT: f64 = 206.0;
 const LEFT: f64 = 66.0;
 const RIGHT: f64 = 314.0;
 /// With more partitions than this, the diagram is omitted because its ribbons would be too thin to follow.
-const DRAWN: u32 = 24;
+const MAX_DRAWN_PARTITIONS: u32 = 24;
 
 pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
     let moved = &*view.moved;
@@ -44,7 +44,7 @@ pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
                     <button type="button" class="icon-button" aria-label={ui.say(Word::OneMore)} onclick={set(to + 1)}>{ "+" }</button>
                 </span>
             </header>
-            if to <= DRAWN {
+            if to <= MAX_DRAWN_PARTITIONS {
                 { ribbons(ui, view, moved) }
             }
             <p class="keys-moved">{ rich(&say::moved(ui.lang, moved)) }</p>
@@ -71,7 +71,7 @@ fn bars(counts: &[usize]) -> Vec<(f64, f64)> {
     counts.iter().map(bar).collect()
 }
 
-fn ribbons(ui: &Ui, view: &KeysView, moved: &Moved) -> Html {
+fn ribbons(ui: &Ui, view: &KeysView, moved: &KeyMovement) -> Html {
     let total = |side: fn(&(u32, u32, usize)) -> u32, count: u32| -> Vec<usize> {
         (0..count).map(|partition| moved.flows.iter().filter(|flow| side(flow) == partition).map(|flow| flow.2).sum()).collect()
     };

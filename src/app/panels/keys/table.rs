@@ -4,21 +4,21 @@
 use super::view::KeysView;
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::Ui;
-use crate::app::ui::arrow_keys::{presses, roam};
+use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
 use kafka_playground::scene::inside::keys::CLIENTS;
 use kafka_playground::scene::path::n;
 use kafka_playground::text::{Word, keys as say};
 use yew::prelude::*;
 
-const ROW: f64 = 25.0;
+const ROW_HEIGHT_PX: f64 = 25.0;
 /// The height of the header, which shows each partition's name and record count.
-const HEAD: f64 = 128.0;
-const BAR: f64 = 62.0;
+const HEADER_HEIGHT_PX: f64 = 128.0;
+const MAX_BAR_HEIGHT_PX: f64 = 62.0;
 /// The minimum lane width for showing a partition's full name, and for showing only its number.
-const NAMED: f64 = 70.0;
-const NUMBERED: f64 = 18.0;
+const MIN_LANE_FOR_NAME_PX: f64 = 70.0;
+const MIN_LANE_FOR_NUMBER_PX: f64 = 18.0;
 /// The minimum lane width for showing the record counts above the bars.
-const COUNTED: f64 = 56.0;
+const MIN_LANE_FOR_COUNT_PX: f64 = 56.0;
 
 /// The horizontal layout of the table, in CSS pixels.
 struct Columns {
@@ -47,7 +47,7 @@ impl Columns {
 
 pub(super) fn table(ui: &Ui, view: &KeysView) -> Html {
     let at = Columns::new(view);
-    let height = HEAD + ROW * view.listed.len() as f64 + 6.0;
+    let height = HEADER_HEIGHT_PX + ROW_HEIGHT_PX * view.listed.len() as f64 + 6.0;
     html! {
         <div class="keys-list" tabindex="-1">
             <svg
@@ -55,11 +55,11 @@ pub(super) fn table(ui: &Ui, view: &KeysView) -> Html {
                 viewBox={format!("0 0 {} {}", n(at.width), n(height))}
                 role="group"
                 aria-label={ui.say(Word::KeysByPartition)}
-                onkeydown={roam}
+                onkeydown={move_focus_by_arrow_key}
             >
                 { head(ui, view, &at, height) }
                 for (nth, listed) in view.listed.iter().enumerate() {
-                    { row(ui, view, &at, HEAD + ROW * nth as f64, *listed, nth == 0) }
+                    { row(ui, view, &at, HEADER_HEIGHT_PX + ROW_HEIGHT_PX * nth as f64, *listed, nth == 0) }
                 }
             </svg>
             if view.hidden > 0 {
@@ -75,16 +75,18 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
     let placed = &view.placed;
     let most = placed.records.iter().flatten().copied().max().unwrap_or(1).max(1);
     let topic = view.topic.as_deref().unwrap_or("-");
-    let name = |partition: u32| if at.lane >= NAMED && topic.len() < 8 { format!("{topic}-{partition}") } else { partition.to_string() };
+    let name = |partition: u32| {
+        if at.lane >= MIN_LANE_FOR_NAME_PX && topic.len() < 8 { format!("{topic}-{partition}") } else { partition.to_string() }
+    };
     let bar = |partition: u32, which: usize, records: u32| {
-        let tall = BAR * f64::from(records) / f64::from(most);
+        let tall = MAX_BAR_HEIGHT_PX * f64::from(records) / f64::from(most);
         let wide = (at.lane * 0.3).min(28.0);
         let x = at.middle(partition) + if which == 0 { -wide - 2.0 } else { 2.0 };
         html! {
             <>
-                <rect class={if which == 0 { "keys-first" } else { "keys-second-bar" }} x={n(x)} y={n(HEAD - 20.0 - tall)} width={n(wide)} height={n(tall)} rx="1.5" />
-                if at.lane >= COUNTED {
-                    <text class="text-11 num" x={n(x + wide / 2.0)} y={n(HEAD - 24.0 - tall)} text-anchor="middle">{ records }</text>
+                <rect class={if which == 0 { "keys-first" } else { "keys-second-bar" }} x={n(x)} y={n(HEADER_HEIGHT_PX - 20.0 - tall)} width={n(wide)} height={n(tall)} rx="1.5" />
+                if at.lane >= MIN_LANE_FOR_COUNT_PX {
+                    <text class="text-11 num" x={n(x + wide / 2.0)} y={n(HEADER_HEIGHT_PX - 24.0 - tall)} text-anchor="middle">{ records }</text>
                 }
             </>
         }
@@ -102,7 +104,7 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
                         rx="6"
                     />
                 }
-                if at.lane >= NUMBERED {
+                if at.lane >= MIN_LANE_FOR_NUMBER_PX {
                     <text class="text-12 mono strong" x={n(at.middle(partition))} y="18" text-anchor="middle">{ name(partition) }</text>
                 }
                 { bar(partition, 0, records[0]) }
@@ -111,10 +113,10 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
                 }
             }
             <text class="text-11 dim" x="0" y="18">{ ui.say(Word::RecordsAPartition) }</text>
-            <text class="text-10 dim" x={n(at.left - 6.0)} y={n(HEAD - 16.0)} text-anchor="end">
+            <text class="text-10 dim" x={n(at.left - 6.0)} y={n(HEADER_HEIGHT_PX - 16.0)} text-anchor="end">
                 { say::from_to(ui.lang, view.moved.from, view.moved.to) }
             </text>
-            <path class="hairline" d={format!("M0 {}H{}", n(HEAD - 8.0), n(at.width))} />
+            <path class="hairline" d={format!("M0 {}H{}", n(HEADER_HEIGHT_PX - 8.0), n(at.width))} />
         </g>
     }
 }
@@ -127,14 +129,14 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
     let select = Act::Keys(KeysAct::Select(Some(key)));
     let by_key = select.clone();
     let [one, other] = places.map(|place| at.middle(place));
-    let middle = y + ROW / 2.0;
+    let middle = y + ROW_HEIGHT_PX / 2.0;
     // The number of characters of the key that fit before the counts.
     let letters = ((at.left - 74.0) / 7.3) as usize;
     let name =
         if row.key.chars().count() <= letters { row.key.to_string() } else { row.key.chars().take(letters - 1).chain(['…']).collect() };
     html! {
         <g class={classes!("keys-row", is_selected.then_some("is-on"))}>
-            <rect class="keys-row-ground" x="0" y={n(y)} width={n(at.width)} height={n(ROW - 1.0)} rx="4" />
+            <rect class="keys-row-ground" x="0" y={n(y)} width={n(at.width)} height={n(ROW_HEIGHT_PX - 1.0)} rx="4" />
             <text class="text-12 mono" x="6" y={n(middle + 4.0)} aria-hidden="true">{ name }</text>
             <text class="text-11 dim num" aria-hidden="true" x={n(at.left - 36.0)} y={n(middle + 4.0)} text-anchor="end">{ "×" }{ row.records }</text>
             if let Some(to) = moves {
@@ -156,9 +158,9 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
                 aria-pressed={if is_selected { "true" } else { "false" }}
                 aria-label={label}
                 onclick={ui.act(select)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| presses(&event).then(|| by_key.clone()))}
+                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
-                <rect class="hit-area" x="0" y={n(y)} width={n(at.width)} height={n(ROW - 1.0)} rx="4" />
+                <rect class="hit-area" x="0" y={n(y)} width={n(at.width)} height={n(ROW_HEIGHT_PX - 1.0)} rx="4" />
             </g>
         </g>
     }

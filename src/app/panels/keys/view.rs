@@ -2,10 +2,10 @@
 
 use super::moves::more_partitions;
 use super::table::table;
-use crate::app::act::{Act, KeysAct, MainView, Which};
-use crate::app::ui::{Ui, ViewProps, chosen, rich, text_field};
+use crate::app::act::{Act, KeyFilter, KeysAct, MainView};
+use crate::app::ui::{Ui, ViewProps, rich, selected_value, text_field};
 use kafka_playground::kafka::clients::producer::partitioner::KeyHash;
-use kafka_playground::scene::inside::keys::{CLIENTS, Keys, Moved, Placed};
+use kafka_playground::scene::inside::keys::{CLIENTS, KeyCounts, KeyMovement, KeyPlacement};
 use kafka_playground::text::{Word, keys as say};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
@@ -15,16 +15,16 @@ use yew::prelude::*;
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct KeysView {
     pub(super) text: AttrValue,
-    pub(super) keys: Rc<Keys>,
+    pub(super) keys: Rc<KeyCounts>,
     /// The two compared clients, as indexes into `CLIENTS`.
     pub(super) clients: [usize; 2],
     /// For each client, the number of keys that it sends to the same partition as the first compared client.
     pub(super) agree: Vec<usize>,
     pub(super) topics: Vec<Rc<str>>,
     pub(super) topic: Option<Rc<str>>,
-    pub(super) placed: Rc<Placed>,
-    pub(super) moved: Rc<Moved>,
-    pub(super) which: Which,
+    pub(super) placed: Rc<KeyPlacement>,
+    pub(super) moved: Rc<KeyMovement>,
+    pub(super) which: KeyFilter,
     /// The rendered keys: each key's index, its partition for each client, and its new partition if it moves.
     pub(super) listed: Vec<(usize, [u32; 2], Option<u32>)>,
     /// How many keys match the filter but are not rendered.
@@ -37,7 +37,7 @@ pub(crate) struct KeysView {
 }
 
 #[function_component]
-pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
+pub(crate) fn KeysMain(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     let oninput = ui.act_of(|event: InputEvent| {
         let field = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?;
         Some(Act::Keys(KeysAct::Paste(field.value().into())))
@@ -78,7 +78,7 @@ pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
                 { table(ui, view) }
                 <footer class="keys-foot">
                     <span>{ say::counted(ui.lang, &view.keys) }</span>
-                    { which(ui, view.which) }
+                    { filter_buttons(ui, view.which) }
                 </footer>
             </section>
             <div class="keys-beside">
@@ -89,8 +89,8 @@ pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     }
 }
 
-fn which(ui: &Ui, now: Which) -> Html {
-    let option = |which: Which, word: Word| {
+fn filter_buttons(ui: &Ui, now: KeyFilter) -> Html {
+    let option = |which: KeyFilter, word: Word| {
         let pick = ui.act(Act::Keys(KeysAct::List(which)));
         html! {
             <label class={(which == now).then_some("is-on")}>
@@ -101,9 +101,9 @@ fn which(ui: &Ui, now: Which) -> Html {
     };
     html! {
         <div class="segmented" role="radiogroup" aria-label={ui.say(Word::KeysListed)}>
-            { option(Which::All, Word::AllKeys) }
-            { option(Which::Differ, Word::KeysDiffer) }
-            { option(Which::Move, Word::KeysMove) }
+            { option(KeyFilter::All, Word::AllKeys) }
+            { option(KeyFilter::Differ, Word::KeysDiffer) }
+            { option(KeyFilter::Move, Word::KeysMove) }
         </div>
     }
 }
@@ -156,7 +156,7 @@ fn clients(ui: &Ui, view: &KeysView) -> Html {
 
 /// Renders the selector for the topic whose partitions are used.
 pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
-    let onchange = ui.act_of(|event: Event| Some(Act::Keys(KeysAct::Topic(chosen(&event)?.into()))));
+    let onchange = ui.act_of(|event: Event| Some(Act::Keys(KeysAct::Topic(selected_value(&event)?.into()))));
     html! {
         <select aria-label={ui.say(Word::Topic)} {onchange}>
             for topic in &view.topics {
@@ -167,7 +167,7 @@ pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
 }
 
 #[function_component]
-pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
+pub(crate) fn KeyDetail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     let close = ui.icon_button("x", Word::Close, Act::Go(MainView::Cluster));
     let key = view.selected.and_then(|at| view.keys.rows.get(at).zip(view.placed.places.get(at)));
     let Some((row, places)) = key else {
@@ -197,24 +197,24 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
                         { mark(which) }
                         <b>{ say::client(&CLIENTS[view.clients[which]]) }</b>
                         <code>{ topic }{ "-" }{ places[which] }</code>
-                        <span class="mono">{ worked_out(hash, &row.key, view.placed.partitions) }</span>
+                        <span class="mono">{ format_calculation(hash, &row.key, view.placed.partitions) }</span>
                     </li>
                 }
             </ol>
             if places[0] != places[1] && hashes.contains(&KeyHash::Crc32) {
-                <div class="note"><b>{ ui.say(Word::MakeThemAgree) }</b><p>{ rich(&say::cure(ui.lang)) }</p></div>
+                <div class="note"><b>{ ui.say(Word::MakeThemAgree) }</b><p>{ rich(&say::partitioner_fix(ui.lang)) }</p></div>
             }
         </section>
     }
 }
 
 /// Formats the steps from a key's hash to its partition, for display.
-fn worked_out(hash: KeyHash, key: &str, partitions: u32) -> String {
+fn format_calculation(hash: KeyHash, key: &str, partitions: u32) -> String {
     let key = key.as_bytes();
     let positive = match hash {
-        KeyHash::Murmur2 => format!("{} & 0x7fffffff = {}", hash.hash(key), hash.positive(key)),
-        KeyHash::Fnv1a => format!("|{}| = {}", hash.hash(key), hash.positive(key)),
-        KeyHash::Crc32 => hash.positive(key).to_string(),
+        KeyHash::Murmur2 => format!("{} & 0x7fffffff = {}", hash.hash(key), hash.positive_hash(key)),
+        KeyHash::Fnv1a => format!("|{}| = {}", hash.hash(key), hash.positive_hash(key)),
+        KeyHash::Crc32 => hash.positive_hash(key).to_string(),
     };
     format!("{} = {positive}, mod {partitions} = {}", hash.name(), hash.partition(key, partitions))
 }

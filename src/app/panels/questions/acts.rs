@@ -1,50 +1,50 @@
 //! Handles the user's actions on questions: fetches their texts, swaps in their run, and restores the previous run.
 
-use super::{Phase, QuestionEvent, QuestionsState};
-use crate::app::act::{Act, MainView, Questions, RailPage, Sheet, Time};
+use super::{QuestionEvent, QuestionPhase, QuestionsState};
+use crate::app::act::{Act, MainView, QuestionAct, RailPage, Sheet, TimeAct};
 use crate::app::browser::fetch;
 use crate::app::screen::Screen;
-use kafka_playground::question::{FILES, Texts};
-use kafka_playground::scene::layout::Fold;
+use kafka_playground::question::{FILES, QuestionFiles};
+use kafka_playground::scene::layout::LayoutMode;
 use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 
 impl QuestionsState {
-    pub(crate) fn act(&mut self, act: Questions, screen: &mut Screen) {
+    pub(crate) fn act(&mut self, act: QuestionAct, screen: &mut Screen) {
         match act {
-            Questions::Open(name) => open(name, &screen.ui.on),
-            Questions::Shelf(text) => self.put_on_shelf(text.as_deref()),
-            Questions::Ask(name, texts) => {
+            QuestionAct::Open(name) => open(name, &screen.ui.on),
+            QuestionAct::Shelf(text) => self.on_index_fetched(text.as_deref()),
+            QuestionAct::Ask(name, texts) => {
                 let is_asked = self.ask(name, texts.as_ref(), &mut screen.run.session.borrow_mut());
                 if is_asked {
-                    self.asks(screen);
+                    self.show_asking(screen);
                 } else {
                     // The list shows the error.
-                    screen.open.page(RailPage::Questions);
+                    screen.open.show_page(RailPage::Questions);
                     self.open_shelf(screen);
                 }
             }
-            Questions::Next if self.phase() != Some(Phase::Decided) => {}
-            Questions::Next => match self.next_folder() {
+            QuestionAct::Next if self.phase() != Some(QuestionPhase::Decided) => {}
+            QuestionAct::Next => match self.next_folder() {
                 Some(name) => open(name, &screen.ui.on),
                 None => self.go_back(screen),
             },
-            Questions::Leave if self.leave_own() => {}
-            Questions::Leave => self.go_back(screen),
-            Questions::Guess(option) => {
+            QuestionAct::Leave if self.leave_own() => {}
+            QuestionAct::Leave => self.go_back(screen),
+            QuestionAct::Guess(option) => {
                 let is_guess = self.guess(option, &mut screen.run.session.borrow_mut());
-                if is_guess && screen.settings.is_still {
-                    screen.run.time(Time::Last);
+                if is_guess && screen.settings.prefers_reduced_motion {
+                    screen.run.time(TimeAct::Last);
                 }
             }
-            Questions::Again => {
-                self.again(&mut screen.run.session.borrow_mut());
-                self.asks(screen);
+            QuestionAct::Again => {
+                self.ask_again(&mut screen.run.session.borrow_mut());
+                self.show_asking(screen);
             }
-            Questions::Try(choice) => {
+            QuestionAct::Try(choice) => {
                 self.show(choice, &mut screen.run.session.borrow_mut());
-                screen.run.moved();
+                screen.run.on_seek();
             }
         }
     }
@@ -55,10 +55,10 @@ impl QuestionsState {
             let on = screen.ui.on.clone();
             spawn_local(async move {
                 let text = fetch::text("questions/index.txt").await;
-                on.emit(Act::Questions(Questions::Shelf(text.map(Rc::from))));
+                on.emit(Act::Questions(QuestionAct::Shelf(text.map(Rc::from))));
             });
         }
-        if screen.run.scene.layout.fold == Fold::Narrow {
+        if screen.run.scene.layout.mode == LayoutMode::Narrow {
             screen.open.sheet = Sheet::Full;
         }
     }
@@ -66,16 +66,16 @@ impl QuestionsState {
     /// Closes the question and returns to the previous run.
     pub(crate) fn go_back(&mut self, screen: &mut Screen) {
         self.leave(&mut screen.run.session.borrow_mut());
-        screen.open.page(RailPage::None);
-        screen.begin_again();
+        screen.open.show_page(RailPage::None);
+        screen.on_run_replaced();
     }
 
     /// Updates the open question from its run. Returns true if the page must be re-rendered.
     pub(crate) fn follow(&mut self, screen: &mut Screen) -> bool {
-        if let Some(broker) = screen.run.failed.take() {
+        if let Some(broker) = screen.run.failed_broker.take() {
             // The first broker failure that the user causes triggers a question.
-            self.broker_failed(broker, &mut screen.run.session.borrow_mut());
-            if self.asks_own() {
+            self.on_broker_failed(broker, &mut screen.run.session.borrow_mut());
+            if self.is_asking_own() {
                 // A sheet or a drawer would cover the answers.
                 screen.open.sheet = Sheet::Peek;
             }
@@ -84,22 +84,22 @@ impl QuestionsState {
         let turn = self.advance(&mut screen.run.session.borrow_mut());
         match turn {
             Some(QuestionEvent::Decided { outcome, is_judged }) => {
-                screen.open.page(RailPage::Question);
+                screen.open.show_page(RailPage::Question);
                 let has_trials = self.asked.as_ref().is_some_and(|asked| !asked.question.axes().is_empty());
-                if !has_trials || screen.run.scene.layout.fold != Fold::Wide {
+                if !has_trials || screen.run.scene.layout.mode != LayoutMode::Wide {
                     // The answer is shown below the scene. The rail opens automatically only for "Try it", and only in the wide layout.
                     screen.open.sheet = Sheet::Peek;
                 }
-                screen.run.moved();
+                screen.run.on_seek();
                 self.present(screen);
                 if is_judged {
                     let run = &mut screen.run;
-                    run.why.decided(&run.session.borrow().player.lab, run.selected.as_ref(), outcome);
+                    run.why.on_question_decided(&run.session.borrow().player.lab, run.selected.as_ref(), outcome);
                 }
             }
-            Some(QuestionEvent::Shown) => self.present(screen),
+            Some(QuestionEvent::OwnPhaseChanged) => self.present(screen),
             Some(QuestionEvent::Left) if screen.open.page == RailPage::Question => {
-                screen.open.page(RailPage::None);
+                screen.open.show_page(RailPage::None);
                 screen.run.selected = None;
             }
             // The user closed another panel, so return to the question's panel.
@@ -116,23 +116,23 @@ impl QuestionsState {
     }
 
     /// Arranges the page for asking the open question. The rail stays closed so that it covers no answer.
-    fn asks(&self, screen: &mut Screen) {
+    fn show_asking(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
-        screen.open.page(RailPage::Question);
+        screen.open.show_page(RailPage::Question);
         screen.open.sheet = Sheet::Peek;
         screen.run.inside.open(None);
-        screen.run.moved();
+        screen.run.on_seek();
         self.present(screen);
     }
 
     /// Selects the question's subject and announces its state to screen readers.
     fn present(&self, screen: &mut Screen) {
-        let thing = self.points_at(screen.run.session.borrow().player.lab.world());
+        let thing = self.highlighted(screen.run.session.borrow().player.lab.world());
         if thing.is_some() {
             screen.run.selected = thing;
         }
-        if let Some(words) = self.aloud(screen.ui.lang) {
-            screen.say(words);
+        if let Some(words) = self.announcement(screen.ui.lang) {
+            screen.announce(words);
         }
     }
 }
@@ -144,15 +144,15 @@ pub(crate) fn open(name: Rc<str>, on: &Callback<Act>) {
     spawn_local(async move {
         let texts = match name.rsplit_once('/') {
             // If the lesson has no such question, parsing the lesson reports the error later.
-            Some((link, number)) => Some(number.parse().ok().and_then(|number| Texts::of_link(link, number)).unwrap_or_default()),
+            Some((link, number)) => Some(number.parse().ok().and_then(|number| QuestionFiles::of_link(link, number)).unwrap_or_default()),
             // Validate the name: it may come from an untrusted link.
             None if name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-') => {
                 let file = async |file: &str| fetch::text(&format!("questions/{name}/{file}")).await;
                 let texts = [file(FILES[0]).await, file(FILES[1]).await, file(FILES[2]).await];
-                texts.iter().all(Option::is_some).then_some(Texts(texts))
+                texts.iter().all(Option::is_some).then_some(QuestionFiles(texts))
             }
             None => None,
         };
-        on.emit(Act::Questions(Questions::Ask(name, texts)));
+        on.emit(Act::Questions(QuestionAct::Ask(name, texts)));
     });
 }

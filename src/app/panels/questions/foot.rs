@@ -1,9 +1,9 @@
 //! Renders the open question below the scene, replacing the caption and legend: the intro and question, then the answer and its
 //! explanation.
 
-use super::Phase;
-use super::panel::AskedView;
-use crate::app::act::{Act, Questions, RailPage, Sheet, Time};
+use super::QuestionPhase;
+use super::panel::QuestionView;
+use crate::app::act::{Act, QuestionAct, RailPage, Sheet, TimeAct};
 use crate::app::ui::{Ui, explained, focus, icon, rich};
 use kafka_playground::text::{Rich, Word, question_of};
 use std::rc::Rc;
@@ -12,13 +12,13 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub(crate) struct FootProps {
     pub(crate) ui: Ui,
-    pub(crate) view: Rc<AskedView>,
+    pub(crate) view: Rc<QuestionView>,
     /// The caption element.
     pub(crate) place: NodeRef,
 }
 
 #[function_component]
-pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
+pub(crate) fn QuestionFooter(FootProps { ui, view, place }: &FootProps) -> Html {
     // Focus the caption, so that answer keys work and a screen reader continues from the question or the result.
     let caption = place.clone();
     use_effect_with((view.number, view.phase), move |(number, _)| {
@@ -28,8 +28,8 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
     });
     let answer = |(index, label): (usize, &Rich)| {
         let is_guess = view.guess == Some(index);
-        if view.phase == Phase::Asks {
-            let onclick = ui.act(Act::Questions(Questions::Guess(index)));
+        if view.phase == QuestionPhase::Asking {
+            let onclick = ui.act(Act::Questions(QuestionAct::Guess(index)));
             return html! {
                 <button type="button" class="button" {onclick}><kbd aria-hidden="true">{ index + 1 }</kbd><span>{ rich(label) }</span></button>
             };
@@ -47,15 +47,15 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
             </span>
         }
     };
-    let is_told = view.phase == Phase::Decided;
+    let is_told = view.phase == QuestionPhase::Decided;
     let phase = match view.phase {
-        Phase::Asks => "asks",
-        Phase::Plays => "plays",
-        Phase::Decided => "decided",
+        QuestionPhase::Asking => "asks",
+        QuestionPhase::Playing => "plays",
+        QuestionPhase::Decided => "decided",
     };
     let is_own = view.number == 0;
     let play = html! {
-        <button type="button" class="button" onclick={ui.act(Act::Time(Time::Toggle))}>{ icon("play") }{ ui.say(Word::LetTimeRun) }</button>
+        <button type="button" class="button" onclick={ui.act(Act::Time(TimeAct::Toggle))}>{ icon("play") }{ ui.say(Word::LetTimeRun) }</button>
     };
     let note = |label: Word, text: &Rich| html! { <p class="question-note"><b>{ ui.say(label) }</b>{ " " }{ explained(text) }</p> };
     html! {
@@ -69,7 +69,7 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
                 </h2>
             }
             <div class="question-text">
-                if let Some(intro) = view.intro.as_ref().filter(|_| view.phase == Phase::Asks) {
+                if let Some(intro) = view.intro.as_ref().filter(|_| view.phase == QuestionPhase::Asking) {
                     <p class="question-note" data-intro="true">{ explained(intro) }</p>
                 }
                 <p ref={place} class="caption" data-caption="true" tabindex="-1">{ explained(&view.caption) }</p>
@@ -77,18 +77,18 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
                     { note(Word::AboutYourGuess, comment) }
                 }
                 if is_told && !is_own {
-                    { note(Word::Remember, &view.core) }
+                    { note(Word::Remember, &view.takeaway) }
                 }
             </div>
             <div class="question-answers" role="group" aria-label={ui.say(Word::YourGuess)}>
                 { for view.options.iter().enumerate().map(answer) }
-                if view.phase == Phase::Asks && view.options.is_empty() {
+                if view.phase == QuestionPhase::Asking && view.options.is_empty() {
                     { play }
                 } else if is_told && is_own {
                     { play }
                     <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Questions))}>{ ui.say(Word::MoreQuestions) }</button>
                 } else if is_told {
-                    { onward(ui, view.has_next) }
+                    { navigation_buttons(ui, view.has_next) }
                 }
             </div>
             <div class="question-leave">{ links(ui, view) }</div>
@@ -97,12 +97,12 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
 }
 
 /// Renders the buttons for asking the question again and for going to the next one.
-pub(super) fn onward(ui: &Ui, has_next: bool) -> Html {
+pub(super) fn navigation_buttons(ui: &Ui, has_next: bool) -> Html {
     let again = ui.say(Word::AskAgain);
-    let (next, act) = if has_next { (Word::NextQuestion, Questions::Next) } else { (Word::BackToMyRun, Questions::Leave) };
+    let (next, act) = if has_next { (Word::NextQuestion, QuestionAct::Next) } else { (Word::BackToMyRun, QuestionAct::Leave) };
     html! {
         <div class="question-next">
-            <button type="button" class="button" aria-label={again} title={again} onclick={ui.act(Act::Questions(Questions::Again))}>
+            <button type="button" class="button" aria-label={again} title={again} onclick={ui.act(Act::Questions(QuestionAct::Again))}>
                 { icon("again") }
             </button>
             <button type="button" class="button is-primary" onclick={ui.act(Act::Questions(act))}>{ ui.say(next) }</button>
@@ -111,20 +111,20 @@ pub(super) fn onward(ui: &Ui, has_next: bool) -> Html {
 }
 
 /// Renders the links that continue without a guess, open the collapsed rail, or return to the previous run.
-fn links(ui: &Ui, view: &AskedView) -> Html {
+fn links(ui: &Ui, view: &QuestionView) -> Html {
     let link = |class: Option<&'static str>, word: Word, act: Act| {
         html! { <button type="button" class={classes!("link-button", class)} onclick={ui.act(act)}>{ ui.say(word) }</button> }
     };
     html! {
         <>
-            if view.phase == Phase::Asks && !view.options.is_empty() {
-                { link(None, Word::WithoutGuess, Act::Time(Time::Toggle)) }
+            if view.phase == QuestionPhase::Asking && !view.options.is_empty() {
+                { link(None, Word::WithoutGuess, Act::Time(TimeAct::Toggle)) }
             }
-            if view.number > 0 && (view.phase == Phase::Decided || view.phase == Phase::Asks && !view.steps.is_empty()) {
+            if view.number > 0 && (view.phase == QuestionPhase::Decided || view.phase == QuestionPhase::Asking && !view.steps.is_empty()) {
                 { link(Some("question-more"), Word::LookCloser, Act::Sheet(Sheet::Half)) }
             }
-            if view.phase != Phase::Decided || view.has_next {
-                { link(None, Word::LeaveForNow, Act::Questions(Questions::Leave)) }
+            if view.phase != QuestionPhase::Decided || view.has_next {
+                { link(None, Word::LeaveForNow, Act::Questions(QuestionAct::Leave)) }
             }
         </>
     }

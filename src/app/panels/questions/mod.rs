@@ -14,24 +14,24 @@ use crate::app::screen::Screen;
 use crate::app::session::Session;
 use crate::app::session::runs::{RunId, Source};
 use crate::app::stage::Hint;
-use crate::app::stage::targets::Targets;
-use crate::app::stage::why::Line;
+use crate::app::stage::targets::AnswerTargets;
+use crate::app::stage::why::ChainLine;
 use crate::app::timeline::Horizon;
 use crate::app::ui::set_if_changed;
 pub(crate) use acts::open;
-use foot::Foot;
+use foot::QuestionFooter;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{CauseStep, Question as Cause, why};
-use kafka_playground::lab::{Lab, Prefix};
-use kafka_playground::question::index::{self, Entry, Section, titles};
-use kafka_playground::question::{Choice, Question, QuestionError, Run, Texts, Thing};
+use kafka_playground::lab::why::{CauseStep, WhyTarget as Cause, why};
+use kafka_playground::lab::{CommandPrefix, Lab};
+use kafka_playground::question::index::{self, IndexEntry, IndexSection, titles};
+use kafka_playground::question::{AxisChoice, Question, QuestionError, QuestionFiles, QuestionRun, SceneObject};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, Rich, question_decided, question_of};
 use kafka_playground::world::World;
 use own::OwnRunQuestion;
-use panel::{AskedView, Panel};
-use progress::{Attempt, Progress};
+use panel::{QuestionPanel, QuestionView};
+use progress::{Progress, QuestionStatus};
 use std::rc::Rc;
 use trials::{Trials, TrialsView};
 use yew::{AttrValue, Html, html};
@@ -43,19 +43,19 @@ fn is_of_lesson(name: &str) -> bool {
 
 /// The progress of an open question.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Phase {
+enum QuestionPhase {
     /// The run is paused until the user guesses.
     #[default]
-    Asks,
+    Asking,
     /// The run plays up to the instant that decides the answer.
-    Plays,
+    Playing,
     Decided,
 }
 
 /// A change in the open question's state that the page must react to.
 enum QuestionEvent {
     /// The question about the user's own run entered a new phase.
-    Shown,
+    OwnPhaseChanged,
     /// The answer is decided. `outcome` is the number of the deciding fact, if any. `is_judged` is false for a demonstration that has no
     /// right answer.
     Decided { outcome: Option<u64>, is_judged: bool },
@@ -67,42 +67,42 @@ struct OpenQuestion {
     /// The question's folder, or its name in a lesson.
     folder: Rc<str>,
     question: Question,
-    run: Run,
-    phase: Phase,
+    run: QuestionRun,
+    phase: QuestionPhase,
     guess: Option<usize>,
     trials: Trials,
     /// The chain of causes of the deciding fact.
     causes: Vec<CauseStep>,
     /// The "Try it" values of the displayed run. `shown` is that run as it was recorded.
-    choice: Choice,
+    choice: AxisChoice,
     shown: Lab,
     /// The run that the user came from, and whether it was playing.
-    before: (RunId, bool),
+    previous_run: (RunId, bool),
     /// How much of the run the user has seen, once the question is decided.
     seen: Horizon,
 }
 
 #[derive(Default)]
 pub(crate) struct QuestionsState {
-    shelf: Rc<Vec<Section>>,
+    shelf: Rc<Vec<IndexSection>>,
     /// The lesson that was opened last.
-    lesson: Rc<Vec<Section>>,
+    lesson: Rc<Vec<IndexSection>>,
     progress: Rc<Progress>,
     /// Why the last question or list could not be used. An empty string means that it could not be fetched.
-    trouble: Option<Rc<str>>,
+    error: Option<Rc<str>>,
     asked: Option<OpenQuestion>,
     /// The open question about the user's own run, if any. It is asked only once: see `has_asked_own`.
     own: Option<OwnRunQuestion>,
     has_asked_own: bool,
-    view: Rc<AskedView>,
+    view: Rc<QuestionView>,
     /// If the question supplies its own caption for the current instant, the last instant at which that caption applies.
-    own_words_until: Option<Micros>,
+    custom_caption_until: Option<Micros>,
 }
 
 impl QuestionsState {
     /// Creates the state with the progress that earlier visits saved in the browser.
-    pub(crate) fn remembered() -> QuestionsState {
-        QuestionsState { progress: Rc::new(Progress::remembered()), ..QuestionsState::default() }
+    pub(crate) fn load() -> QuestionsState {
+        QuestionsState { progress: Rc::new(Progress::load()), ..QuestionsState::default() }
     }
 
     // ---- the list
@@ -116,40 +116,41 @@ impl QuestionsState {
         !self.shelf.is_empty()
     }
 
-    fn put_on_shelf(&mut self, text: Option<&str>) {
+    fn on_index_fetched(&mut self, text: Option<&str>) {
         match text.map(index::parse) {
             Some(Ok(shelf)) => {
-                self.trouble.take_if(|trouble| trouble.is_empty());
-                Rc::make_mut(&mut self.progress).list(shelf.iter().flat_map(|section| &section.entries).map(|entry| &*entry.folder));
+                self.error.take_if(|trouble| trouble.is_empty());
+                Rc::make_mut(&mut self.progress)
+                    .set_questions(shelf.iter().flat_map(|section| &section.entries).map(|entry| &*entry.folder));
                 self.shelf = Rc::new(shelf);
             }
-            Some(Err(wrong)) => self.refused(&wrong),
-            None => self.trouble = Some(Rc::default()),
+            Some(Err(wrong)) => self.set_error(&wrong),
+            None => self.error = Some(Rc::default()),
         }
     }
 
     /// Records the error that prevents a question from being asked.
-    fn refused(&mut self, wrong: &QuestionError) {
-        self.trouble = Some(wrong.to_string().into());
+    fn set_error(&mut self, wrong: &QuestionError) {
+        self.error = Some(wrong.to_string().into());
     }
 
     /// The questions in order: the lesson's if the open question belongs to a lesson, otherwise the built-in ones.
-    fn entries(&self) -> impl Iterator<Item = &Entry> {
+    fn entries(&self) -> impl Iterator<Item = &IndexEntry> {
         let is_of_lesson = self.asked.as_ref().is_some_and(|asked| is_of_lesson(&asked.folder));
         if is_of_lesson { &self.lesson } else { &self.shelf }.iter().flat_map(|section| &section.entries)
     }
 
     /// The 1-based position of the open question, and the number of questions.
-    fn place(&self) -> (usize, usize) {
+    fn position(&self) -> (usize, usize) {
         let open = self.asked.as_ref().map(|asked| &*asked.folder);
         let place = self.entries().position(|entry| Some(&*entry.folder) == open);
         (place.map_or(0, |place| place + 1), self.entries().count())
     }
 
     /// The lesson's next question, or the next unanswered built-in question after the open one, wrapping around.
-    fn next(&self) -> Option<&Entry> {
+    fn next(&self) -> Option<&IndexEntry> {
         let open = self.asked.as_ref().map(|asked| &*asked.folder);
-        let (place, _) = self.place();
+        let (place, _) = self.position();
         if open.is_some_and(is_of_lesson) {
             return self.entries().nth(place);
         }
@@ -163,44 +164,44 @@ impl QuestionsState {
 
     // ---- the open question
 
-    fn phase(&self) -> Option<Phase> {
+    fn phase(&self) -> Option<QuestionPhase> {
         self.asked.as_ref().map(|asked| asked.phase)
     }
 
     /// Parses a question and runs it. For a question from a lesson, also loads the lesson's list of questions.
-    fn read(&mut self, name: &str, texts: &Texts) -> Result<(Question, Run), QuestionError> {
+    fn read(&mut self, name: &str, texts: &QuestionFiles) -> Result<(Question, QuestionRun), QuestionError> {
         let read = || {
             let question = Question::parse(texts)?;
             question.run().map(|run| (question, run))
         };
         let Some((link, _)) = name.rsplit_once('/') else { return read() };
-        self.lesson = Rc::new(vec![Section::of_lesson(link)?]);
+        self.lesson = Rc::new(vec![IndexSection::of_lesson(link)?]);
         read().map_err(QuestionError::in_lesson)
     }
 
     /// Opens a question in a separate run and suspends the current run. Returns false if the question can't be loaded.
-    fn ask(&mut self, folder: Rc<str>, texts: Option<&Texts>, session: &mut Session) -> bool {
+    fn ask(&mut self, folder: Rc<str>, texts: Option<&QuestionFiles>, session: &mut Session) -> bool {
         let (question, run) = match texts.map(|texts| self.read(&folder, texts)) {
             Some(Ok(read)) => read,
             Some(Err(wrong)) => {
-                self.refused(&wrong);
+                self.set_error(&wrong);
                 return false;
             }
             None => {
-                self.trouble = Some(Rc::default());
+                self.error = Some(Rc::default());
                 return false;
             }
         };
-        (self.trouble, self.own) = (None, None);
+        (self.error, self.own) = (None, None);
         let before = self.close(session).unwrap_or((session.runs.present(), session.player.playing));
         let shown = run.lab.clone();
         let source = Source::Question { folder: folder.to_string(), title: titles(&question), shared: shown.commands().len() };
-        session.open(Player::of(shown.clone()), source);
-        let (trials, choice) = (Trials::of(&question), question.own());
+        session.open(Player::from_lab(shown.clone()), source);
+        let (trials, choice) = (Trials::of(&question), question.default_choice());
         // Mark the question as paused until its outcome is seen, even if the page is closed first.
-        Rc::make_mut(&mut self.progress).note(&folder, Attempt::Paused);
-        let (phase, guess, causes, seen) = (Phase::Asks, None, Vec::new(), Horizon::of(&shown, false));
-        self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, before, seen });
+        Rc::make_mut(&mut self.progress).set_status(&folder, QuestionStatus::Paused);
+        let (phase, guess, causes, seen) = (QuestionPhase::Asking, None, Vec::new(), Horizon::of(&shown, false));
+        self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, previous_run: before, seen });
         true
     }
 
@@ -209,15 +210,15 @@ impl QuestionsState {
         if let Some(own) = &mut self.own {
             return own.guess(option, &mut session.player);
         }
-        let asked = self.asked.as_mut().filter(|asked| asked.phase == Phase::Asks && option < asked.question.options().len());
+        let asked = self.asked.as_mut().filter(|asked| asked.phase == QuestionPhase::Asking && option < asked.question.options().len());
         let Some(asked) = asked else { return false };
-        (asked.guess, asked.phase) = (Some(option), Phase::Plays);
+        (asked.guess, asked.phase) = (Some(option), QuestionPhase::Playing);
         session.player.playing = true;
         true
     }
 
     /// Called when the user takes down a broker. A user who hasn't opened the questions yet is asked, once, which broker leads next.
-    fn broker_failed(&mut self, broker: i32, session: &mut Session) {
+    fn on_broker_failed(&mut self, broker: i32, session: &mut Session) {
         // A live run can't pause for a guess, because real applications keep running.
         let can_wait = !session.player.lab.is_followed();
         if can_wait && self.asked.is_none() && self.progress.total == 0 && !self.has_asked_own {
@@ -228,31 +229,31 @@ impl QuestionsState {
     }
 
     /// Whether to point a new user, who has followed the first hints, to the questions.
-    pub(crate) fn is_hinted(&self) -> bool {
+    pub(crate) fn should_show_hint(&self) -> bool {
         self.has_asked_own && self.own.is_none() && self.progress.total == 0
     }
 
     /// Whether the user is being asked which broker leads next in their own run.
-    fn asks_own(&self) -> bool {
-        self.own.as_ref().is_some_and(|own| own.phase() == Phase::Asks)
+    fn is_asking_own(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| own.phase() == QuestionPhase::Asking)
     }
 
     /// Asks the open question again.
-    fn again(&mut self, session: &mut Session) {
+    fn ask_again(&mut self, session: &mut Session) {
         if let Some(asked) = &mut self.asked {
-            (asked.phase, asked.guess) = (Phase::Asks, None);
-            asked.show(asked.question.own(), asked.run.lab.clone(), session);
+            (asked.phase, asked.guess) = (QuestionPhase::Asking, None);
+            asked.show(asked.question.default_choice(), asked.run.lab.clone(), session);
         }
     }
 
     /// Shows a "Try it" run at its end, or the question's original run at the deciding instant.
-    fn show(&mut self, choice: Choice, session: &mut Session) {
+    fn show(&mut self, choice: AxisChoice, session: &mut Session) {
         let Some(asked) = &mut self.asked else { return };
-        if choice == asked.question.own() {
+        if choice == asked.question.default_choice() {
             let mut lab = asked.run.lab.clone();
             lab.seek(asked.run.decided_at);
             asked.show(choice, lab, session);
-        } else if let Some(player) = asked.trials.square(choice).and_then(|square| Player::open(&square.text).ok()) {
+        } else if let Some(player) = asked.trials.result(choice).and_then(|square| Player::open(&square.text).ok()) {
             asked.show(choice, player.lab, session);
         }
     }
@@ -267,7 +268,7 @@ impl QuestionsState {
     pub(crate) fn close(&mut self, session: &mut Session) -> Option<(RunId, bool)> {
         let asked = self.asked.take()?;
         asked.end(session);
-        Some(asked.before)
+        Some(asked.previous_run)
     }
 
     /// Closes the open question and returns to the previous run.
@@ -280,13 +281,13 @@ impl QuestionsState {
     }
 
     /// The name of the open question for use in a link, if its original run is displayed.
-    pub(crate) fn shared(&self) -> Option<&str> {
-        self.asked.as_ref().filter(|asked| asked.choice == asked.question.own()).map(|asked| &*asked.folder)
+    pub(crate) fn linkable_question(&self) -> Option<&str> {
+        self.asked.as_ref().filter(|asked| asked.choice == asked.question.default_choice()).map(|asked| &*asked.folder)
     }
 
     /// The name of the open question, if it is still undecided.
-    pub(crate) fn waiting(&self) -> Option<&str> {
-        self.asked.as_ref().filter(|asked| asked.phase != Phase::Decided).map(|asked| &*asked.folder)
+    pub(crate) fn undecided_question(&self) -> Option<&str> {
+        self.asked.as_ref().filter(|asked| asked.phase != QuestionPhase::Decided).map(|asked| &*asked.folder)
     }
 
     /// Updates the question's phase from the run. Playback stops at the asking instant and at the deciding instant, and a user command
@@ -298,7 +299,7 @@ impl QuestionsState {
                 self.own = None;
                 return Some(QuestionEvent::Left);
             }
-            return (own.phase() != before).then_some(QuestionEvent::Shown);
+            return (own.phase() != before).then_some(QuestionEvent::OwnPhaseChanged);
         }
         let asked = self.asked.as_mut()?;
         let player = &mut session.player;
@@ -308,56 +309,56 @@ impl QuestionsState {
         }
         match asked.phase {
             // Pressing Play skips the guess.
-            Phase::Asks if player.playing => asked.phase = Phase::Plays,
-            Phase::Asks if player.lab.now() > asked.run.asked_at => player.lab = asked.run.lab.clone(),
-            Phase::Plays if player.lab.now() >= asked.run.decided_at => {
+            QuestionPhase::Asking if player.playing => asked.phase = QuestionPhase::Playing,
+            QuestionPhase::Asking if player.lab.now() > asked.run.asked_at => player.lab = asked.run.lab.clone(),
+            QuestionPhase::Playing if player.lab.now() >= asked.run.decided_at => {
                 player.lab.seek(asked.run.decided_at);
                 player.playing = false;
-                (asked.phase, asked.seen) = (Phase::Decided, Horizon::of(&player.lab, false));
+                (asked.phase, asked.seen) = (QuestionPhase::Decided, Horizon::of(&player.lab, false));
                 let outcome = asked.run.outcome;
                 // The causes of one record don't explain an answer about a whole topic, so keep the scenario's steps in that case.
-                let traced = outcome.filter(|_| !matches!(asked.run.shows(player.lab.now()), Some(Thing::Topic(_))));
+                let traced = outcome.filter(|_| !matches!(asked.run.highlight_at(player.lab.now()), Some(SceneObject::Topic(_))));
                 asked.causes = traced.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
-                Rc::make_mut(&mut self.progress).note(&asked.folder, Attempt::Answered);
-                return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.right.is_some() });
+                Rc::make_mut(&mut self.progress).set_status(&asked.folder, QuestionStatus::Answered);
+                return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.correct_option.is_some() });
             }
-            Phase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::of(&player.lab, false),
+            QuestionPhase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::of(&player.lab, false),
             _ => {}
         }
         None
     }
 
     /// Runs the next "Try it" case while playback is paused. Returns true if there was one left.
-    pub(crate) fn try_one(&mut self, screen: &Screen) -> bool {
+    pub(crate) fn run_next_trial(&mut self, screen: &Screen) -> bool {
         let is_still = !screen.run.session.borrow().player.playing;
         self.asked
             .as_mut()
-            .filter(|asked| is_still && asked.phase == Phase::Decided)
+            .filter(|asked| is_still && asked.phase == QuestionPhase::Decided)
             .is_some_and(|asked| asked.trials.run_one(&asked.question))
     }
 
     /// How much of the run the timeline may reveal.
     fn horizon(&self, lab: &Lab) -> Option<Horizon> {
-        if self.asks_own() {
+        if self.is_asking_own() {
             return Some(Horizon::of(lab, true));
         }
         let asked = self.asked.as_ref()?;
         match asked.phase {
-            Phase::Asks => Some(Horizon::of(&asked.run.lab, true)),
-            Phase::Plays => Some(Horizon::of(lab, false)),
+            QuestionPhase::Asking => Some(Horizon::of(&asked.run.lab, true)),
+            QuestionPhase::Playing => Some(Horizon::of(lab, false)),
             // Hide the unseen rest of the run, which would look like part of the outcome.
-            Phase::Decided => Some(asked.seen),
+            QuestionPhase::Decided => Some(asked.seen),
         }
     }
 
     /// The item that the question highlights at the current instant.
-    fn points_at(&self, world: &World) -> Option<Selected> {
+    fn highlighted(&self, world: &World) -> Option<Selected> {
         let asked = self.asked.as_ref()?;
-        asked.run.shows(world.now).map(|thing| selected(thing, world))
+        asked.run.highlight_at(world.now).map(|thing| selected(thing, world))
     }
 
     /// The screen reader announcement for when the question is asked and when it is decided.
-    fn aloud(&self, lang: Lang) -> Option<String> {
+    fn announcement(&self, lang: Lang) -> Option<String> {
         if let Some(own) = &self.own {
             return Some(own.view(lang).caption.text());
         }
@@ -366,9 +367,9 @@ impl QuestionsState {
         let text = |key: &str| words.get(key).unwrap_or_default().text();
         let label = |option: usize| asked.question.label(lang, option).text();
         Some(match asked.phase {
-            Phase::Asks => Rich::sentences(["intro", "ask"].map(|key| words.get(key).unwrap_or_default())).text(),
-            Phase::Plays => return None,
-            Phase::Decided => match asked.run.right {
+            QuestionPhase::Asking => Rich::sentences(["intro", "ask"].map(|key| words.get(key).unwrap_or_default())).text(),
+            QuestionPhase::Playing => return None,
+            QuestionPhase::Decided => match asked.run.correct_option {
                 Some(right) => question_decided(lang, asked.guess.map(label), &label(right), &text("why")),
                 None => text("why"),
             },
@@ -378,7 +379,7 @@ impl QuestionsState {
     /// A neutral name for the open question's run, used while the title is hidden because it could reveal the answer.
     fn alias(&self, lang: Lang) -> Option<String> {
         self.asked.as_ref().filter(|asked| !asked.shows_title(lang))?;
-        let (number, total) = self.place();
+        let (number, total) = self.position();
         Some(question_of(lang, number, total))
     }
 
@@ -388,28 +389,29 @@ impl QuestionsState {
         self.refresh_view(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
         let phase = self.phase();
         // The explanation of how a topic was created doesn't explain what happened to its records.
-        let is_explained = phase == Some(Phase::Decided) && !run.why.lines.is_empty() && !matches!(run.selected, Some(Selected::Topic(_)));
+        let is_explained =
+            phase == Some(QuestionPhase::Decided) && !run.why.lines.is_empty() && !matches!(run.selected, Some(Selected::Topic(_)));
         run.overlay.name = self.alias(lang).map(AttrValue::from);
         run.overlay.targets = self.targets().map(Rc::new);
         run.overlay.chain = phase.filter(|_| !is_explained).map(|_| self.view.steps.clone());
         run.overlay.hint = match phase {
             Some(_) => Some(Hint::None),
-            None => self.asks_own().then_some(Hint::Guess),
+            None => self.is_asking_own().then_some(Hint::Guess),
         };
         // A question that is asking or decided pauses the run itself, so the narrator need not hold it.
-        let has_stopped = self.view().is_some_and(|view| view.phase != Phase::Plays);
+        let has_stopped = self.view().is_some_and(|view| view.phase != QuestionPhase::Playing);
         if has_stopped {
             run.narration.narrator.skip();
         }
-        run.narration.recite(lang, self.own_words_until.map(|until| (&self.view.caption, until)));
+        run.narration.set_question_caption(lang, self.custom_caption_until.map(|until| (&self.view.caption, until)));
     }
 
     /// Rebuilds the open question's view. `narration` is the fallback caption for when the question has none of its own.
     fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
-        self.own_words_until = None;
+        self.custom_caption_until = None;
         if let Some(own) = &self.own {
             let mut view = own.view(lang);
-            if view.phase == Phase::Plays {
+            if view.phase == QuestionPhase::Playing {
                 view.caption = Rich::sentences(narration.map(Rich::clone));
             }
             set_if_changed(&mut self.view, view);
@@ -418,18 +420,18 @@ impl QuestionsState {
         let words = asked.question.words(lang);
         let text = |key: &str| words.get(key).unwrap_or_default();
         let caption = match asked.phase {
-            Phase::Asks => text("ask"),
-            Phase::Plays => {
-                let (said, until) = asked.run.says(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
-                self.own_words_until = until;
+            QuestionPhase::Asking => text("ask"),
+            QuestionPhase::Playing => {
+                let (said, until) = asked.run.caption_at(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
+                self.custom_caption_until = until;
                 said.unwrap_or_else(|| Rich::sentences(narration.map(Rich::clone)))
             }
-            Phase::Decided => text("why"),
+            QuestionPhase::Decided => text("why"),
         };
-        let is_decided = asked.phase == Phase::Decided;
-        let mistake = asked.guess.filter(|guess| is_decided && Some(*guess) != asked.run.right);
-        let (number, total) = self.place();
-        let view = AskedView {
+        let is_decided = asked.phase == QuestionPhase::Decided;
+        let mistake = asked.guess.filter(|guess| is_decided && Some(*guess) != asked.run.correct_option);
+        let (number, total) = self.position();
+        let view = QuestionView {
             number,
             total,
             title: asked.shows_title(lang).then(|| text("title")),
@@ -438,85 +440,85 @@ impl QuestionsState {
             options: (0..asked.question.options().len()).map(|option| asked.question.label(lang, option)).collect(),
             phase: asked.phase,
             guess: asked.guess,
-            right: asked.run.right.filter(|_| is_decided),
+            right: asked.run.correct_option.filter(|_| is_decided),
             comment: mistake.and_then(|guess| words.get(&format!("wrong.{}", asked.question.options().get(guess)?))),
-            core: text("core"),
+            takeaway: text("core"),
             steps: Rc::new(if is_decided && !asked.causes.is_empty() {
-                asked.causes.iter().map(|told| Line::of_story(lang, lab.world(), told)).collect()
+                asked.causes.iter().map(|told| ChainLine::scripted(lang, lab.world(), told)).collect()
             } else {
                 steps(lang, lab)
             }),
             has_next: self.next().is_some(),
             trials: is_decided.then(|| TrialsView::of(lang, &asked.question, &asked.trials, asked.choice)).flatten(),
-            twin: asked.run.twin.clone().filter(|_| is_decided && asked.choice == asked.question.own()),
-            is_own_run: asked.choice == asked.question.own(),
+            twin: asked.run.twin.clone().filter(|_| is_decided && asked.choice == asked.question.default_choice()),
+            is_own_run: asked.choice == asked.question.default_choice(),
         };
         set_if_changed(&mut self.view, view);
     }
 
     /// The view of the open question, if one is open.
-    fn view(&self) -> Option<&Rc<AskedView>> {
+    fn view(&self) -> Option<&Rc<QuestionView>> {
         (self.asked.is_some() || self.own.is_some()).then_some(&self.view)
     }
 
     /// The items on the scene that the user can click as an answer.
-    fn targets(&self) -> Option<Targets> {
+    fn targets(&self) -> Option<AnswerTargets> {
         if let Some(own) = &self.own {
-            return self.asks_own().then(|| own.targets());
+            return self.is_asking_own().then(|| own.targets());
         }
-        let asked = self.asked.as_ref().filter(|asked| asked.phase == Phase::Asks)?;
-        let things = asked.run.things.iter().enumerate().filter_map(|(option, thing)| Some((option, thing.clone()?))).collect();
-        Some(Targets { things, partition: partition(asked.run.shows(asked.run.asked_at)) })
+        let asked = self.asked.as_ref().filter(|asked| asked.phase == QuestionPhase::Asking)?;
+        let things = asked.run.click_targets.iter().enumerate().filter_map(|(option, thing)| Some((option, thing.clone()?))).collect();
+        Some(AnswerTargets { things, partition: partition(asked.run.highlight_at(asked.run.asked_at)) })
     }
 
     /// Renders the open question's panel in the rail.
     pub(crate) fn panel(&self, Screen { ui, run, .. }: &Screen) -> Html {
-        let panel = |view: &Rc<AskedView>| html! { <Panel {ui} {view} why={run.chain()} /> };
+        let panel = |view: &Rc<QuestionView>| html! { <QuestionPanel {ui} {view} why={run.chain()} /> };
         self.view().map(panel).unwrap_or_default()
     }
 
     /// Renders the open question below the scene, if its original run is displayed.
     pub(crate) fn foot(&self, Screen { ui, run, .. }: &Screen) -> Option<Html> {
         let view = self.view().filter(|view| view.is_own_run)?;
-        Some(html! { <Foot {ui} {view} place={&run.narration.place} /> })
+        Some(html! { <QuestionFooter {ui} {view} place={&run.narration.place} /> })
     }
 }
 
 impl OpenQuestion {
     /// Whether the title may be shown without revealing the answer. A question without an intro may rely on its title being hidden.
     fn shows_title(&self, lang: Lang) -> bool {
-        self.phase == Phase::Decided || self.question.options().is_empty() || self.question.words(lang).get("intro").is_some()
+        self.phase == QuestionPhase::Decided || self.question.options().is_empty() || self.question.words(lang).get("intro").is_some()
     }
 
-    fn show(&mut self, choice: Choice, lab: Lab, session: &mut Session) {
+    fn show(&mut self, choice: AxisChoice, lab: Lab, session: &mut Session) {
         (self.choice, self.shown, self.seen) = (choice, lab.clone(), Horizon::of(&lab, false));
-        session.show(Player::of(lab));
+        session.show(Player::from_lab(lab));
     }
 
     /// Called when the user leaves the question. A decided run is kept up to the last instant seen, and can be continued from there.
     fn end(&self, session: &mut Session) {
         let lab = &mut session.player.lab;
-        if self.phase == Phase::Decided && is_same_run(lab, &self.shown) {
+        if self.phase == QuestionPhase::Decided && is_same_run(lab, &self.shown) {
             lab.seek(self.seen.at);
             lab.branch();
-            session.runs.share(lab.commands().len());
+            session.runs.set_question_commands(lab.commands().len());
         }
     }
 }
 
 /// Whether `lab` still holds the recorded run, possibly played further.
 fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
-    Prefix::of(lab.commands()) == Prefix::of(recorded.commands()) && lab.end_at() >= recorded.end_at()
+    CommandPrefix::of(lab.commands()) == CommandPrefix::of(recorded.commands()) && lab.end_at() >= recorded.end_at()
 }
 
-fn steps(lang: Lang, lab: &Lab) -> Vec<Line> {
-    let given = lab.acts(lab.opening()).take_while(|(index, _)| *index < lab.applied());
-    given.map(|(_, given)| Line::of_story(lang, lab.world(), &CauseStep::given(lab, given))).collect()
+fn steps(lang: Lang, lab: &Lab) -> Vec<ChainLine> {
+    let given = lab.user_actions(lab.setup_len()).take_while(|(index, _)| *index < lab.applied());
+    given.map(|(_, given)| ChainLine::scripted(lang, lab.world(), &CauseStep::from_command(lab, given))).collect()
 }
 
-fn partition(thing: Option<&Thing>) -> Option<TopicPartition> {
+fn partition(thing: Option<&SceneObject>) -> Option<TopicPartition> {
     match thing {
-        Some(Thing::Partition(partition) | Thing::Record(partition, _)) => Some(partition.clone()),
+        Some(SceneObject::Partition(partition) | SceneObject::Record(partition, _)) => Some(partition.clone()),
         _ => None,
     }
 }

@@ -1,28 +1,28 @@
 //! The first question, which is about the user's own run: which broker will lead the partition whose leader they just took down?
 
-use super::Phase;
-use super::panel::AskedView;
-use crate::app::stage::targets::Targets;
+use super::QuestionPhase;
+use super::panel::QuestionView;
+use crate::app::stage::targets::AnswerTargets;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::question::Thing;
+use kafka_playground::question::SceneObject;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Arg, Lang, fill, leader_asked, leader_elected};
+use kafka_playground::text::{Arg, Lang, fill, leader_elected, next_leader_question};
 use kafka_playground::world::World;
-use kafka_playground::world::trace::Cause;
+use kafka_playground::world::trace::TraceCause;
 
 pub(super) struct OwnRunQuestion {
     partition: TopicPartition,
     failed: i32,
     failed_at: Micros,
     /// How long the partition had no leader.
-    pause: Micros,
+    leaderless_duration: Micros,
     /// The brokers that could become leader, in the scene's order.
-    heirs: Vec<i32>,
+    candidates: Vec<i32>,
     replicas: Vec<i32>,
-    phase: Phase,
+    phase: QuestionPhase,
     guess: Option<usize>,
     leader: i32,
 }
@@ -44,22 +44,22 @@ impl OwnRunQuestion {
             partition,
             failed,
             failed_at: world.now,
-            pause: 0,
-            heirs,
+            leaderless_duration: 0,
+            candidates: heirs,
             replicas,
-            phase: Phase::Asks,
+            phase: QuestionPhase::Asking,
             guess: None,
             leader: failed,
         })
     }
 
-    pub(super) fn phase(&self) -> Phase {
+    pub(super) fn phase(&self) -> QuestionPhase {
         self.phase
     }
 
     /// Records the guess and starts playback. Returns false if no guess is expected.
     pub(super) fn guess(&mut self, option: usize, player: &mut Player) -> bool {
-        let is_guess = self.phase == Phase::Asks && option < self.heirs.len();
+        let is_guess = self.phase == QuestionPhase::Asking && option < self.candidates.len();
         if is_guess {
             self.guess = Some(option);
             player.playing = true;
@@ -72,38 +72,38 @@ impl OwnRunQuestion {
         let world = player.lab.world();
         let Some(leader) = leader(world, &self.partition) else { return false };
         match self.phase {
-            Phase::Decided => return !player.playing,
+            QuestionPhase::Decided => return !player.playing,
             _ if world.is_up(NodeId(self.failed)) => return false,
             _ if leader != self.failed && has_taken_over(world, &self.partition, leader) => {
-                (self.phase, self.leader, self.pause) = (Phase::Decided, leader, world.now - self.failed_at);
+                (self.phase, self.leader, self.leaderless_duration) = (QuestionPhase::Decided, leader, world.now - self.failed_at);
                 player.playing = false;
             }
-            Phase::Asks if player.playing => self.phase = Phase::Plays,
+            QuestionPhase::Asking if player.playing => self.phase = QuestionPhase::Playing,
             _ => {}
         }
         true
     }
 
-    pub(super) fn view(&self, lang: Lang) -> AskedView {
-        let (partition, is_decided) = (self.partition.to_string(), self.phase == Phase::Decided);
-        AskedView {
+    pub(super) fn view(&self, lang: Lang) -> QuestionView {
+        let (partition, is_decided) = (self.partition.to_string(), self.phase == QuestionPhase::Decided);
+        QuestionView {
             caption: if is_decided {
-                leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.pause)
+                leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.leaderless_duration)
             } else {
-                leader_asked(lang, self.failed, &partition, &self.replicas)
+                next_leader_question(lang, self.failed, &partition, &self.replicas)
             },
-            options: self.heirs.iter().map(|id| fill("%0", &[Arg::Broker(*id)])).collect(),
+            options: self.candidates.iter().map(|id| fill("%0", &[Arg::Broker(*id)])).collect(),
             phase: self.phase,
             guess: self.guess,
-            right: self.heirs.iter().position(|id| is_decided && *id == self.leader),
+            right: self.candidates.iter().position(|id| is_decided && *id == self.leader),
             is_own_run: true,
-            ..AskedView::default()
+            ..QuestionView::default()
         }
     }
 
-    pub(super) fn targets(&self) -> Targets {
-        Targets {
-            things: self.heirs.iter().map(|id| Thing::Node(NodeId(*id))).enumerate().collect(),
+    pub(super) fn targets(&self) -> AnswerTargets {
+        AnswerTargets {
+            things: self.candidates.iter().map(|id| SceneObject::Node(NodeId(*id))).enumerate().collect(),
             partition: Some(self.partition.clone()),
         }
     }
@@ -111,8 +111,8 @@ impl OwnRunQuestion {
 
 /// The partition of the latest record that the user sent manually.
 fn last_sent(lab: &Lab) -> Option<TopicPartition> {
-    lab.facts().latest().find_map(|entry| match &entry.fact {
-        Fact::RecordSent { partition, .. } if entry.cause == Cause::Command => Some(partition.clone()),
+    lab.facts().newest_first().find_map(|entry| match &entry.fact {
+        Fact::RecordSent { partition, .. } if entry.cause == TraceCause::Command => Some(partition.clone()),
         _ => None,
     })
 }

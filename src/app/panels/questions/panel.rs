@@ -1,11 +1,11 @@
 //! The open question's panel in the rail: the steps so far while it asks; afterwards, other values to try and the steps that led to the
 //! outcome.
 
-use super::Phase;
-use super::foot::onward;
+use super::QuestionPhase;
+use super::foot::navigation_buttons;
 use super::trials::{TrialsView, trials};
-use crate::app::act::{Act, Questions};
-use crate::app::stage::why::{Line, row};
+use crate::app::act::{Act, QuestionAct};
+use crate::app::stage::why::{ChainLine, row};
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::lab::change::Change;
 use kafka_playground::text::twin::see_beside;
@@ -15,7 +15,7 @@ use yew::prelude::*;
 
 /// The open question's data for the rail panel and for the footer.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct AskedView {
+pub(crate) struct QuestionView {
     /// The question's 1-based position in the list, or 0 for the question about the user's own run.
     pub(crate) number: usize,
     pub(crate) total: usize,
@@ -25,16 +25,16 @@ pub(crate) struct AskedView {
     pub(crate) intro: Option<Rich>,
     pub(crate) caption: Rich,
     pub(crate) options: Vec<Rich>,
-    pub(crate) phase: Phase,
+    pub(crate) phase: QuestionPhase,
     pub(crate) guess: Option<usize>,
     /// The index of the correct option, once the question is decided.
     pub(crate) right: Option<usize>,
     /// Feedback on the user's wrong guess.
     pub(crate) comment: Option<Rich>,
     /// The one-sentence takeaway.
-    pub(crate) core: Rich,
+    pub(crate) takeaway: Rich,
     /// The scenario's commands so far or, once decided, the causes of the outcome. The scene and the timeline show the same numbers.
-    pub(crate) steps: Rc<Vec<Line>>,
+    pub(crate) steps: Rc<Vec<ChainLine>>,
     pub(crate) has_next: bool,
     pub(crate) trials: Option<TrialsView>,
     /// The change for a twin run that the user can open side by side.
@@ -46,20 +46,20 @@ pub(crate) struct AskedView {
 #[derive(PartialEq, Properties)]
 pub(crate) struct PanelProps {
     pub(crate) ui: Ui,
-    pub(crate) view: Rc<AskedView>,
+    pub(crate) view: Rc<QuestionView>,
     /// The chain of causes of the outcome.
-    pub(crate) why: Rc<Vec<Line>>,
+    pub(crate) why: Rc<Vec<ChainLine>>,
 }
 
 #[function_component]
-pub(crate) fn Panel(PanelProps { ui, view, why }: &PanelProps) -> Html {
+pub(crate) fn QuestionPanel(PanelProps { ui, view, why }: &PanelProps) -> Html {
     html! {
         <section class="panel question">
             <header>
                 <h2 class="kicker">{ question_of(ui.lang, view.number, view.total) }</h2>
-                { ui.icon_button("x", Word::LeaveForNow, Act::Questions(Questions::Leave)) }
+                { ui.icon_button("x", Word::LeaveForNow, Act::Questions(QuestionAct::Leave)) }
             </header>
-            if view.phase == Phase::Decided {
+            if view.phase == QuestionPhase::Decided {
                 { experiments(ui, view, why) }
             } else if !view.steps.is_empty() {
                 <h3>{ ui.say(Word::SoFar) }</h3>
@@ -70,7 +70,7 @@ pub(crate) fn Panel(PanelProps { ui, view, why }: &PanelProps) -> Html {
 }
 
 /// Renders the options for exploring further once the answer is known.
-fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
+fn experiments(ui: &Ui, view: &QuestionView, why: &[ChainLine]) -> Html {
     html! {
         <>
             if let Some(view) = &view.trials {
@@ -89,7 +89,7 @@ fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
             }
             // A "Try it" run shows its caption instead of the question's footer, so the buttons are repeated here.
             if !view.is_own_run {
-                { onward(ui, view.has_next) }
+                { navigation_buttons(ui, view.has_next) }
             }
         </>
     }

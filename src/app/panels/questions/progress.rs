@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 /// The user's progress on one question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Attempt {
+pub(crate) enum QuestionStatus {
     /// The user left the question before its outcome.
     Paused,
     /// The user has seen the outcome, whether or not the guess was right.
@@ -18,60 +18,60 @@ pub(crate) enum Attempt {
 pub(crate) struct Progress {
     /// The number of questions, or 0 if the list has never been opened.
     pub(crate) total: usize,
-    standings: BTreeMap<Rc<str>, Attempt>,
+    statuses: BTreeMap<Rc<str>, QuestionStatus>,
 }
 
 impl Progress {
     /// Loads the progress that `save` stored, such as `20 record-kept partitions acks?`.
-    pub(crate) fn remembered() -> Progress {
+    pub(crate) fn load() -> Progress {
         let text = storage::get("questions").unwrap_or_default();
         let mut words = text.split(' ');
         let total = words.next().and_then(|total| total.parse().ok()).unwrap_or(0);
         let standing = |word: &str| match word.strip_suffix('?') {
-            Some(folder) => (folder.into(), Attempt::Paused),
-            None => (word.into(), Attempt::Answered),
+            Some(folder) => (folder.into(), QuestionStatus::Paused),
+            None => (word.into(), QuestionStatus::Answered),
         };
-        Progress { total, standings: words.map(standing).collect() }
+        Progress { total, statuses: words.map(standing).collect() }
     }
 
-    fn remember(&self) {
-        let word = |(folder, standing): (&Rc<str>, &Attempt)| match standing {
-            Attempt::Paused => format!(" {folder}?"),
-            Attempt::Answered => format!(" {folder}"),
+    fn save(&self) {
+        let word = |(folder, standing): (&Rc<str>, &QuestionStatus)| match standing {
+            QuestionStatus::Paused => format!(" {folder}?"),
+            QuestionStatus::Answered => format!(" {folder}"),
         };
-        storage::set("questions", &format!("{}{}", self.total, self.of_shelf().map(word).collect::<String>()));
+        storage::set("questions", &format!("{}{}", self.total, self.built_in().map(word).collect::<String>()));
     }
 
-    pub(crate) fn of(&self, folder: &str) -> Option<Attempt> {
-        self.standings.get(folder).copied()
+    pub(crate) fn status(&self, folder: &str) -> Option<QuestionStatus> {
+        self.statuses.get(folder).copied()
     }
 
     pub(crate) fn is_answered(&self, folder: &str) -> bool {
-        self.of(folder) == Some(Attempt::Answered)
+        self.status(folder) == Some(QuestionStatus::Answered)
     }
 
     pub(crate) fn answered(&self) -> usize {
-        self.of_shelf().filter(|(_, standing)| **standing == Attempt::Answered).count()
+        self.built_in().filter(|(_, standing)| **standing == QuestionStatus::Answered).count()
     }
 
     /// The statuses of the built-in questions. Those of lessons are neither counted nor saved.
-    fn of_shelf(&self) -> impl Iterator<Item = (&Rc<str>, &Attempt)> {
-        self.standings.iter().filter(|(name, _)| !is_of_lesson(name))
+    fn built_in(&self) -> impl Iterator<Item = (&Rc<str>, &QuestionStatus)> {
+        self.statuses.iter().filter(|(name, _)| !is_of_lesson(name))
     }
 
     /// Sets a question's status. An answered question stays answered.
-    pub(super) fn note(&mut self, folder: &Rc<str>, standing: Attempt) {
+    pub(super) fn set_status(&mut self, folder: &Rc<str>, standing: QuestionStatus) {
         if !self.is_answered(folder) {
-            self.standings.insert(folder.clone(), standing);
-            self.remember();
+            self.statuses.insert(folder.clone(), standing);
+            self.save();
         }
     }
 
     /// Sets the list of existing questions, and drops the statuses of built-in questions that no longer exist.
-    pub(super) fn list<'a>(&mut self, folders: impl Iterator<Item = &'a str>) {
+    pub(super) fn set_questions<'a>(&mut self, folders: impl Iterator<Item = &'a str>) {
         let folders: Vec<&str> = folders.collect();
         self.total = folders.len();
-        self.standings.retain(|folder, _| is_of_lesson(folder) || folders.contains(&&**folder));
-        self.remember();
+        self.statuses.retain(|folder, _| is_of_lesson(folder) || folders.contains(&&**folder));
+        self.save();
     }
 }

@@ -1,10 +1,10 @@
 //! The list of questions, each with a thumbnail of the instant that it asks about.
 
 use super::QuestionsState;
-use super::progress::{Attempt, Progress};
-use crate::app::act::{Act, Questions};
+use super::progress::{Progress, QuestionStatus};
+use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::{Ui, icon};
-use kafka_playground::question::index::{Cell, Entry, Section};
+use kafka_playground::question::index::{IndexEntry, IndexSection, ThumbnailCell};
 use kafka_playground::scene::path::n;
 use kafka_playground::text::{Word, answered_of};
 use std::rc::Rc;
@@ -13,8 +13,8 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub(crate) struct ShelfProps {
     ui: Ui,
-    lesson: Rc<Vec<Section>>,
-    sections: Rc<Vec<Section>>,
+    lesson: Rc<Vec<IndexSection>>,
+    sections: Rc<Vec<IndexSection>>,
     progress: Rc<Progress>,
     next: Option<Rc<str>>,
     trouble: Option<Rc<str>>,
@@ -23,7 +23,7 @@ pub(crate) struct ShelfProps {
 impl QuestionsState {
     /// Renders the list of questions in the rail.
     pub(crate) fn shelf(&self, ui: &Ui) -> Html {
-        let (next, trouble) = (self.next_folder(), self.trouble.clone());
+        let (next, trouble) = (self.next_folder(), self.error.clone());
         html! { <Shelf {ui} lesson={&self.lesson} sections={&self.shelf} progress={&self.progress} {next} {trouble} /> }
     }
 }
@@ -31,11 +31,11 @@ impl QuestionsState {
 #[function_component]
 pub(crate) fn Shelf(ShelfProps { ui, lesson, sections, progress, next, trouble }: &ShelfProps) -> Html {
     let entries = || sections.iter().flat_map(|section| &section.entries);
-    let dot = |entry: &Entry| {
+    let dot = |entry: &IndexEntry| {
         let class = if progress.is_answered(&entry.folder) { Some("is-on") } else { is_next(entry, next).then_some("is-next") };
         html! { <li {class} /> }
     };
-    let section = |section: &Section| {
+    let section = |section: &IndexSection| {
         let answered = section.entries.iter().filter(|entry| progress.is_answered(&entry.folder)).count();
         html! {
             <>
@@ -56,22 +56,22 @@ pub(crate) fn Shelf(ShelfProps { ui, lesson, sections, progress, next, trouble }
     }
 }
 
-fn is_next(entry: &Entry, next: &Option<Rc<str>>) -> bool {
+fn is_next(entry: &IndexEntry, next: &Option<Rc<str>>) -> bool {
     next.as_deref() == Some(&*entry.folder)
 }
 
-fn row(ui: &Ui, entry: &Entry, progress: &Progress, is_next: bool) -> Html {
-    let standing = progress.of(&entry.folder);
-    let class = if standing == Some(Attempt::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
+fn row(ui: &Ui, entry: &IndexEntry, progress: &Progress, is_next: bool) -> Html {
+    let standing = progress.status(&entry.folder);
+    let class = if standing == Some(QuestionStatus::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
     let state = match standing {
-        Some(Attempt::Answered) => html! { <>{ icon("check") }<span class="visually-hidden">{ ui.say(Word::Answered) }</span></> },
-        Some(Attempt::Paused) => html! { ui.say(Word::Waits) },
+        Some(QuestionStatus::Answered) => html! { <>{ icon("check") }<span class="visually-hidden">{ ui.say(Word::Answered) }</span></> },
+        Some(QuestionStatus::Paused) => html! { ui.say(Word::Waits) },
         None if is_next => html! { ui.say(Word::Next) },
         None => Html::default(),
     };
     html! {
         <li {class}>
-            <button type="button" data-folder={entry.folder.clone()} onclick={ui.act(Act::Questions(Questions::Open(entry.folder.as_str().into())))}>
+            <button type="button" data-folder={entry.folder.clone()} onclick={ui.act(Act::Questions(QuestionAct::Open(entry.folder.as_str().into())))}>
                 { picture(&entry.picture) }<span>{ entry.title(ui.lang) }</span><span class="shelf-state">{ state }</span>
             </button>
         </li>
@@ -79,7 +79,7 @@ fn row(ui: &Ui, entry: &Entry, progress: &Progress, is_next: bool) -> Html {
 }
 
 /// Renders a thumbnail of brokers by partitions, or of group members by partitions. Questions from a lesson have none.
-fn picture(rows: &[Vec<Cell>]) -> Html {
+fn picture(rows: &[Vec<ThumbnailCell>]) -> Html {
     const SIZE: (f64, f64) = (38.0, 30.0);
     if rows.is_empty() {
         return html! { <span /> };
@@ -88,20 +88,20 @@ fn picture(rows: &[Vec<Cell>]) -> Html {
     let step = (SIZE.0 / columns.max(1) as f64).min(SIZE.1 / rows.len().max(1) as f64).min(9.0);
     let (left, top) = ((SIZE.0 - step * columns as f64) / 2.0, (SIZE.1 - step * rows.len() as f64) / 2.0);
     let cells = rows.iter().enumerate().flat_map(|(row, cells)| cells.iter().enumerate().map(move |(column, cell)| (row, column, *cell)));
-    let drawn = |(row, column, cell): (usize, usize, Cell)| {
+    let drawn = |(row, column, cell): (usize, usize, ThumbnailCell)| {
         let (x, y, r) = (left + step * (column as f64 + 0.5), top + step * (row as f64 + 0.5), step * 0.36);
         let square = |class: &'static str| html! { <rect {class} x={n(x - r)} y={n(y - r)} width={n(2.0 * r)} height={n(2.0 * r)} /> };
         let circle = |class: &'static str, r: f64| html! { <circle {class} cx={n(x)} cy={n(y)} r={n(r)} /> };
         match cell {
-            Cell::Leader => square("role-leader"),
-            Cell::InSync => circle("role-in-sync", r),
-            Cell::OutOfSync => circle("role-follower is-out", r),
-            Cell::WasLeader | Cell::WasFollower => {
+            ThumbnailCell::Leader => square("role-leader"),
+            ThumbnailCell::InSync => circle("role-in-sync", r),
+            ThumbnailCell::OutOfSync => circle("role-follower is-out", r),
+            ThumbnailCell::WasLeader | ThumbnailCell::WasFollower => {
                 let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(n);
                 html! { <path class="role-down-small" d={format!("M{left} {top}L{right} {bottom}M{right} {top}L{left} {bottom}")} /> }
             }
-            Cell::Read => square("shelf-picture-read"),
-            Cell::Nothing => circle("shelf-picture-nothing", 1.0),
+            ThumbnailCell::Read => square("shelf-picture-read"),
+            ThumbnailCell::Nothing => circle("shelf-picture-nothing", 1.0),
         }
     };
     html! {

@@ -1,18 +1,18 @@
 //! "Try it": reruns the question with other parameter values and shows one cell per combination.
 
-use crate::app::act::{Act, Questions};
-use crate::app::ui::arrow_keys::roam;
+use crate::app::act::{Act, QuestionAct};
+use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
 use crate::app::ui::{Ui, aria, rich};
-use kafka_playground::question::{Choice, Ending, Question, Variant};
-use kafka_playground::text::{Lang, Rich, Word, square_name};
+use kafka_playground::question::{AxisChoice, DeliveryResult, Question, VariantRun};
+use kafka_playground::text::{Lang, Rich, Word, variant_name};
 use std::rc::Rc;
 use yew::prelude::*;
 
 /// Up to this many cases are shown as a list with their correct answers. More are shown as a grid.
-const LISTED: usize = 4;
+const MAX_LISTED_CASES: usize = 4;
 
 /// Each combination of values, with its result once it has been run.
-pub(super) struct Trials(Vec<(Choice, Option<Variant>)>);
+pub(super) struct Trials(Vec<(AxisChoice, Option<VariantRun>)>);
 
 impl Trials {
     pub(super) fn of(question: &Question) -> Trials {
@@ -24,7 +24,7 @@ impl Trials {
     pub(super) fn run_one(&mut self, question: &Question) -> bool {
         let next = self.0.iter().position(|(_, square)| square.is_none());
         let Some((choice, square)) = next.and_then(|next| self.0.get_mut(next)) else { return false };
-        match question.square(*choice) {
+        match question.run_variant(*choice) {
             Ok(done) => *square = Some(done),
             // Built-in questions are checked in advance. For other questions, drop a case that fails to run.
             Err(_) => _ = self.0.remove(next.unwrap_or_default()),
@@ -32,17 +32,17 @@ impl Trials {
         true
     }
 
-    pub(super) fn square(&self, choice: Choice) -> Option<&Variant> {
+    pub(super) fn result(&self, choice: AxisChoice) -> Option<&VariantRun> {
         self.0.iter().find(|(of, _)| *of == choice)?.1.as_ref()
     }
 }
 
 /// The data shown for one "Try it" case.
 #[derive(Clone, Debug, PartialEq)]
-struct SquareView {
-    choice: Choice,
+struct TrialView {
+    choice: AxisChoice,
     /// `None` until the case has been run.
-    ending: Option<Ending>,
+    ending: Option<DeliveryResult>,
     /// The correct answer for this case.
     option: Option<Rich>,
     name: Rc<str>,
@@ -56,21 +56,21 @@ pub(crate) struct TrialsView {
     /// The column values. In a grid, a unit that all of them share is omitted.
     columns: Vec<Rc<str>>,
     rows: Vec<Rc<str>>,
-    squares: Vec<SquareView>,
-    shown: Choice,
+    cases: Vec<TrialView>,
+    shown: AxisChoice,
 }
 
 impl TrialsView {
-    pub(super) fn of(lang: Lang, question: &Question, trials: &Trials, shown: Choice) -> Option<TrialsView> {
+    pub(super) fn of(lang: Lang, question: &Question, trials: &Trials, shown: AxisChoice) -> Option<TrialsView> {
         let values = |axis: usize| question.axes().get(axis).map(|axis| &axis.values[..]).unwrap_or_default();
         let words = |key: &str| question.words(lang).get(key);
-        let square = |(choice, square): &(Choice, Option<Variant>)| {
+        let square = |(choice, square): &(AxisChoice, Option<VariantRun>)| {
             let values = [1, 0].into_iter().filter_map(|axis| values(axis).get(choice[axis]).map(String::as_str));
             let (ending, option) = square.as_ref().map_or((None, None), |done| (Some(done.ending), done.option));
-            let name = square_name(lang, &values.collect::<Vec<_>>().join(", "), ending.map(|ending| ending.text(lang)));
-            SquareView { choice: *choice, ending, option: option.map(|option| question.label(lang, option)), name: name.into() }
+            let name = variant_name(lang, &values.collect::<Vec<_>>().join(", "), ending.map(|ending| ending.text(lang)));
+            TrialView { choice: *choice, ending, option: option.map(|option| question.label(lang, option)), name: name.into() }
         };
-        let is_listed = trials.0.len() <= LISTED;
+        let is_listed = trials.0.len() <= MAX_LISTED_CASES;
         let (columns, unit) =
             if is_listed { (values(0).iter().map(|value| value.as_str().into()).collect(), "") } else { without_unit(values(0)) };
         let across = words("across").map(|words| if unit.is_empty() { words } else { words.and(Rich::plain(&format!(" ({unit})"))) });
@@ -79,7 +79,7 @@ impl TrialsView {
             axes: across.into_iter().chain(words("down")).collect(),
             columns,
             rows: values(1).iter().map(|value| value.as_str().into()).collect(),
-            squares: trials.0.iter().map(square).collect(),
+            cases: trials.0.iter().map(square).collect(),
             shown,
         })
     }
@@ -94,7 +94,7 @@ fn without_unit(values: &[String]) -> (Vec<Rc<str>>, &str) {
 }
 
 pub(super) fn trials(ui: &Ui, view: &TrialsView) -> Html {
-    let is_listed = view.squares.len() <= LISTED;
+    let is_listed = view.cases.len() <= MAX_LISTED_CASES;
     html! {
         <>
             <h3>{ rich(&view.title) }</h3>
@@ -106,19 +106,19 @@ pub(super) fn trials(ui: &Ui, view: &TrialsView) -> Html {
 /// Renders a few cases as a list, each with its values and its correct answer.
 fn list(ui: &Ui, view: &TrialsView) -> Html {
     let heads: Vec<String> = view.axes.iter().map(Rich::text).collect();
-    let values = |of: Choice| {
+    let values = |of: AxisChoice| {
         [view.columns.get(of[0]), view.rows.get(of[1])].into_iter().flatten().map(|value| &**value).collect::<Vec<_>>().join(", ")
     };
     html! {
         <>
             <p class="trials-axis">{ heads.join(", ") }</p>
             <ul class="trials-list">
-                for square in &view.squares {
+                for square in &view.cases {
                     <li>
-                        <button type="button" aria-pressed={aria(square.choice == view.shown)} disabled={square.ending.is_none()} aria-busy={aria(square.ending.is_none())} onclick={ui.act(Act::Questions(Questions::Try(square.choice)))}>
+                        <button type="button" aria-pressed={aria(square.choice == view.shown)} disabled={square.ending.is_none()} aria-busy={aria(square.ending.is_none())} onclick={ui.act(Act::Questions(QuestionAct::Try(square.choice)))}>
                             <code>{ values(square.choice) }</code>
                             <span>{ square.option.as_ref().map(rich) }</span>
-                            { sign(ui, square.ending) }
+                            { ending_label(ui, square.ending) }
                         </button>
                     </li>
                 }
@@ -129,7 +129,7 @@ fn list(ui: &Ui, view: &TrialsView) -> Html {
 
 /// Renders many cases as a grid. The arrow keys move between cells.
 fn grid(ui: &Ui, view: &TrialsView) -> Html {
-    let square = |square: &SquareView| {
+    let square = |square: &TrialView| {
         let choice = square.choice;
         let is_shown = choice == view.shown;
         html! {
@@ -143,23 +143,23 @@ fn grid(ui: &Ui, view: &TrialsView) -> Html {
                     title={square.name.clone()}
                     aria-pressed={aria(is_shown)}
                     aria-busy={aria(square.ending.is_none())}
-                    onclick={ui.act(Act::Questions(Questions::Try(choice)))}
+                    onclick={ui.act(Act::Questions(QuestionAct::Try(choice)))}
                 >
                     { square.ending.map(glyph) }
                 </button>
             </td>
         }
     };
-    let row = |(at, squares): (usize, &[SquareView])| {
+    let row = |(at, squares): (usize, &[TrialView])| {
         html! { <tr><th scope="row"><code>{ view.rows.get(at).map(|row| row.to_string()) }</code></th>{ for squares.iter().map(square) }</tr> }
     };
-    let mut endings: Vec<Ending> = view.squares.iter().filter_map(|square| square.ending).collect();
+    let mut endings: Vec<DeliveryResult> = view.cases.iter().filter_map(|square| square.ending).collect();
     endings.sort();
     endings.dedup();
     html! {
         <>
             <p class="trials-axis">{ view.axes.first().map(rich) }</p>
-            <table class="trials-grid roam" onkeydown={roam}>
+            <table class="trials-grid roam" onkeydown={move_focus_by_arrow_key}>
                 <thead>
                     <tr>
                         <td>{ view.axes.get(1).map(rich) }</td>
@@ -168,7 +168,7 @@ fn grid(ui: &Ui, view: &TrialsView) -> Html {
                         }
                     </tr>
                 </thead>
-                <tbody>{ for view.squares.chunks(view.columns.len().max(1)).enumerate().map(row) }</tbody>
+                <tbody>{ for view.cases.chunks(view.columns.len().max(1)).enumerate().map(row) }</tbody>
             </table>
             <p class="trials-key">
                 for ending in endings {
@@ -180,28 +180,28 @@ fn grid(ui: &Ui, view: &TrialsView) -> Html {
     }
 }
 
-fn ending_class(ending: Option<Ending>) -> &'static str {
+fn ending_class(ending: Option<DeliveryResult>) -> &'static str {
     match ending {
         None => "ending-running",
-        Some(Ending::Kept) => "ending-kept",
-        Some(Ending::LostAfterAck | Ending::Gone) => "ending-lost",
-        Some(Ending::OrderChanged | Ending::Unanswered | Ending::Failed(_)) => "ending-odd",
+        Some(DeliveryResult::Kept) => "ending-kept",
+        Some(DeliveryResult::LostAfterAck | DeliveryResult::Gone) => "ending-lost",
+        Some(DeliveryResult::OrderChanged | DeliveryResult::Unanswered | DeliveryResult::Failed(_)) => "ending-odd",
     }
 }
 
-fn glyph(ending: Ending) -> Html {
+fn glyph(ending: DeliveryResult) -> Html {
     let path = match ending {
-        Ending::Kept => return Html::default(),
-        Ending::OrderChanged => "M1.500 3.400h6M6 1.800l1.600 1.600L6 5M8.500 6.800h-6M4 5.200L2.400 6.800 4 8.400",
-        Ending::Unanswered => "M2 5h.01M5 5h.01M8 5h.01",
-        Ending::Failed(_) => "M5 1.500v4.500M5 8.500v.01",
-        Ending::LostAfterAck | Ending::Gone => "M2 2l6 6m0-6l-6 6",
+        DeliveryResult::Kept => return Html::default(),
+        DeliveryResult::OrderChanged => "M1.500 3.400h6M6 1.800l1.600 1.600L6 5M8.500 6.800h-6M4 5.200L2.400 6.800 4 8.400",
+        DeliveryResult::Unanswered => "M2 5h.01M5 5h.01M8 5h.01",
+        DeliveryResult::Failed(_) => "M5 1.500v4.500M5 8.500v.01",
+        DeliveryResult::LostAfterAck | DeliveryResult::Gone => "M2 2l6 6m0-6l-6 6",
     };
     html! { <svg viewBox="0 0 10 10" aria-hidden="true"><path d={path} /></svg> }
 }
 
 /// Renders a case's outcome as text.
-fn sign(ui: &Ui, ending: Option<Ending>) -> Html {
+fn ending_label(ui: &Ui, ending: Option<DeliveryResult>) -> Html {
     let words = ending.map_or(ui.say(Word::Running), |ending| ending.text(ui.lang));
     html! { <small class={ending_class(ending)}>{ words }</small> }
 }

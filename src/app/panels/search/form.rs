@@ -1,17 +1,17 @@
 //! The search form: the promise to check, the allowed faults and their number, with an estimate of the search's cost.
 
-use crate::app::act::{Act, RailPage, Search, SearchForm};
+use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
 use crate::app::stage::rings::Ring;
-use crate::app::ui::{Fields, Ui, rich};
+use crate::app::ui::{FormFields, Ui, rich};
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::search::fault::{Kind, Role};
-use kafka_playground::search::inquiry::{MOST_FAULTS, Price};
-use kafka_playground::search::promise;
+use kafka_playground::search::fault::{FaultKind, NodeClass};
+use kafka_playground::search::inquiry::{Estimate, MAX_ESTIMATED_FAULTS};
+use kafka_playground::search::parse_promise;
 use kafka_playground::search::traffic::{has_something_to_lose, senders, topics};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
 use kafka_playground::text::promise::promise as sentence;
-use kafka_playground::text::search::{about, at_most, faults, kind, role, sends_meanwhile};
+use kafka_playground::text::search::{approximate_cases, at_most, faults, kind, role, sends_meanwhile};
 use kafka_playground::world::World;
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
@@ -23,29 +23,29 @@ const PROMISES: [&str; 6] = ["nothing-lost", "nothing-read-lost", "stored-once",
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct FormView {
     /// Why the search is invalid.
-    refused: Option<AttrValue>,
+    error: Option<AttrValue>,
     /// The estimated cost of the search, or `None` until it is known.
-    price: Option<Price>,
+    estimate: Option<Estimate>,
     /// Whether the estimate was computed for the displayed instant. With more than one fault it is always approximate.
-    pub(super) is_price_exact: bool,
+    pub(super) is_estimate_exact: bool,
     /// If the cluster lacks a client that the search needs: the explanation, and the label of the button that adds the client.
-    lacks: Option<(Word, Word)>,
+    missing_client: Option<(Word, Word)>,
     pub(super) nodes: Vec<Ring>,
     topics: Vec<Rc<str>>,
     senders: Vec<(Rc<str>, Vec<TopicPartition>)>,
 }
 
 impl FormView {
-    pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Price>) -> FormView {
+    pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Estimate>) -> FormView {
         let ring = |node| {
             let name = world.name(node);
-            Ring { node, is_spared: asked.spared.iter().any(|spared| **spared == *name), name }
+            Ring { node, is_excluded: asked.spared.iter().any(|spared| **spared == *name), name }
         };
         FormView {
-            refused,
-            price,
-            is_price_exact: false,
-            lacks: lacks(world, asked),
+            error: refused,
+            estimate: price,
+            is_estimate_exact: false,
+            missing_client: missing_client(world, asked),
             nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).filter(|node| world.is_up(*node)).map(ring).collect(),
             topics: topics(world).cloned().collect(),
             senders: senders(world, asked.topic.as_deref()),
@@ -55,30 +55,33 @@ impl FormView {
 
 /// Checks whether `world` lacks a producer or consumer that the search needs. Returns the explanation and the label of the button that adds
 /// it.
-pub(super) fn lacks(world: &World, asked: &SearchForm) -> Option<(Word, Word)> {
+pub(super) fn missing_client(world: &World, asked: &SearchForm) -> Option<(Word, Word)> {
     let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
     if !has_something_to_lose(world) {
         Some((Word::NothingToLose, Word::AddProducer))
-    } else if !has_readers && promise(&asked.promise()).is_ok_and(|promise| promise.needs_readers()) {
+    } else if !has_readers && parse_promise(&asked.promise()).is_ok_and(|promise| promise.needs_readers()) {
         Some((Word::NobodyReads, Word::AddConsumer))
     } else {
         None
     }
 }
 
-pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) -> Html {
-    let FormView { refused, price, is_price_exact, lacks, nodes, topics, senders } = view;
+pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) -> Html {
+    let FormView { error: refused, estimate: price, is_estimate_exact: is_price_exact, missing_client: lacks, nodes, topics, senders } =
+        view;
     let oninput = {
         let (form, nodes) = (form.clone(), nodes.clone());
-        ui.act_of(move |_: InputEvent| Some(Act::Search(Search::Choose(read(&Fields::of(form.cast::<HtmlFormElement>()?)?, &nodes)))))
+        ui.act_of(move |_: InputEvent| {
+            Some(Act::Search(SearchAct::Choose(read(&FormFields::of(form.cast::<HtmlFormElement>()?)?, &nodes))))
+        })
     };
     let promised = |line: &&'static str| {
-        let words = promise(&format!("promise {line}")).map(|promise| sentence(ui.lang, &promise)).unwrap_or_default();
+        let words = parse_promise(&format!("promise {line}")).map(|promise| sentence(ui.lang, &promise)).unwrap_or_default();
         html! {
             <label class="search-promise"><input type="radio" name="promise" value={*line} checked={asked.chosen == *line} />{ rich(&words) }</label>
         }
     };
-    let fails = |(name, of): &(&'static str, Kind)| {
+    let fails = |(name, of): &(&'static str, FaultKind)| {
         html! { <label><input type="checkbox" name={*name} checked={asked.kinds.contains(of)} />{ kind(ui.lang, *of) }</label> }
     };
     let many = |count: usize| {
@@ -88,14 +91,14 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
             <label>
                 <input type="radio" class="visually-hidden" name="faults" value={count.to_string()} checked={asked.faults == count} />
                 <b>{ faults(ui.lang, count) }</b>
-                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| sign.to_owned() + &about(ui.lang, count)) }</span>
+                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| sign.to_owned() + &approximate_cases(ui.lang, count)) }</span>
                 <span class="num">{ price.map(|(count, each)| at_most(ui.lang, each.saturating_mul(count as Micros))) }</span>
             </label>
         }
     };
     let is_own = asked.chosen.is_empty();
     html! {
-        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(Search::Begin)))}>
+        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(SearchAct::Begin)))}>
             <p>{ ui.say(Word::CanItLoseLead) }</p>
             if let Some((why, add)) = lacks {
                 <p class="bad">{ ui.say(*why) }</p>
@@ -123,19 +126,19 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
             }
             <fieldset class="search-kinds">
                 <legend>{ ui.say(Word::WhichFaults) }</legend>
-                { for Kind::ALL.iter().map(fails) }
+                { for FaultKind::ALL.iter().map(fails) }
             </fieldset>
             <fieldset class="search-roles">
                 <legend>{ ui.say(Word::WhoMayFail) }</legend>
-                for of in Role::ALL {
+                for of in NodeClass::ALL {
                     <label><input type="checkbox" name={of.name()} checked={asked.roles.contains(&of)} />{ role(ui.lang, of) }</label>
                 }
             </fieldset>
             <details>
                 <summary>{ ui.say(Word::LeaveSomeOut) }</summary>
                 <div class="search-kinds">
-                    for Ring { name, is_spared, .. } in nodes {
-                        <label key={name.clone()}><input type="checkbox" name={format!("node {name}")} checked={!is_spared} />{ &**name }</label>
+                    for Ring { name, is_excluded, .. } in nodes {
+                        <label key={name.clone()}><input type="checkbox" name={format!("node {name}")} checked={!is_excluded} />{ &**name }</label>
                     }
                 </div>
             </details>
@@ -152,7 +155,7 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
             }
             <fieldset class="search-many">
                 <legend>{ ui.say(Word::HowManyFaults) }</legend>
-                { for (1..=MOST_FAULTS).map(many) }
+                { for (1..=MAX_ESTIMATED_FAULTS).map(many) }
             </fieldset>
             <button class="button is-primary" disabled={lacks.is_some()}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
             for (producer, partitions) in senders {
@@ -162,14 +165,14 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
     }
 }
 
-fn read(fields: &Fields, nodes: &[Ring]) -> SearchForm {
+fn read(fields: &FormFields, nodes: &[Ring]) -> SearchForm {
     SearchForm {
         chosen: fields.text("promise"),
         own: fields.text("own"),
-        kinds: Kind::ALL.into_iter().filter(|(name, _)| !fields.text(name).is_empty()).map(|(_, kind)| kind).collect(),
-        roles: Role::ALL.into_iter().filter(|role| fields.given(role.name()).is_some()).collect(),
-        spared: nodes.iter().map(|ring| ring.name.to_string()).filter(|name| fields.given(&format!("node {name}")).is_none()).collect(),
-        topic: fields.given("topic").map(|topic| topic.to_string()),
+        kinds: FaultKind::ALL.into_iter().filter(|(name, _)| !fields.text(name).is_empty()).map(|(_, kind)| kind).collect(),
+        roles: NodeClass::ALL.into_iter().filter(|role| fields.non_empty(role.name()).is_some()).collect(),
+        spared: nodes.iter().map(|ring| ring.name.to_string()).filter(|name| fields.non_empty(&format!("node {name}")).is_none()).collect(),
+        topic: fields.non_empty("topic").map(|topic| topic.to_string()),
         faults: fields.number("faults").unwrap_or(1) as usize,
     }
 }

@@ -1,12 +1,12 @@
 //! A run found by the search that breaks the promise, with its chain of causes, ready to be replayed.
 
-use crate::app::stage::why::Line;
+use crate::app::stage::why::ChainLine;
 use kafka_playground::lab::link::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{CauseStep, What, why};
-use kafka_playground::lab::{Lab, Recorded};
+use kafka_playground::lab::why::{CauseKind, CauseStep, why};
+use kafka_playground::lab::{Lab, RecordedCommand};
 use kafka_playground::scene::summary::is_fault;
-use kafka_playground::search::schedule::Found;
+use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::text::search::{found, proven, run_name};
 use kafka_playground::text::{Lang, Rich};
 use kafka_playground::world::command::{Command, Promise};
@@ -24,21 +24,23 @@ pub(crate) struct FoundView {
     pub(super) headline: String,
     pub(super) proof: Rich,
     /// The chain of causes. While the run is displayed, the scene and the timeline show the same numbers.
-    pub(super) steps: Rc<Vec<Line>>,
+    pub(super) steps: Rc<Vec<ChainLine>>,
 }
 
 impl FoundRun {
     /// Simulates the found scenario and explains it. `first` is the index of the first command that the search added.
-    pub(super) fn new(lang: Lang, run: &Found, promise: &Promise, first: usize) -> Option<FoundRun> {
+    pub(super) fn new(lang: Lang, run: &ReportedRun, promise: &Promise, first: usize) -> Option<FoundRun> {
         let mut player = Player::open(&run.scenario).ok()?;
         // Ignore anything that the run lost before the search began.
-        let (lab, before) = (&player.lab, player.lab.before(first)?);
+        let (lab, before) = (&player.lab, player.lab.world_before(first)?);
         let review = lab.review_since(&before);
-        let question = review.question(promise, [&before, lab.world()]);
-        let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(in_effect).collect();
+        let question = review.why_target(promise, [&before, lab.world()]);
+        let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(without_delay).collect();
         // The chain may be empty, or may omit a fault that only enabled another fault. Add those commands.
-        let others = given(lab, first).into_iter().map(in_effect).filter(|moment| match &moment.what {
-            What::Command(command) => moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what),
+        let others = commands_from(lab, first).into_iter().map(without_delay).filter(|moment| match &moment.what {
+            CauseKind::Command(command) => {
+                moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what)
+            }
             _ => false,
         });
         let others: Vec<CauseStep> = others.collect();
@@ -47,7 +49,7 @@ impl FoundRun {
         let view = FoundView {
             headline: found(lang, promise, &run.kinds),
             proof: proven(lang, promise, &review, lab.world()),
-            steps: Rc::new(moments.into_iter().map(|moment| Line::of_story(lang, lab.world(), &moment)).collect()),
+            steps: Rc::new(moments.into_iter().map(|moment| ChainLine::scripted(lang, lab.world(), &moment)).collect()),
         };
         player.lab.seek_command(first);
         Some(FoundRun { player, name: run_name(lang, &run.steps), view: Rc::new(view) })
@@ -60,17 +62,18 @@ impl FoundRun {
 }
 
 /// The commands from index `first` on, ordered by when they take effect.
-fn given(lab: &Lab, first: usize) -> Vec<CauseStep> {
+fn commands_from(lab: &Lab, first: usize) -> Vec<CauseStep> {
     let delay = |command: &Command| if let Command::After { delay, .. } = command { *delay } else { 0 };
-    let moment = |(_, given): (_, &Recorded)| CauseStep { at: given.when.at + delay(&given.command), ..CauseStep::given(lab, given) };
-    let mut moments: Vec<CauseStep> = lab.acts(first).map(moment).collect();
+    let moment =
+        |(_, given): (_, &RecordedCommand)| CauseStep { at: given.when.at + delay(&given.command), ..CauseStep::from_command(lab, given) };
+    let mut moments: Vec<CauseStep> = lab.user_actions(first).map(moment).collect();
     moments.sort_by_cached_key(|moment| moment.at);
     moments
 }
 
 /// Unwraps an `after` command. The chain lists it at the time when it takes effect, so the delay is redundant.
-fn in_effect(moment: CauseStep) -> CauseStep {
-    let What::Command(given) = &moment.what else { return moment };
+fn without_delay(moment: CauseStep) -> CauseStep {
+    let CauseKind::Command(given) = &moment.what else { return moment };
     let Command::After { command, .. } = &**given else { return moment };
-    CauseStep { what: What::Command(command.clone()), ..moment }
+    CauseStep { what: CauseKind::Command(command.clone()), ..moment }
 }

@@ -1,28 +1,28 @@
 //! The grid of search cases, with one cell per fault and instant that shows its outcome. Clicking a cell opens that run.
 
-use crate::app::act::{Act, Search};
+use crate::app::act::{Act, SearchAct};
 use crate::app::ui::Ui;
-use crate::app::ui::arrow_keys::roam;
-use kafka_playground::search::report::{Report, Square};
+use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
+use kafka_playground::search::report::{FirstFaultCase, SearchReport};
 use kafka_playground::text::Word;
-use kafka_playground::text::search::square;
+use kafka_playground::text::search::case_name;
 use kafka_playground::world::command::Promise;
 use yew::prelude::*;
 
 /// Limits the rows for clusters with many brokers. Once a run is found, only rows that break the promise are shown.
-const ROWS: usize = 40;
+const MAX_ROWS: usize = 40;
 
-pub(super) fn grid(ui: &Ui, promised: &Promise, report: &Report) -> Html {
-    let numbered: Vec<(usize, &Square)> = report.squares.iter().enumerate().collect();
-    let mut rows: Vec<&[(usize, &Square)]> = numbered.chunk_by(|(_, a), (_, b)| a.fault == b.fault).collect();
-    let is_broken = |row: &[(usize, &Square)]| row.iter().any(|(_, square)| outcome(square) == "broken");
+pub(super) fn grid(ui: &Ui, promised: &Promise, report: &SearchReport) -> Html {
+    let numbered: Vec<(usize, &FirstFaultCase)> = report.squares.iter().enumerate().collect();
+    let mut rows: Vec<&[(usize, &FirstFaultCase)]> = numbered.chunk_by(|(_, a), (_, b)| a.fault == b.fault).collect();
+    let is_broken = |row: &[(usize, &FirstFaultCase)]| row.iter().any(|(_, square)| outcome(square) == "broken");
     // Filter only after a run is found, so that rows don't move during the search.
     if report.found.is_some() {
         rows.retain(|row| is_broken(row));
     }
     let first = rows.first().and_then(|row| row.first()).map(|(index, _)| *index);
-    let cell = |(index, of): &(usize, &Square)| {
-        let label = square(ui.lang, promised, &report.faults[of.fault], of);
+    let cell = |(index, of): &(usize, &FirstFaultCase)| {
+        let label = case_name(ui.lang, promised, &report.faults[of.fault], of);
         html! {
             <button
                 key={*index}
@@ -32,13 +32,13 @@ pub(super) fn grid(ui: &Ui, promised: &Promise, report: &Report) -> Html {
                 tabindex={if Some(*index) == first { "0" } else { "-1" }}
                 title={label.clone()}
                 aria-label={label}
-                onclick={ui.act(Act::Search(Search::Open(*index)))}
+                onclick={ui.act(Act::Search(SearchAct::Open(*index)))}
             />
         }
     };
     html! {
-        <table class="search-grid roam" aria-label={ui.say(Word::EveryFault)} onkeydown={roam}>
-            for row in rows.into_iter().take(ROWS) {
+        <table class="search-grid roam" aria-label={ui.say(Word::EveryFault)} onkeydown={move_focus_by_arrow_key}>
+            for row in rows.into_iter().take(MAX_ROWS) {
                 <tr>
                     <th scope="row"><code>{ row.first().map(|(_, of)| report.faults[of.fault].clone()) }</code></th>
                     <td>{ for row.iter().map(cell) }</td>
@@ -48,7 +48,7 @@ pub(super) fn grid(ui: &Ui, promised: &Promise, report: &Report) -> Html {
     }
 }
 
-fn outcome(square: &Square) -> &'static str {
+fn outcome(square: &FirstFaultCase) -> &'static str {
     match square.tally {
         None => "open",
         Some(tally) if tally.broken > 0 => "broken",

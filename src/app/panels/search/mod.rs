@@ -10,7 +10,7 @@ mod view;
 mod work;
 
 use super::runs;
-use crate::app::act::{Act, RailPage, Search, SearchForm, Sheet, Time};
+use crate::app::act::{Act, RailPage, SearchAct, SearchForm, Sheet, TimeAct};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
@@ -21,39 +21,39 @@ use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::NodeSelector;
-use kafka_playground::search::inquiry::{News, Price, Task, Tried, Wish};
+use kafka_playground::search::inquiry::{Estimate, JobControl, JobProgress, JobRequest, RemedyResult};
 use kafka_playground::search::remedy::{ACKS_1, other_acks};
-use kafka_playground::search::report::{Question, Report};
-use kafka_playground::search::schedule::Found;
-use kafka_playground::search::{SearchError, promise};
+use kafka_playground::search::report::{SearchReport, SearchSpec};
+use kafka_playground::search::schedule::ReportedRun;
+use kafka_playground::search::{SearchError, parse_promise};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::search::{level_is_done, nothing_found, wrong};
+use kafka_playground::text::search::{level_is_done, nothing_found, search_error};
 use kafka_playground::text::{Lang, Rich, Word};
 use kafka_playground::world::command::{Command, Promise};
-use pace::Pace;
+use pace::TimeEstimator;
 use std::rc::Rc;
-use view::{Answer, Entry, Panel, SearchView};
+use view::{SearchEntry, SearchPanel, SearchResultView, SearchView};
 use yew::{Html, html};
 
 /// A number of random runs so large that the search continues until the user stops it.
-const UNTIL_STOPPED: usize = u32::MAX as usize;
+const UNLIMITED_RANDOM_RUNS: usize = u32::MAX as usize;
 
 #[derive(Default)]
 pub(crate) struct SearchState {
-    asked: SearchForm,
+    form: SearchForm,
     /// Why the search is invalid, in English and Korean.
-    refused: Option<[String; 2]>,
-    price: Option<Price>,
+    error: Option<[String; 2]>,
+    estimate: Option<Estimate>,
     /// The instant for which the estimate was computed.
-    priced_at: Micros,
+    estimated_at: Micros,
     /// The worker that is estimating the cost or running the search.
     worker: Option<Worker>,
-    search: Option<Begun>,
+    search: Option<StartedSearch>,
     view: Rc<SearchView>,
 }
 
 /// The point of a run at which a search starts.
-struct Start {
+struct SearchStart {
     run: RunId,
     /// The instant from which faults are injected. `commands` is the number of commands applied by then.
     at: Micros,
@@ -63,15 +63,15 @@ struct Start {
 }
 
 /// A search that is running, stopped or finished.
-struct Begun {
+struct StartedSearch {
     promise: Promise,
-    start: Start,
+    start: SearchStart,
     is_outdated: bool,
-    report: Option<Rc<Report>>,
-    goes_on: bool,
-    has_broken_off: bool,
-    pace: Pace,
-    remedies: Rc<Vec<Tried>>,
+    report: Option<Rc<SearchReport>>,
+    is_running: bool,
+    has_worker_failed: bool,
+    pace: TimeEstimator,
+    remedies: Rc<Vec<RemedyResult>>,
     found: Option<FoundRun>,
     lang: Lang,
     /// The id of the found run, once the user has replayed it.
@@ -84,44 +84,44 @@ impl SearchState {
     /// Called when the panel opens. A one-fault search takes only seconds, so it starts immediately unless a result for the displayed run
     /// exists.
     pub(crate) fn open(&mut self, screen: &mut Screen) {
-        if self.asked.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.is_about(screen) && !begun.has_random_runs()) {
-            self.begin_here(screen);
+        if self.form.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.matches_screen(screen) && !begun.has_random_runs()) {
+            self.begin_at_playhead(screen);
         }
     }
 
-    pub(crate) fn act(&mut self, act: &Search, screen: &mut Screen) {
-        if matches!(act, Search::Begin | Search::Next(_) | Search::TryAcks1 | Search::AskAgain) {
-            screen.open.show_from_top();
+    pub(crate) fn act(&mut self, act: &SearchAct, screen: &mut Screen) {
+        if matches!(act, SearchAct::Begin | SearchAct::Next(_) | SearchAct::TryAcks1 | SearchAct::AskAgain) {
+            screen.open.scroll_to_top();
         }
         match act {
-            Search::Choose(asked) => {
-                (self.asked, self.price) = (asked.clone(), None);
-                self.refused = promise(&asked.promise()).err().map(|why| in_both_languages(&why));
+            SearchAct::Choose(asked) => {
+                (self.form, self.estimate) = (asked.clone(), None);
+                self.error = parse_promise(&asked.promise()).err().map(|why| in_both_languages(&why));
                 if self.search.is_none() {
                     self.worker = None;
                 }
             }
-            Search::Spare(name) => {
-                let mut asked = self.asked.clone();
+            SearchAct::ToggleExcluded(name) => {
+                let mut asked = self.form.clone();
                 match asked.spared.iter().position(|spared| **spared == **name) {
                     Some(at) => _ = asked.spared.remove(at),
                     None => asked.spared.push(name.to_string()),
                 }
-                self.act(&Search::Choose(asked), screen);
+                self.act(&SearchAct::Choose(asked), screen);
             }
-            Search::Begin if self.search.as_ref().is_none_or(|begun| begun.is_outdated) => self.begin_here(screen),
-            Search::Begin => {}
-            Search::TryAcks1 => self.try_acks_1(screen),
-            Search::Next(asked) => self.next(asked, screen),
-            Search::Stop => self.wish(Wish::Stop),
-            Search::GoOn => self.go_on(0, screen),
-            Search::AtRandom => self.go_on(UNTIL_STOPPED, screen),
-            Search::AskAgain => (self.search, self.worker, self.price) = (None, None, None),
-            Search::News(news) => self.hear(news.as_deref(), screen),
-            Search::Replay(at) => self.replay(*at, screen),
-            Search::Compare(setting) => self.compare(setting, screen),
-            Search::Open(square) => self.wish(Wish::Open(*square)),
-            Search::CopyLink => {
+            SearchAct::Begin if self.search.as_ref().is_none_or(|begun| begun.is_outdated) => self.begin_at_playhead(screen),
+            SearchAct::Begin => {}
+            SearchAct::TryAcks1 => self.try_acks_1(screen),
+            SearchAct::Next(asked) => self.begin_wider_search(asked, screen),
+            SearchAct::Stop => self.send_control(JobControl::Stop),
+            SearchAct::Resume => self.resume(0, screen),
+            SearchAct::AtRandom => self.resume(UNLIMITED_RANDOM_RUNS, screen),
+            SearchAct::AskAgain => (self.search, self.worker, self.estimate) = (None, None, None),
+            SearchAct::WorkerMessage(news) => self.on_worker_message(news.as_deref(), screen),
+            SearchAct::Replay(at) => self.replay(*at, screen),
+            SearchAct::Compare(setting) => self.compare(setting, screen),
+            SearchAct::Open(square) => self.send_control(JobControl::Open(*square)),
+            SearchAct::CopyLink => {
                 if let Some((begun, found)) = self.search.as_ref().and_then(|begun| Some((begun, begun.found.as_ref()?))) {
                     runs::copy_link(&found.link(), clock_at(begun.start.at), screen);
                 }
@@ -129,47 +129,56 @@ impl SearchState {
         }
     }
 
-    fn wish(&self, wish: Wish) {
-        self.worker.iter().for_each(|worker| worker.tell(&wish));
+    fn send_control(&self, wish: JobControl) {
+        self.worker.iter().for_each(|worker| worker.send(&wish));
     }
 
     /// The search that the form describes, or `None` if its promise cannot be parsed.
-    fn question(&self, scenario: &str) -> Option<Question> {
-        let SearchForm { kinds, roles, spared, topic, faults, .. } = self.asked.clone();
+    fn spec(&self, scenario: &str) -> Option<SearchSpec> {
+        let SearchForm { kinds, roles, spared, topic, faults, .. } = self.form.clone();
         let nodes = roles.into_iter().map(NodeSelector::Role).collect();
-        Some(Question { promise: promise(&self.asked.promise()).ok()?, kinds, nodes, spared, topic, faults, ..Question::new(scenario) })
+        Some(SearchSpec {
+            promise: parse_promise(&self.form.promise()).ok()?,
+            kinds,
+            nodes,
+            spared,
+            topic,
+            faults,
+            ..SearchSpec::new(scenario)
+        })
     }
 
-    fn start(&mut self, task: &Task, screen: &Screen) {
-        self.worker = Worker::start(task, screen.ui.on.reform(|news: Option<News>| Act::Search(Search::News(news.map(Rc::new)))));
+    fn start_worker(&mut self, task: &JobRequest, screen: &Screen) {
+        self.worker =
+            Worker::start(task, screen.ui.on.reform(|news: Option<JobProgress>| Act::Search(SearchAct::WorkerMessage(news.map(Rc::new)))));
     }
 
     /// Starts a search of the displayed run from the playhead.
-    fn begin_here(&mut self, screen: &mut Screen) {
+    fn begin_at_playhead(&mut self, screen: &mut Screen) {
         screen.pause_for_panel();
-        (self.search, self.worker, self.price) = (None, None, None);
+        (self.search, self.worker, self.estimate) = (None, None, None);
         let session = screen.run.session.borrow();
         let lab = &session.player.lab;
-        if form::lacks(lab.world(), &self.asked).is_none() {
+        if form::missing_client(lab.world(), &self.form).is_none() {
             let scenario = lab.scenario_so_far();
             let with_acks_1 = other_acks(&scenario, lab.world()).filter(|other| other.setting == ACKS_1).map(|other| other.scenario);
-            let start = Start { run: session.runs.present(), at: lab.now(), commands: lab.applied(), with_acks_1 };
+            let start = SearchStart { run: session.runs.present(), at: lab.now(), commands: lab.applied(), with_acks_1 };
             self.begin(&scenario, start, screen);
         }
     }
 
-    fn begin(&mut self, scenario: &str, start: Start, screen: &Screen) {
-        let Some(question) = self.question(scenario) else { return };
+    fn begin(&mut self, scenario: &str, start: SearchStart, screen: &Screen) {
+        let Some(question) = self.spec(scenario) else { return };
         let promise = question.promise.clone();
-        self.start(&Task::Search(question), screen);
-        self.search = Some(Begun {
+        self.start_worker(&JobRequest::Search(question), screen);
+        self.search = Some(StartedSearch {
             promise,
             start,
             is_outdated: false,
             report: None,
-            goes_on: true,
-            has_broken_off: self.worker.is_none(),
-            pace: Pace::default(),
+            is_running: true,
+            has_worker_failed: self.worker.is_none(),
+            pace: TimeEstimator::default(),
             remedies: Rc::default(),
             found: None,
             lang: screen.ui.lang,
@@ -179,9 +188,9 @@ impl SearchState {
     }
 
     /// Searches the same run again with the wider settings in `asked`.
-    fn next(&mut self, asked: &SearchForm, screen: &Screen) {
-        let Some(Begun { start, report: Some(report), .. }) = self.search.take() else { return };
-        self.asked = asked.clone();
+    fn begin_wider_search(&mut self, asked: &SearchForm, screen: &Screen) {
+        let Some(StartedSearch { start, report: Some(report), .. }) = self.search.take() else { return };
+        self.form = asked.clone();
         self.begin(&report.question.scenario, start, screen);
     }
 
@@ -191,10 +200,10 @@ impl SearchState {
         match Player::open(&scenario) {
             Ok(player) => {
                 screen.run.session.borrow_mut().open_link(player, ACKS_1);
-                screen.begin_again();
-                self.begin_here(screen);
+                screen.on_run_replaced();
+                self.begin_at_playhead(screen);
             }
-            Err(error) => (self.refused, self.worker) = (Some(in_both_languages(&SearchError::Scenario(error))), None),
+            Err(error) => (self.error, self.worker) = (Some(in_both_languages(&SearchError::Scenario(error))), None),
         }
     }
 
@@ -203,45 +212,45 @@ impl SearchState {
         let from = screen.run.session.borrow().runs.present();
         self.replay(None, screen);
         let end = screen.run.session.borrow().player.lab.end_at();
-        screen.run.time(Time::At(end));
+        screen.run.time(TimeAct::At(end));
         screen.compare(Some(Change::setting(setting)));
         screen.compared_from = Some((RailPage::Search, from));
     }
 
     /// Resumes a stopped search. At least `random` random runs follow the exhaustive levels.
-    fn go_on(&mut self, random: usize, screen: &Screen) {
-        let Some(mut report) = self.search.as_ref().and_then(|begun| Some(Report::clone(begun.report.as_ref()?))) else { return };
+    fn resume(&mut self, random: usize, screen: &Screen) {
+        let Some(mut report) = self.search.as_ref().and_then(|begun| Some(SearchReport::clone(begun.report.as_ref()?))) else { return };
         report.question.random = report.question.random.max(random);
-        self.start(&Task::Resume(Box::new(report)), screen);
+        self.start_worker(&JobRequest::Resume(Box::new(report)), screen);
         if let Some(begun) = &mut self.search {
-            (begun.goes_on, begun.has_broken_off, begun.pace) = (true, self.worker.is_none(), Pace::default());
+            (begun.is_running, begun.has_worker_failed, begun.pace) = (true, self.worker.is_none(), TimeEstimator::default());
         }
     }
 
     /// Handles a message from the worker. `None` means that the worker failed.
-    fn hear(&mut self, news: Option<&News>, screen: &mut Screen) {
+    fn on_worker_message(&mut self, news: Option<&JobProgress>, screen: &mut Screen) {
         let Some(begun) = &mut self.search else {
             match news {
-                Some(News::Price(price)) => self.price = Some(price.clone()),
-                Some(News::Refused(why)) => self.refused = Some(why.clone()),
-                _ => self.price = Some(Price::default()),
+                Some(JobProgress::Price(price)) => self.estimate = Some(price.clone()),
+                Some(JobProgress::Refused(why)) => self.error = Some(why.clone()),
+                _ => self.estimate = Some(Estimate::default()),
             }
             self.worker = None;
             return;
         };
         match news {
-            Some(News::Searched { report, goes_on }) => begun.searched(report, *goes_on, screen),
-            Some(News::Remedies(tried)) => begun.remedies = Rc::new(tried.clone()),
-            Some(News::Run(found)) => {
+            Some(JobProgress::Searched { report, goes_on }) => begun.on_report(report, *goes_on, screen),
+            Some(JobProgress::Remedies(tried)) => begun.remedies = Rc::new(tried.clone()),
+            Some(JobProgress::Run(found)) => {
                 if let Some(run) = FoundRun::new(screen.ui.lang, found, &begun.promise, begun.start.commands) {
-                    show(&run.player, &run.name, screen);
+                    open_run(&run.player, &run.name, screen);
                     begun.opened = Some(screen.run.session.borrow().runs.present());
                 }
             }
-            Some(News::Refused(why)) => (self.refused, self.search, self.worker) = (Some(why.clone()), None, None),
-            Some(News::Price(_) | News::Counted { .. } | News::Opened(_) | News::Decided(_)) => {}
+            Some(JobProgress::Refused(why)) => (self.error, self.search, self.worker) = (Some(why.clone()), None, None),
+            Some(JobProgress::Price(_) | JobProgress::Counted { .. } | JobProgress::Opened(_) | JobProgress::Decided(_)) => {}
             None => {
-                (begun.has_broken_off, begun.goes_on) = (true, false);
+                (begun.has_worker_failed, begun.is_running) = (true, false);
                 self.worker = None;
             }
         }
@@ -252,12 +261,12 @@ impl SearchState {
         let Some(begun) = &mut self.search else { return };
         let Some(found) = &begun.found else { return };
         if at.is_none() || !begun.is_shown(screen) {
-            show(&found.player, &found.name, screen);
+            open_run(&found.player, &found.name, screen);
             begun.replayed = Some(screen.run.session.borrow().runs.present());
         }
         if let Some(at) = at {
             screen.run.session.borrow_mut().player.playing = false;
-            screen.run.time(Time::At(at));
+            screen.run.time(TimeAct::At(at));
         }
     }
 
@@ -271,16 +280,16 @@ impl SearchState {
             Some(begun) => begun.refresh(is_open, screen),
             // The estimate depends on the run and the instant. During playback, keep the first estimate as an approximation.
             None if is_open => {
-                if (screen.run.has_moved || !is_playing && self.priced_at != now) && self.worker.is_none() {
+                if (screen.run.has_moved || !is_playing && self.estimated_at != now) && self.worker.is_none() {
                     self.forget_run();
                 }
-                if self.price.is_none()
+                if self.estimate.is_none()
                     && self.worker.is_none()
-                    && self.refused.is_none()
-                    && let Some(question) = self.question(&screen.run.session.borrow().player.lab.scenario_so_far())
+                    && self.error.is_none()
+                    && let Some(question) = self.spec(&screen.run.session.borrow().player.lab.scenario_so_far())
                 {
-                    self.start(&Task::Price(question), screen);
-                    self.priced_at = now;
+                    self.start_worker(&JobRequest::Price(question), screen);
+                    self.estimated_at = now;
                 }
             }
             None => self.forget_run(),
@@ -288,60 +297,60 @@ impl SearchState {
         let (lang, run) = (screen.ui.lang, &mut screen.run);
         let mut form = FormView::default();
         if is_open && self.search.is_none() {
-            let refused = self.refused.as_ref().map(|why| lang.of(why).to_owned().into());
-            form = FormView::new(run.session.borrow().player.lab.world(), &self.asked, refused, self.price.clone());
-            form.is_price_exact = self.priced_at == now;
+            let refused = self.error.as_ref().map(|why| lang.of(why).to_owned().into());
+            form = FormView::new(run.session.borrow().player.lab.world(), &self.form, refused, self.estimate.clone());
+            form.is_estimate_exact = self.estimated_at == now;
         }
         run.overlay.rings.clone_from(&form.nodes);
         if !form.nodes.is_empty() && !run.is_hidden(&screen.open) {
-            run.narration.say(Rich::plain(Word::RingsMayFail.of(lang)), Rich::plain(Word::RingsLeaveOut.of(lang)));
+            run.narration.set_caption(Rich::plain(Word::RingsMayFail.of(lang)), Rich::plain(Word::RingsLeaveOut.of(lang)));
             (run.narration.why, run.overlay.hint) = (None, Some(Hint::None));
         }
-        let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(|begun| begun.answer(screen)) };
+        let view = SearchView { asked: self.form.clone(), form, answer: self.search.as_ref().map(|begun| begun.result_view(screen)) };
         set_if_changed(&mut self.view, view);
     }
 
     /// Discards the state that depends on the run: the estimate, and any error other than an invalid promise.
     fn forget_run(&mut self) {
-        (self.worker, self.price) = (None, None);
-        self.refused.take_if(|_| promise(&self.asked.promise()).is_ok());
+        (self.worker, self.estimate) = (None, None);
+        self.error.take_if(|_| parse_promise(&self.form.promise()).is_ok());
     }
 
     /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        html! { <Panel {ui} view={&self.view} /> }
+        html! { <SearchPanel {ui} view={&self.view} /> }
     }
 
     /// Renders the button that opens this panel from other panels, with the search's status.
     pub(crate) fn entry(&self, ui: &Ui) -> Html {
-        html! { <Entry {ui} view={&self.view} /> }
+        html! { <SearchEntry {ui} view={&self.view} /> }
     }
 }
 
 fn in_both_languages(why: &SearchError) -> [String; 2] {
-    [Lang::En, Lang::Ko].map(|lang| wrong(lang, why).text())
+    [Lang::En, Lang::Ko].map(|lang| search_error(lang, why).text())
 }
 
 /// Opens `player` as a new run and plays it from just before the faults.
-fn show(player: &Player, name: &str, screen: &mut Screen) {
+fn open_run(player: &Player, name: &str, screen: &mut Screen) {
     let mut player = player.clone();
     player.playing = true;
     screen.run.session.borrow_mut().open_link(player, name);
-    screen.begin_again();
+    screen.on_run_replaced();
     // Collapse the rail, because in narrow layouts it would cover the scene.
     screen.open.sheet = Sheet::Peek;
 }
 
-impl Begun {
-    fn searched(&mut self, report: &Report, goes_on: bool, screen: &mut Screen) {
+impl StartedSearch {
+    fn on_report(&mut self, report: &SearchReport, goes_on: bool, screen: &mut Screen) {
         let lang = screen.ui.lang;
         let before = self.report.as_ref().map_or(0, |report| report.levels.iter().filter(|level| level.is_done).count());
         let levels = report.levels.iter().filter(|level| level.is_done).skip(before);
         let mut said: Vec<String> = levels.map(|level| level_is_done(lang, &self.promise, level)).collect();
-        self.goes_on = goes_on;
+        self.is_running = goes_on;
         if let Some(level) = report.levels.last() {
             let tried = level.tally.tried();
-            self.pace.hear(level.faults, tried, if level.is_done { tried } else { level.cases });
+            self.pace.on_progress(level.faults, tried, if level.is_done { tried } else { level.cases });
         }
         self.report = Some(Rc::new(report.clone()));
         if !goes_on {
@@ -351,13 +360,13 @@ impl Begun {
             said.push(verdict.to_owned());
         }
         if !said.is_empty() {
-            screen.say(said.join(". "));
+            screen.announce(said.join(". "));
         }
     }
 
     fn open_found(&mut self, lang: Lang) {
         let found = self.report.as_ref().and_then(|report| report.found.as_ref());
-        self.found = found.and_then(|found: &Found| FoundRun::new(lang, found, &self.promise, self.start.commands));
+        self.found = found.and_then(|found: &ReportedRun| FoundRun::new(lang, found, &self.promise, self.start.commands));
         self.lang = lang;
     }
 
@@ -368,7 +377,7 @@ impl Begun {
     }
 
     /// Whether the screen shows the search's starting point or one of the runs that it found.
-    fn is_about(&self, screen: &Screen) -> bool {
+    fn matches_screen(&self, screen: &Screen) -> bool {
         let session = screen.run.session.borrow();
         let (run, lab, start) = (session.runs.present(), &session.player.lab, &self.start);
         (run, lab.now(), lab.applied()) == (start.run, start.at, start.commands) || [self.replayed, self.opened].contains(&Some(run))
@@ -387,7 +396,7 @@ impl Begun {
         if is_open && screen.run.session.borrow().runs.present() == self.start.run {
             let lab = &screen.run.session.borrow().player.lab;
             let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });
-            self.is_outdated = lab.acts(self.start.commands).any(|(_, given)| is_change(&given.command));
+            self.is_outdated = lab.user_actions(self.start.commands).any(|(_, given)| is_change(&given.command));
         }
         if self.found.is_some() && self.lang != screen.ui.lang {
             self.open_found(screen.ui.lang);
@@ -398,18 +407,18 @@ impl Begun {
         }
     }
 
-    fn answer(&self, screen: &Screen) -> Answer {
-        Answer {
+    fn result_view(&self, screen: &Screen) -> SearchResultView {
+        SearchResultView {
             promise: self.promise.clone(),
             at: clock_at(self.start.at),
             is_shown: self.is_shown(screen),
             can_try_acks_1: self.start.with_acks_1.is_some() && self.promise == Promise::NothingLost,
             report: self.report.clone(),
-            goes_on: self.goes_on,
+            is_running: self.is_running,
             is_done: self.is_done(),
-            has_broken_off: self.has_broken_off,
+            has_worker_failed: self.has_worker_failed,
             is_outdated: self.is_outdated,
-            left: self.pace.left.filter(|_| self.goes_on),
+            remaining: self.pace.remaining.filter(|_| self.is_running),
             remedies: self.remedies.clone(),
             found: self.found.as_ref().map(|found| found.view.clone()),
         }

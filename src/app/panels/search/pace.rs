@@ -4,25 +4,25 @@ use js_sys::Date;
 use kafka_playground::sim::Micros;
 
 #[derive(Default)]
-pub(super) struct Pace {
+pub(super) struct TimeEstimator {
     stage: usize,
     /// The wall-clock time at which the stage began, in milliseconds. `tried` is the number of cases tried by then.
     began: f64,
     tried: u64,
     /// The estimated remaining time at the average rate so far.
-    pub(super) left: Option<Micros>,
+    pub(super) remaining: Option<Micros>,
 }
 
-impl Pace {
+impl TimeEstimator {
     /// Records that `tried` out of `of` cases of `stage` are done, and updates the estimate.
-    pub(super) fn hear(&mut self, stage: usize, tried: u64, of: u64) {
+    pub(super) fn on_progress(&mut self, stage: usize, tried: u64, of: u64) {
         let now = Date::now();
         if self.stage != stage || self.began == 0.0 {
-            *self = Pace { stage, began: now, tried, left: None };
+            *self = TimeEstimator { stage, began: now, tried, remaining: None };
         }
         let (passed, done) = ((now - self.began) * 1_000.0, tried.saturating_sub(self.tried));
         // The first second is too short for a reliable estimate.
         let is_known = passed > 1e6 && done > 0 && tried < of;
-        self.left = is_known.then(|| (passed * of.saturating_sub(tried) as f64 / done as f64) as Micros);
+        self.remaining = is_known.then(|| (passed * of.saturating_sub(tried) as f64 / done as f64) as Micros);
     }
 }

@@ -1,19 +1,19 @@
 //! Renders the "Can this lose my data?" panel: the search's progress and its result.
 
-use super::form::{FormView, ask};
+use super::form::{FormView, search_form};
 use super::found::FoundView;
 use super::grid::grid;
-use crate::app::act::{Act, RailPage, Search, SearchForm};
-use crate::app::stage::why::row_to;
+use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
+use crate::app::stage::why::row_with_action;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::search::fault::Kind;
-use kafka_playground::search::inquiry::Tried;
-use kafka_playground::search::report::{Level, Report};
+use kafka_playground::search::fault::FaultKind;
+use kafka_playground::search::inquiry::RemedyResult;
+use kafka_playground::search::report::{SearchLevel, SearchReport};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
-    at_random, breaks_already, faults, faults_of, found_in_copy, instants, kind, left, level, nobody_wrote, nothing_found, outcome_of,
-    rests_on, role, sends_meanwhile, since, tried_faults, up_to, writes_to, writes_to_more,
+    at_random, breaks_already, cases_tried, faults, faults_of, found_in_copy, instants, kind, level, nothing_found, outcome_of, role,
+    sends_meanwhile, since, time_left, tried_faults, untested_topics, up_to, writes_to, writes_to_more,
 };
 use kafka_playground::text::{Word, clock, list};
 use kafka_playground::world::command::{Command, Promise};
@@ -22,54 +22,54 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// The most untried topics that get a button of their own.
-const TOPICS: usize = 6;
+const MAX_TOPIC_BUTTONS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct SearchView {
     pub(super) asked: SearchForm,
     pub(super) form: FormView,
-    pub(super) answer: Option<Answer>,
+    pub(super) answer: Option<SearchResultView>,
 }
 
 /// The result of a search so far.
 #[derive(Clone, PartialEq)]
-pub(super) struct Answer {
+pub(super) struct SearchResultView {
     pub(super) promise: Promise,
     /// The instant from which faults are injected.
     pub(super) at: Rc<str>,
     /// Whether the found run is displayed.
     pub(super) is_shown: bool,
     pub(super) can_try_acks_1: bool,
-    pub(super) report: Option<Rc<Report>>,
-    pub(super) goes_on: bool,
+    pub(super) report: Option<Rc<SearchReport>>,
+    pub(super) is_running: bool,
     /// Whether every case was tried.
     pub(super) is_done: bool,
-    pub(super) has_broken_off: bool,
+    pub(super) has_worker_failed: bool,
     /// Whether the user has changed the cluster since the search began.
     pub(super) is_outdated: bool,
     /// The estimated remaining time for the current level.
-    pub(super) left: Option<Micros>,
-    pub(super) remedies: Rc<Vec<Tried>>,
+    pub(super) remaining: Option<Micros>,
+    pub(super) remedies: Rc<Vec<RemedyResult>>,
     pub(super) found: Option<Rc<FoundView>>,
 }
 
 #[function_component]
-pub(super) fn Panel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
+pub(super) fn SearchPanel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     let form = use_node_ref();
     html! {
         <section class="panel search">
             { ui.title(Word::CanItLose, Html::default()) }
             if let Some(answer) = &view.answer {
-                { answered(ui, &view.asked, answer) }
+                { result_section(ui, &view.asked, answer) }
             } else {
-                { ask(ui, &view.asked, &view.form, &form) }
-                { to_odds(ui) }
+                { search_form(ui, &view.asked, &view.form, &form) }
+                { odds_button(ui) }
             }
         </section>
     }
 }
 
-fn to_odds(ui: &Ui) -> Html {
+fn odds_button(ui: &Ui) -> Html {
     html! {
         <div class="search-odds">
             <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Odds))}>{ ui.say(Word::HowLikely) }</button>
@@ -80,7 +80,7 @@ fn to_odds(ui: &Ui) -> Html {
 
 /// The button that opens the search panel from other panels.
 #[function_component]
-pub(super) fn Entry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
+pub(super) fn SearchEntry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     html! {
         <section class="panel">
             <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Search))}>{ ui.say(Word::CanItLose) }</button>
@@ -89,7 +89,7 @@ pub(super) fn Entry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     }
 }
 
-fn headline(ui: &Ui, answer: &Answer) -> String {
+fn headline(ui: &Ui, answer: &SearchResultView) -> String {
     let is_broken = answer.report.as_ref().and_then(|report| report.levels.last()).is_some_and(|level| level.tally.broken > 0);
     match &answer.found {
         Some(found) => found.headline.clone(),
@@ -98,8 +98,8 @@ fn headline(ui: &Ui, answer: &Answer) -> String {
     }
 }
 
-fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
-    let Answer { promise, at, report, goes_on, is_done, found, .. } = answer;
+fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Html {
+    let SearchResultView { promise, at, report, is_running: goes_on, is_done, found, .. } = answer;
     let report = report.as_deref();
     let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried()).sum());
     html! {
@@ -112,12 +112,12 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                         <p>{ found_in_copy(ui.lang, at) }</p>
                     }
                 } else if *is_done {
-                    <p>{ rests_on(ui.lang, tried) }</p>
+                    <p>{ cases_tried(ui.lang, tried) }</p>
                     if report.is_some_and(|report| report.question.meanwhile.is_empty()) {
                         <p>{ ui.say(Word::NobodySends) }</p>
                     }
                     if let Some(report) = report.filter(|report| !report.other_topics.is_empty()) {
-                        <p>{ rich(&nobody_wrote(ui.lang, &report.other_topics)) }</p>
+                        <p>{ rich(&untested_topics(ui.lang, &report.other_topics)) }</p>
                     }
                 } else {
                     <p>{ rich(&since(ui.lang, promise, at)) }</p>
@@ -125,10 +125,10 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
             </div>
             if answer.is_outdated {
                 <p class="bad">{ ui.say(Word::ChangedSince) }</p>
-                <div class="search-buttons">{ button(ui, Word::SearchAgain, Search::Begin) }</div>
+                <div class="search-buttons">{ button(ui, Word::SearchAgain, SearchAct::Begin) }</div>
             } else if *is_done && found.is_none() && answer.can_try_acks_1 {
                 <div class="search-buttons">
-                    <button type="button" class="button is-primary" onclick={ui.act(Act::Search(Search::TryAcks1))}>{ ui.say(Word::TryAcks1) }</button>
+                    <button type="button" class="button is-primary" onclick={ui.act(Act::Search(SearchAct::TryAcks1))}>{ ui.say(Word::TryAcks1) }</button>
                 </div>
                 <p class="dim">{ ui.say(Word::TryAcks1Why) }</p>
             }
@@ -139,13 +139,13 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
             if let Some(report) = report {
                 { levels(ui, answer, report) }
             }
-            if answer.has_broken_off {
+            if answer.has_worker_failed {
                 <p class="bad" role="alert">{ ui.say(Word::SearchBrokeOff) }</p>
             }
             { buttons(ui, answer) }
-            { to_odds(ui) }
+            { odds_button(ui) }
             if let Some(report) = report.filter(|report| if found.is_some() { is_found_in_whole_level(report) } else { *is_done }) {
-                { covered(ui, asked, report, *goes_on) }
+                { coverage(ui, asked, report, *goes_on) }
             }
             if let Some(report) = report.filter(|report| has_grid(report)) {
                 <h3>{ ui.say(if found.is_some() { Word::FaultsThatBreak } else { Word::EveryFault }) }</h3>
@@ -161,47 +161,47 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
 
 /// Whether the run was found in a completed level, so that the "Tried" section is accurate. False after a stop within a level, and for a
 /// random run.
-fn is_found_in_whole_level(report: &Report) -> bool {
+fn is_found_in_whole_level(report: &SearchReport) -> bool {
     report.levels.last().is_some_and(|level| level.is_done && level.faults > 0 && level.tally.broken > 0)
 }
 
 /// Whether the grid is informative. It isn't if a random run was found, because that run belongs to no cell.
-fn has_grid(report: &Report) -> bool {
-    let is_broken = |level: &Level| level.tally.broken > 0;
+fn has_grid(report: &SearchReport) -> bool {
+    let is_broken = |level: &SearchLevel| level.tally.broken > 0;
     !report.squares.is_empty() && (report.found.is_none() || report.levels.iter().any(is_broken))
 }
 
-fn verdict(answer: &Answer) -> &'static str {
+fn verdict(answer: &SearchResultView) -> &'static str {
     match answer {
-        Answer { found: Some(_), .. } => "found",
-        Answer { is_done: true, .. } => "none",
-        Answer { goes_on: true, .. } => "searching",
+        SearchResultView { found: Some(_), .. } => "found",
+        SearchResultView { is_done: true, .. } => "none",
+        SearchResultView { is_running: true, .. } => "searching",
         _ => "stopped",
     }
 }
 
 /// Renders the chain of causes. Clicking a step seeks to its instant in the found run.
 fn steps(ui: &Ui, found: &FoundView) -> Html {
-    let step = |line: (usize, &_)| row_to(ui, line, Act::Search(Search::Replay(Some(found.steps[line.0].at))));
+    let step = |line: (usize, &_)| row_with_action(ui, line, Act::Search(SearchAct::Replay(Some(found.steps[line.0].at))));
     html! {
         <>
             <ol class="chain" aria-label={ui.say(Word::HowItBreaks)}>{ for found.steps.iter().enumerate().map(step) }</ol>
             <div class="search-buttons">
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Search(Search::Replay(None)))}>
+                <button type="button" class="button is-primary" onclick={ui.act(Act::Search(SearchAct::Replay(None)))}>
                     { icon("play") }{ ui.say(Word::Replay) }
                 </button>
-                <button type="button" class="button" onclick={ui.act(Act::Search(Search::CopyLink))}>{ icon("link") }{ ui.say(Word::CopyLink) }</button>
+                <button type="button" class="button" onclick={ui.act(Act::Search(SearchAct::CopyLink))}>{ icon("link") }{ ui.say(Word::CopyLink) }</button>
             </div>
         </>
     }
 }
 
 /// Renders the settings that were tried as remedies, and whether each would have helped.
-fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
+fn remedies(ui: &Ui, tried: &[RemedyResult]) -> Html {
     if tried.is_empty() {
         return Html::default();
     }
-    let row = |tried @ Tried { setting, outcome, .. }: &Tried| {
+    let row = |tried @ RemedyResult { setting, outcome, .. }: &RemedyResult| {
         let helps = outcome.map(|(_, is_kept)| is_kept);
         html! {
             <li data-helps={helps.map(|helps| helps.to_string())}>
@@ -211,7 +211,7 @@ fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
                 if helps == Some(true) && setting.starts_with("min.insync.replicas=") {
                     <span class="dim">{ ui.say(Word::PriceOfMinIsr) }</span>
                 }
-                <button type="button" class="link-button" onclick={ui.act(Act::Search(Search::Compare(setting.as_str().into())))}>
+                <button type="button" class="link-button" onclick={ui.act(Act::Search(SearchAct::Compare(setting.as_str().into())))}>
                     { ui.say(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
                 </button>
             </li>
@@ -227,13 +227,13 @@ fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
 }
 
 /// Renders the result of each level (number of faults), with a progress bar for the running level.
-fn levels(ui: &Ui, answer: &Answer, report: &Report) -> Html {
-    let row = |of: &Level| {
+fn levels(ui: &Ui, answer: &SearchResultView, report: &SearchReport) -> Html {
+    let row = |of: &SearchLevel| {
         html! {
             <li data-faults={of.faults.to_string()} data-done={of.is_done.to_string()}>
                 <b>{ faults(ui.lang, of.faults) }</b>
                 <span class="num">{ level(ui.lang, &answer.promise, of) }</span>
-                if !of.is_done && answer.goes_on {
+                if !of.is_done && answer.is_running {
                     <progress value={of.tally.tried().to_string()} max={of.cases.max(1).to_string()} aria-label={faults(ui.lang, of.faults)} />
                 }
             </li>
@@ -249,23 +249,23 @@ fn levels(ui: &Ui, answer: &Answer, report: &Report) -> Html {
     }
 }
 
-fn button(ui: &Ui, word: Word, act: Search) -> Html {
+fn button(ui: &Ui, word: Word, act: SearchAct) -> Html {
     html! { <button type="button" class="button" onclick={ui.act(Act::Search(act))}>{ ui.say(word) }</button> }
 }
 
-fn buttons(ui: &Ui, answer: &Answer) -> Html {
+fn buttons(ui: &Ui, answer: &SearchResultView) -> Html {
     html! {
         <>
             <div class="search-buttons">
-                if answer.goes_on {
-                    { button(ui, Word::StopSearch, Search::Stop) }
+                if answer.is_running {
+                    { button(ui, Word::StopSearch, SearchAct::Stop) }
                 } else if answer.found.is_none() && !answer.is_done && answer.report.is_some() {
-                    { button(ui, Word::GoOnSearching, Search::GoOn) }
+                    { button(ui, Word::GoOnSearching, SearchAct::Resume) }
                 }
-                { button(ui, Word::AskSomethingElse, Search::AskAgain) }
+                { button(ui, Word::AskSomethingElse, SearchAct::AskAgain) }
             </div>
-            if answer.goes_on {
-                <p class="dim">{ answer.left.map(|time| format!("{}. ", left(ui.lang, time))) }{ ui.say(Word::SearchGoesOn) }</p>
+            if answer.is_running {
+                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left(ui.lang, time))) }{ ui.say(Word::SearchGoesOn) }</p>
             }
         </>
     }
@@ -279,26 +279,26 @@ fn sends(ui: &Ui, command: &Command) -> Option<Html> {
 }
 
 /// Renders the search's coverage: the cases that were tried, and buttons for those that weren't.
-fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html {
+fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -> Html {
     let question = &report.question;
     // The search stops at the first level that breaks the promise.
     let most = report.levels.last().map_or(0, |level| level.faults);
     let times: BTreeSet<Micros> = report.squares.iter().map(|square| square.at).collect();
     let ends = [times.first(), times.last()].map(|at| clock(at.copied().unwrap_or_default()));
     let pair = |word: Word, value: Html| html! { <div><dt>{ ui.say(word) }</dt><dd>{ value }</dd></div> };
-    let next = |words: String, act: Search| {
+    let next = |words: String, act: SearchAct| {
         html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.act(Act::Search(act))}>{ words }</button></li> }
     };
     let more = |change: &dyn Fn(&mut SearchForm)| {
         let mut more = asked.clone();
         change(&mut more);
-        Search::Next(more)
+        SearchAct::Next(more)
     };
     let meanwhile = match &question.meanwhile[..] {
         [] => html! { ui.say(Word::NobodySends) },
         commands => commands.iter().filter_map(|command| sends(ui, command)).collect(),
     };
-    let others = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
+    let others = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {
         <>
             <h3>{ ui.say(Word::Tried) }</h3>
@@ -318,16 +318,16 @@ fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html 
                 if !question.spared.is_empty() {
                     { next(faults_of(ui.lang, &list(&question.spared)), more(&|asked| asked.spared.clear())) }
                 }
-                for topic in report.other_topics.iter().take(TOPICS) {
+                for topic in report.other_topics.iter().take(MAX_TOPIC_BUTTONS) {
                     { next(writes_to(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }
                 }
-                if report.other_topics.len() > TOPICS {
-                    { next(writes_to_more(ui.lang, report.other_topics.len() - TOPICS), Search::AskAgain) }
+                if report.other_topics.len() > MAX_TOPIC_BUTTONS {
+                    { next(writes_to_more(ui.lang, report.other_topics.len() - MAX_TOPIC_BUTTONS), SearchAct::AskAgain) }
                 }
                 if report.found.is_none() {
                     { next(faults(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
                     if report.random.run == 0 {
-                        { next(ui.say(Word::MoreAtRandom).to_owned(), Search::AtRandom) }
+                        { next(ui.say(Word::MoreAtRandom).to_owned(), SearchAct::AtRandom) }
                     }
                 }
             </ul>

@@ -1,30 +1,30 @@
 //! A broker's panel: its state, its session with the controller, its partitions, and its links.
 
-use super::faults::{CROSS, Fault, Value, process};
-use super::link::{self, Link};
+use super::faults::{CROSS_ICON, FaultButton, FaultParameter, process_faults};
+use super::link::{self, LinkStatus};
 use super::pieces::{number, partitions};
-use crate::app::act::{Act, Odds};
+use crate::app::act::{Act, OddsAct};
 use crate::app::ui::{Ui, label, pair};
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::kafka::zookeeper::ZOOKEEPER;
-use kafka_playground::lab::routine::{OUTAGE, Routine};
-use kafka_playground::scene::view::{BrokerState, BrokerView, ClusterView};
-use kafka_playground::search::odds::Event;
+use kafka_playground::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
+use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView};
+use kafka_playground::search::odds::Disruption;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId};
 use kafka_playground::text::{Lang, Word, span};
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, NodeName};
-use kafka_playground::world::print::Span;
+use kafka_playground::world::print::DisplayDuration;
 use std::rc::Rc;
 use yew::prelude::*;
 
-const DISK: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0";
-const NO_DISK: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0M6.200 8.5l3.6 3.6m0-3.6l-3.6 3.6";
+const DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0";
+const NO_DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0M6.200 8.5l3.6 3.6m0-3.6l-3.6 3.6";
 
-const AGAIN: &str = "M13 8a5 5 0 1 1-1.500-3.500M13 2v3h-3";
+const RESTART_ICON: &str = "M13 8a5 5 0 1 1-1.500-3.500M13 2v3h-3";
 
 /// The default latency that a slow disk adds to every write.
-pub(crate) const SLOW_DISK: Micros = 50 * MILLISECOND;
+pub(crate) const SLOW_DISK_DELAY: Micros = 50 * MILLISECOND;
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct BrokerPanel {
@@ -39,7 +39,7 @@ pub(crate) struct BrokerPanel {
     /// The log directories that are online.
     directories: Vec<Rc<str>>,
     /// The broker's links, each with the name of the node at the other end.
-    links: Vec<(Rc<str>, Link)>,
+    links: Vec<(Rc<str>, LinkStatus)>,
     rolling_restart: Routine,
     /// The routine for an outage of the broker's rack. `None` if the broker is down or has no rack.
     rack_outage: Option<Routine>,
@@ -64,14 +64,14 @@ pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, id: i32) ->
     let rack = view.rack.as_ref().filter(|_| world.is_up(node));
     Some(BrokerPanel {
         rolling_restart: Routine::rolling_restart(world, &Vec::new()),
-        rack_outage: rack.map(|rack| Routine::rack_outage(world, rack, OUTAGE)),
+        rack_outage: rack.map(|rack| Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)),
         view,
         epoch: (broker.epoch >= 0).then_some(broker.epoch),
         session: world.session_ends_at(id).filter(|at| *at > world.now).map(|at| span(lang, at - world.now)),
         metadata_offset: world.is_up(node).then_some(broker.image.end_offset - 1),
         follows: follows.map(|r| r.partition.clone()).collect(),
         directories: broker.disk.directories.iter().filter(|d| d.online).map(|d| d.name.clone()).collect(),
-        links: others.map(|other| (world.name(other), Link::between(world, cluster, node, other))).collect(),
+        links: others.map(|other| (world.name(other), LinkStatus::between(world, cluster, node, other))).collect(),
     })
 }
 
@@ -83,7 +83,7 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
         <>
             { ui.heading(ui.say(Word::Broker), &format!("broker-{}", view.id), false) }
             <p>
-                <b class={(view.state == BrokerState::Down).then_some("bad")}>{ label(ui.say(state)) }</b>
+                <b class={(view.state == BrokerStatus::Down).then_some("bad")}>{ label(ui.say(state)) }</b>
                 <span class="dim">{ " · " }{ ui.say(why) }</span>
             </p>
             <dl class="figures">
@@ -103,12 +103,12 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
             <h3>{ ui.say(Word::WithOthers) }</h3>
             <ul class="actions">
                 if let Some(outage) = &panel.rack_outage {
-                    { several(CROSS, Word::RackOutage, Word::RackOutageWhy, outage).row(ui) }
+                    { routine_fault(CROSS_ICON, Word::RackOutage, Word::RackOutageWhy, outage).row(ui) }
                 }
-                { several(AGAIN, Word::RollingRestart, Word::RollingRestartWhy, &panel.rolling_restart).row(ui) }
+                { routine_fault(RESTART_ICON, Word::RollingRestart, Word::RollingRestartWhy, &panel.rolling_restart).row(ui) }
             </ul>
             <p>
-                <button type="button" class="link-button" onclick={ui.act(Act::Odds(Odds::Ask(Event::RollingRestart)))}>
+                <button type="button" class="link-button" onclick={ui.act(Act::Odds(OddsAct::Ask(Disruption::RollingRestart)))}>
                     { ui.say(Word::HowLikelyRestart) }
                 </button>
             </p>
@@ -121,36 +121,36 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
 }
 
 /// Builds the button for an operation that affects several brokers.
-fn several(icon: &'static str, name: Word, why: Word, routine: &Routine) -> Fault {
-    Fault { icon, name, why, key: "", line: routine.to_string(), act: Act::Routine(routine.clone()), is_on: false, value: None }
+fn routine_fault(icon: &'static str, name: Word, why: Word, routine: &Routine) -> FaultButton {
+    FaultButton { icon, name, why, key: "", line: routine.to_string(), act: Act::Routine(routine.clone()), is_on: false, value: None }
 }
 
-fn state_words(state: BrokerState) -> (Word, Word) {
+fn state_words(state: BrokerStatus) -> (Word, Word) {
     match state {
-        BrokerState::Alive => (Word::Alive, Word::AliveWhy),
-        BrokerState::Starting => (Word::Starting, Word::StartingWhy),
-        BrokerState::Fenced => (Word::Fenced, Word::FencedWhy),
-        BrokerState::Paused => (Word::Paused, Word::PausedWhy),
-        BrokerState::Stopping => (Word::Stopping, Word::StoppingWhy),
-        BrokerState::Down => (Word::Down, Word::DownWhy),
+        BrokerStatus::Alive => (Word::Alive, Word::AliveWhy),
+        BrokerStatus::Starting => (Word::Starting, Word::StartingWhy),
+        BrokerStatus::Fenced => (Word::Fenced, Word::FencedWhy),
+        BrokerStatus::Paused => (Word::Paused, Word::PausedWhy),
+        BrokerStatus::Stopping => (Word::Stopping, Word::StoppingWhy),
+        BrokerStatus::Down => (Word::Down, Word::DownWhy),
     }
 }
 
 fn faults(ui: &Ui, panel: &BrokerPanel) -> Html {
     let view = &panel.view;
     let node = || NodeName::Node(view.id);
-    let is_down = view.state == BrokerState::Down;
+    let is_down = view.state == BrokerStatus::Down;
     let lose_dir = |dir: &Rc<str>| {
         let command = Command::LoseDir { node: node(), dir: dir.clone() };
-        Fault::new(NO_DISK, Word::LoseDir, Word::LoseDirWhy, "", command).row(ui)
+        FaultButton::new(NO_DISK_ICON, Word::LoseDir, Word::LoseDirWhy, "", command).row(ui)
     };
     html! {
         <ul class="actions">
-            { process(ui, &node(), !is_down, view.state == BrokerState::Paused) }
+            { process_faults(ui, &node(), !is_down, view.state == BrokerStatus::Paused) }
             if is_down {
-                { Fault::new(CROSS, Word::Unregister, Word::UnregisterWhy, "", Command::Unregister { broker: view.id }).row(ui) }
+                { FaultButton::new(CROSS_ICON, Word::Unregister, Word::UnregisterWhy, "", Command::Unregister { broker: view.id }).row(ui) }
             } else {
-                { Fault::new(NO_DISK, Word::LoseDisk, Word::LoseDiskWhy, "D", Command::LoseDisk { node: node() }).row(ui) }
+                { FaultButton::new(NO_DISK_ICON, Word::LoseDisk, Word::LoseDiskWhy, "D", Command::LoseDisk { node: node() }).row(ui) }
                 if panel.directories.len() > 1 {
                     { for panel.directories.iter().map(lose_dir) }
                 }
@@ -160,13 +160,13 @@ fn faults(ui: &Ui, panel: &BrokerPanel) -> Html {
     }
 }
 
-fn slow_disk(view: &BrokerView) -> Fault {
+fn slow_disk(view: &BrokerView) -> FaultButton {
     let is_on = view.disk_latency > 0;
-    let command = Command::Disk { node: NodeName::Node(view.id), latency: if is_on { 0 } else { SLOW_DISK } };
-    let value = is_on.then(|| Value {
+    let command = Command::Disk { node: NodeName::Node(view.id), latency: if is_on { 0 } else { SLOW_DISK_DELAY } };
+    let value = is_on.then(|| FaultParameter {
         before: format!("disk {} latency=", view.id),
-        value: Span(view.disk_latency).to_string(),
+        value: DisplayDuration(view.disk_latency).to_string(),
         after: String::new(),
     });
-    Fault { is_on, value, ..Fault::new(DISK, Word::SlowDisk, Word::SlowDiskWhy, "⇧D", command) }
+    FaultButton { is_on, value, ..FaultButton::new(DISK_ICON, Word::SlowDisk, Word::SlowDiskWhy, "⇧D", command) }
 }

@@ -1,6 +1,6 @@
 //! The panels of producers and consumers: their traffic, and the faults that the user can inject.
 
-use super::faults::{BARS, CROSS, DOWN, Fault, PLAY};
+use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON, PLAY_ICON};
 use super::pieces::{number, select};
 use crate::app::act::Selected;
 use crate::app::panels::forms::{FormsView, SendForm};
@@ -55,7 +55,7 @@ pub(super) fn consumer(ui: &Ui, consumer: &ConsumerView, group: Option<&Rc<str>>
             if consumer.up {
                 { move_to(ui, others, &consumer.name) }
                 if consumer.unanswered > 0 {
-                    { answers(ui, consumer) }
+                    { acknowledgements(ui, consumer) }
                 }
                 { faults(ui, &consumer.name, consumer.paused, (Word::CloseConsumerWhy, Word::KillConsumerWhy), Some(consumer.polling)) }
             } else {
@@ -68,9 +68,20 @@ pub(super) fn consumer(ui: &Ui, consumer: &ConsumerView, group: Option<&Rc<str>>
 /// Renders the transaction commands that are valid in the producer's current state.
 fn transaction(ui: &Ui, producer: &ProducerView) -> Html {
     let producer_name = || producer.name.clone();
-    let begin = || Fault::new(PLAY, Word::BeginTransaction, Word::BeginTransactionWhy, "", Command::Begin { producer: producer_name() });
-    let commit = || Fault::new(DOWN, Word::CommitTransaction, Word::CommitTransactionWhy, "", Command::Commit { client: producer_name() });
-    let abort = || Fault::new(CROSS, Word::AbortTransaction, Word::AbortTransactionWhy, "", Command::Abort { producer: producer_name() });
+    let begin =
+        || FaultButton::new(PLAY_ICON, Word::BeginTransaction, Word::BeginTransactionWhy, "", Command::Begin { producer: producer_name() });
+    let commit = || {
+        FaultButton::new(
+            DOWN_ARROW_ICON,
+            Word::CommitTransaction,
+            Word::CommitTransactionWhy,
+            "",
+            Command::Commit { client: producer_name() },
+        )
+    };
+    let abort = || {
+        FaultButton::new(CROSS_ICON, Word::AbortTransaction, Word::AbortTransactionWhy, "", Command::Abort { producer: producer_name() })
+    };
     let next = match producer.transaction {
         Some(TransactionStatus::Ready) => vec![begin()],
         Some(TransactionStatus::InTransaction) => vec![commit(), abort()],
@@ -86,18 +97,18 @@ fn transaction(ui: &Ui, producer: &ProducerView) -> Html {
 }
 
 /// Renders the buttons that acknowledge all records held by a share consumer.
-fn answers(ui: &Ui, consumer: &ConsumerView) -> Html {
+fn acknowledgements(ui: &Ui, consumer: &ConsumerView) -> Html {
     let answer = |icon, word, why, answer| {
-        Fault::new(icon, word, why, "", Command::Acknowledge { consumer: consumer.name.clone(), records: None, answer }).row(ui)
+        FaultButton::new(icon, word, why, "", Command::Acknowledge { consumer: consumer.name.clone(), records: None, answer }).row(ui)
     };
     html! {
         <>
             <h3>{ ui.say(Word::HeldRecords) }{ " " }<span class="num">{ consumer.unanswered }</span></h3>
             <ul class="actions">
-                { answer(DOWN, Word::Accept, Word::AcceptWhy, Acknowledgement::Accept) }
-                { answer(PLAY, Word::Release, Word::ReleaseWhy, Acknowledgement::Release) }
-                { answer(CROSS, Word::Reject, Word::RejectWhy, Acknowledgement::Reject) }
-                { answer(BARS, Word::Renew, Word::RenewWhy, Acknowledgement::Renew) }
+                { answer(DOWN_ARROW_ICON, Word::Accept, Word::AcceptWhy, Acknowledgement::Accept) }
+                { answer(PLAY_ICON, Word::Release, Word::ReleaseWhy, Acknowledgement::Release) }
+                { answer(CROSS_ICON, Word::Reject, Word::RejectWhy, Acknowledgement::Reject) }
+                { answer(PAUSE_ICON, Word::Renew, Word::RenewWhy, Acknowledgement::Renew) }
             </ul>
         </>
     }
@@ -107,21 +118,21 @@ fn answers(ui: &Ui, consumer: &ConsumerView) -> Html {
 fn faults(ui: &Ui, name: &Rc<str>, is_paused: bool, (close_why, kill_why): (Word, Word), polling: Option<bool>) -> Html {
     let client = || name.clone();
     let pause = if is_paused {
-        Fault { is_on: true, ..Fault::new(PLAY, Word::Resume, Word::ResumeWhy, "", Command::Thaw { client: client() }) }
+        FaultButton { is_on: true, ..FaultButton::new(PLAY_ICON, Word::Resume, Word::ResumeWhy, "", Command::Thaw { client: client() }) }
     } else {
-        Fault::new(BARS, Word::Pause, Word::PauseWhy, "", Command::Freeze { client: client() })
+        FaultButton::new(PAUSE_ICON, Word::Pause, Word::PauseWhy, "", Command::Freeze { client: client() })
     };
     let poll = polling.map(|polling| {
         let (icon, word, why) =
-            if polling { (BARS, Word::StopPolling, Word::StopPollingWhy) } else { (PLAY, Word::PollAgain, Word::PollAgainWhy) };
-        Fault { is_on: !polling, ..Fault::new(icon, word, why, "", Command::Poll { consumer: client(), on: !polling }) }
+            if polling { (PAUSE_ICON, Word::StopPolling, Word::StopPollingWhy) } else { (PLAY_ICON, Word::PollAgain, Word::PollAgainWhy) };
+        FaultButton { is_on: !polling, ..FaultButton::new(icon, word, why, "", Command::Poll { consumer: client(), on: !polling }) }
     });
     html! {
         <>
             <h3>{ ui.say(Word::WhatCanHappen) }</h3>
             <ul class="actions">
-                { Fault::new(DOWN, Word::Close, close_why, "", Command::Close { client: client() }).row(ui) }
-                { Fault::new(CROSS, Word::Kill, kill_why, "", Command::Kill { node: NodeName::Client(client()) }).row(ui) }
+                { FaultButton::new(DOWN_ARROW_ICON, Word::Close, close_why, "", Command::Close { client: client() }).row(ui) }
+                { FaultButton::new(CROSS_ICON, Word::Kill, kill_why, "", Command::Kill { node: NodeName::Client(client()) }).row(ui) }
                 { pause.row(ui) }
                 { for poll.filter(|_| !is_paused).map(|poll| poll.row(ui)) }
             </ul>

@@ -1,29 +1,29 @@
 //! The configuration of the selected item: Kafka's config names, their values, and the effect of changing each.
 
 use super::configure::is_static;
-use crate::app::act::{Act, ConfigOf};
-use crate::app::panels::client_configs::{CONSUMER, PRODUCER};
+use crate::app::act::{Act, ConfigTarget};
+use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS};
 use crate::app::ui::{Ui, ViewProps};
 use kafka_playground::kafka::config::{self, Config, Configs as Pairs, Scope};
 use kafka_playground::kafka::metadata::ConfigResource;
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::{Effect, Word, config_effect};
+use kafka_playground::text::{ConfigEffect, Word, config_effect};
 use kafka_playground::world::World;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-const TOPIC: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes"];
-const BROKER: &[&str] = &["broker.rack", "message.max.bytes", "log.flush.interval.messages"];
-const BROKERS: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "message.max.bytes"];
+const TOPIC_CONFIGS: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "max.message.bytes"];
+const BROKER_CONFIGS: &[&str] = &["broker.rack", "message.max.bytes", "log.flush.interval.messages"];
+const ALL_BROKERS_CONFIGS: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "message.max.bytes"];
 
 /// How a change of config `name` takes effect: immediately, by restarting brokers, or by reopening the client.
-fn effect(of: &ConfigOf, name: &str) -> Effect {
+fn effect(of: &ConfigTarget, name: &str) -> ConfigEffect {
     match of {
-        ConfigOf::Broker(id) if is_static(name) => Effect::Restarts(*id),
-        ConfigOf::Brokers if is_static(name) => Effect::RestartsAll,
-        ConfigOf::Client(_) => Effect::Reopens,
-        ConfigOf::Topic(_) | ConfigOf::Broker(_) | ConfigOf::Brokers => Effect::Live,
+        ConfigTarget::Broker(id) if is_static(name) => ConfigEffect::Restarts(*id),
+        ConfigTarget::Brokers if is_static(name) => ConfigEffect::RestartsAll,
+        ConfigTarget::Client(_) => ConfigEffect::Reopens,
+        ConfigTarget::Topic(_) | ConfigTarget::Broker(_) | ConfigTarget::Brokers => ConfigEffect::Live,
     }
 }
 
@@ -33,12 +33,12 @@ struct ConfigRow {
     value: Rc<str>,
     /// Whether the value was set explicitly rather than being the default.
     is_set: bool,
-    effect: Effect,
+    effect: ConfigEffect,
 }
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct ConfigView {
-    of: ConfigOf,
+    of: ConfigTarget,
     /// The most important configs, plus all that were set explicitly.
     rows: Vec<ConfigRow>,
     /// All config names that are valid in this scope.
@@ -46,7 +46,7 @@ pub(crate) struct ConfigView {
 }
 
 impl ConfigView {
-    fn new(of: ConfigOf, scope: Scope, shown: &[&str], set: &Pairs) -> ConfigView {
+    fn new(of: ConfigTarget, scope: Scope, shown: &[&str], set: &Pairs) -> ConfigView {
         let defaults = Config::defaults(scope);
         let mut names = shown.to_vec();
         for (name, _) in set {
@@ -70,27 +70,27 @@ impl ConfigView {
 
 pub(super) fn of_topic(world: &World, topic: &Rc<str>) -> ConfigView {
     let set = dynamic(world, &ConfigResource::Topic(topic.clone()));
-    ConfigView::new(ConfigOf::Topic(topic.clone()), Scope::Topic, TOPIC, &set)
+    ConfigView::new(ConfigTarget::Topic(topic.clone()), Scope::Topic, TOPIC_CONFIGS, &set)
 }
 
 pub(super) fn of_broker(world: &World, id: i32) -> ConfigView {
     // The full list of cluster-wide configs is in the controller's panel. Keep only those that have a row here.
     let mut of_all = dynamic(world, &ConfigResource::Broker(None));
-    of_all.retain(|(name, _)| BROKER.contains(&&**name));
+    of_all.retain(|(name, _)| BROKER_CONFIGS.contains(&&**name));
     let own = dynamic(world, &ConfigResource::Broker(Some(id)));
     let set: Pairs = world.properties(id).into_iter().chain(of_all).chain(own).collect();
-    ConfigView::new(ConfigOf::Broker(id), Scope::Broker, BROKER, &set)
+    ConfigView::new(ConfigTarget::Broker(id), Scope::Broker, BROKER_CONFIGS, &set)
 }
 
 pub(super) fn of_brokers(world: &World) -> ConfigView {
     let mut set = world.created.as_ref().map(|cluster| cluster.configs.clone()).unwrap_or_default();
     set.extend(dynamic(world, &ConfigResource::Broker(None)));
-    ConfigView::new(ConfigOf::Brokers, Scope::Broker, BROKERS, &set)
+    ConfigView::new(ConfigTarget::Brokers, Scope::Broker, ALL_BROKERS_CONFIGS, &set)
 }
 
 pub(super) fn of_producer(world: &World, node: NodeId) -> Option<ConfigView> {
     let producer = world.producer(node)?;
-    Some(ConfigView::new(ConfigOf::Client(producer.name.clone()), Scope::Producer, PRODUCER, &producer.configs))
+    Some(ConfigView::new(ConfigTarget::Client(producer.name.clone()), Scope::Producer, PRODUCER_SETTINGS, &producer.configs))
 }
 
 pub(super) fn of_consumer(world: &World, node: NodeId) -> Option<ConfigView> {
@@ -101,7 +101,7 @@ pub(super) fn of_consumer(world: &World, node: NodeId) -> Option<ConfigView> {
     // The scenario language stores the group as a separate option, not as a config.
     let group = group.map(|group| ("group.id".into(), group.clone()));
     let configs: Pairs = configs.iter().cloned().chain(group).collect();
-    Some(ConfigView::new(ConfigOf::Client(name.clone()), Scope::Consumer, CONSUMER, &configs))
+    Some(ConfigView::new(ConfigTarget::Client(name.clone()), Scope::Consumer, CONSUMER_SETTINGS, &configs))
 }
 
 /// The dynamic configs of `resource` from the metadata log.
@@ -114,14 +114,14 @@ fn dynamic(world: &World, resource: &ConfigResource) -> Pairs {
 pub(crate) fn Configs(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     html! {
         <details class="configs">
-            <summary>{ ui.say(if view.of == ConfigOf::Brokers { Word::ConfigurationOfAll } else { Word::Configuration }) }</summary>
+            <summary>{ ui.say(if view.of == ConfigTarget::Brokers { Word::ConfigurationOfAll } else { Word::Configuration }) }</summary>
             { for view.rows.iter().map(|row| change(ui, &view.of, row)) }
-            <Other {ui} {view} />
+            <OtherConfigForm {ui} {view} />
         </details>
     }
 }
 
-fn change(ui: &Ui, of: &ConfigOf, row: &ConfigRow) -> Html {
+fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
     let (of, name) = (of.clone(), row.name.clone());
     let onsubmit = ui.submit(move |fields| Some(Act::Configure { of: of.clone(), name: name.clone(), value: fields.text("value").into() }));
     html! {
@@ -143,11 +143,11 @@ fn change(ui: &Ui, of: &ConfigOf, row: &ConfigRow) -> Html {
 
 /// A form for setting a config that has no row. It shows the effect of the change as soon as a valid name is entered.
 #[function_component]
-fn Other(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
+fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     let name = use_state(String::new);
     let of = view.of.clone();
-    let onsubmit =
-        ui.submit(move |fields| Some(Act::Configure { of: of.clone(), name: fields.given("name")?, value: fields.text("value").into() }));
+    let onsubmit = ui
+        .submit(move |fields| Some(Act::Configure { of: of.clone(), name: fields.non_empty("name")?, value: fields.text("value").into() }));
     let typed = name.clone();
     let oninput = move |event: InputEvent| {
         if let Some(field) = event.target_dyn_into::<HtmlInputElement>() {

@@ -1,8 +1,8 @@
 //! Builds the commands that change a config, and that restart the brokers or reopen the client if required.
 
-use crate::app::act::ConfigOf;
+use crate::app::act::ConfigTarget;
 use crate::app::screen::Screen;
-use kafka_playground::kafka::config::{self, Scope, Update};
+use kafka_playground::kafka::config::{self, Scope, UpdateMode};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};
@@ -11,30 +11,30 @@ use kafka_playground::world::{ClientNode, World};
 use std::rc::Rc;
 
 /// Changes a config. An invalid value is rejected up front, because a client would otherwise be closed and then fail to reopen.
-pub(crate) fn configure(screen: &mut Screen, of: &ConfigOf, name: &Rc<str>, value: &Rc<str>) {
+pub(crate) fn configure(screen: &mut Screen, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) {
     let routine = routine(screen.run.session.borrow().player.lab.world(), of, name, value);
     match routine.config_error() {
-        Some(error) => _ = screen.run.taken::<()>(Err(LineError::Refused(Refusal::Config(error))), ""),
-        None => screen.run.go_on(routine, &screen.ui.on),
+        Some(error) => _ = screen.run.record_result::<()>(Err(LineError::Refused(Refusal::Config(error))), ""),
+        None => screen.run.continue_routine(routine, &screen.ui.on),
     }
 }
 
-fn routine(world: &World, of: &ConfigOf, name: &Rc<str>, value: &Rc<str>) -> Routine {
+fn routine(world: &World, of: &ConfigTarget, name: &Rc<str>, value: &Rc<str>) -> Routine {
     let configs = vec![(name.clone(), value.clone())];
     let resource = match of {
-        ConfigOf::Topic(topic) => ConfigResource::Topic(topic.clone()),
-        ConfigOf::Broker(id) if is_static(name) => return Routine::restart(*id, &configs),
-        ConfigOf::Broker(id) => ConfigResource::Broker(Some(*id)),
-        ConfigOf::Brokers if is_static(name) => return Routine::rolling_restart(world, &configs),
-        ConfigOf::Brokers => ConfigResource::Broker(None),
-        ConfigOf::Client(client) => return reopen(world, client, name, value).into_iter().collect(),
+        ConfigTarget::Topic(topic) => ConfigResource::Topic(topic.clone()),
+        ConfigTarget::Broker(id) if is_static(name) => return Routine::restart(*id, &configs),
+        ConfigTarget::Broker(id) => ConfigResource::Broker(Some(*id)),
+        ConfigTarget::Brokers if is_static(name) => return Routine::rolling_restart(world, &configs),
+        ConfigTarget::Brokers => ConfigResource::Broker(None),
+        ConfigTarget::Client(client) => return reopen(world, client, name, value).into_iter().collect(),
     };
     [Command::Config { resource, configs }].into()
 }
 
 /// Whether brokers read this config only at startup.
 pub(super) fn is_static(name: &str) -> bool {
-    config::lookup(Scope::Broker, name).is_some_and(|key| key.update == Update::ReadOnly)
+    config::lookup(Scope::Broker, name).is_some_and(|key| key.update == UpdateMode::ReadOnly)
 }
 
 /// Returns the commands that close a client, if it is open, and reopen it with one config changed. An empty value resets the config.

@@ -1,29 +1,29 @@
 //! A controller's panel: each node's position in the metadata log, broker sessions, the next expected fencing, and recent decisions.
 
-use super::faults::process;
+use super::faults::process_faults;
 use super::pieces::{number, select};
 use crate::app::act::Selected;
 use crate::app::panels::facts::{self, FactRow};
 use crate::app::stage::why::statement;
 use crate::app::ui::{Ui, explained, label, pair};
-use kafka_playground::kafka::fact::Kind;
+use kafka_playground::kafka::fact::FactKind;
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::control::{ControlView, ReaderView, SessionView, control, fenced_next};
-use kafka_playground::scene::view::{BrokerState, ClusterView, ControllerView};
+use kafka_playground::scene::control::{ControlView, MetadataReaderView, SessionView, control, fenced_next};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{Lang, Rich, Term, Word, clock, controller_state, controllers_compared, fenced_between, seconds_left, span};
 use kafka_playground::world::command::NodeName;
 use std::rc::Rc;
 use yew::prelude::*;
 
-const DECISIONS: usize = 8;
+const MAX_DECISIONS: usize = 8;
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct ControllerPanel {
     view: ControllerView,
     control: ControlView,
     /// A sentence on which broker will be fenced next unless its heartbeat arrives.
-    next: Option<Rich>,
+    next_fencing: Option<Rich>,
     /// The last decisions, newest first.
     decisions: Vec<Rc<FactRow>>,
 }
@@ -34,11 +34,11 @@ pub(super) fn read(lang: Lang, lab: &Lab, cluster: &ClusterView, id: i32) -> Opt
     let every = span(lang, control.session_timeout / 8);
     let next = fenced_next(world, cluster)
         .map(|(broker, from, to)| fenced_between(lang, broker, &clock(from - EPOCH), &clock(to - EPOCH), &every));
-    let decisions = lab.facts().since(0).rev().filter(|(_, entry)| entry.fact.kind() == Kind::Decision).take(DECISIONS);
+    let decisions = lab.facts().since(0).rev().filter(|(_, entry)| entry.fact.kind() == FactKind::Decision).take(MAX_DECISIONS);
     Some(ControllerPanel {
         view: cluster.controllers.iter().find(|controller| controller.id == id)?.clone(),
         control,
-        next,
+        next_fencing: next,
         decisions: decisions.map(|(number, entry)| facts::row(lang, world, number, entry)).collect(),
     })
 }
@@ -68,22 +68,22 @@ pub(super) fn panel(ui: &Ui, panel: &ControllerPanel) -> Html {
             <div class="metadata-log sessions" role="list" aria-label={ui.say(Word::Sessions)}>
                 { for control.sessions.iter().map(|one| session(ui, one, control.session_timeout.max(1))) }
             </div>
-            if let Some(next) = &panel.next {
+            if let Some(next) = &panel.next_fencing {
                 <div class="note"><b>{ ui.say(Word::WhatComesNext) }</b><p>{ explained(next) }</p></div>
             }
             if !panel.decisions.is_empty() {
                 <h3>{ ui.say(Word::LastDecisions) }</h3>
                 <ol class="decisions" aria-label={ui.say(Word::LastDecisions)}>{ for panel.decisions.iter().map(|row| decision(ui, row)) }</ol>
             }
-            { compared(ui) }
+            { zookeeper_comparison(ui) }
             <h3>{ ui.say(Word::WhatCanHappen) }</h3>
-            <ul class="actions">{ process(ui, &node, view.up, view.paused) }</ul>
+            <ul class="actions">{ process_faults(ui, &node, view.up, view.paused) }</ul>
         </>
     }
 }
 
 /// Renders a table of responsibilities with and without ZooKeeper, because many articles still say that ZooKeeper elects the leaders.
-fn compared(ui: &Ui) -> Html {
+fn zookeeper_comparison(ui: &Ui) -> Html {
     let row = |(what, [zookeeper, controllers]): (&'static str, [&'static str; 2])| {
         html! { <><tr><th colspan="2" scope="rowgroup">{ what }</th></tr><tr><td>{ zookeeper }</td><td>{ controllers }</td></tr></> }
     };
@@ -155,7 +155,7 @@ fn metadata_log(ui: &Ui, control: &ControlView) -> Html {
     }
 }
 
-fn reader(reader: &ReaderView, scale: &Scale, committed: i64) -> Html {
+fn reader(reader: &MetadataReaderView, scale: &Scale, committed: i64) -> Html {
     // A broker's offset is its last applied record, whereas a voter's is its exclusive log end offset.
     let end = scale.x(reader.offset + i64::from(reader.broker.is_some())).max(3);
     let class = match (reader.up, reader.leads) {
@@ -181,20 +181,20 @@ fn reader(reader: &ReaderView, scale: &Scale, committed: i64) -> Html {
 }
 
 /// Renders the status symbol in front of a voter's or broker's id.
-fn sign(broker: Option<BrokerState>, is_up: bool, is_leader: bool) -> Html {
+fn sign(broker: Option<BrokerStatus>, is_up: bool, is_leader: bool) -> Html {
     let class = match broker {
         _ if !is_up => "role-sign is-down",
         None if is_leader => "role-sign is-active",
         None => "role-sign is-voter",
-        Some(BrokerState::Paused) => "role-sign is-paused",
+        Some(BrokerStatus::Paused) => "role-sign is-paused",
         Some(_) => "role-sign is-alive",
     };
     html! { <i {class}></i> }
 }
 
 fn session(ui: &Ui, session: &SessionView, timeout: Micros) -> Html {
-    let broker = html! { <span>{ sign(Some(session.state), session.state != BrokerState::Down, false) }{ session.broker }</span> };
-    let Some(passed) = session.passed else {
+    let broker = html! { <span>{ sign(Some(session.state), session.state != BrokerStatus::Down, false) }{ session.broker }</span> };
+    let Some(passed) = session.since_heartbeat else {
         let why = if session.fenced { Word::Fenced } else { Word::NoSession };
         return html! { <div role="listitem">{ broker }<span class="dim sessions-state">{ ui.say(why) }</span></div> };
     };

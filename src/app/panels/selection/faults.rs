@@ -6,14 +6,14 @@ use kafka_playground::text::Word;
 use kafka_playground::world::command::{Command, NodeName};
 use yew::prelude::*;
 
-pub(super) const CROSS: &str = "M4 4l8 8M12 4l-8 8";
-pub(super) const DOWN: &str = "M8 2.5v10M4.5 9L8 12.5 11.5 9";
-pub(super) const BARS: &str = "M5.5 3.5v9M10.5 3.5v9";
-pub(super) const PLAY: &str = "M5 3v10l8-5z";
-const BOLT: &str = "M9 1.5L3.5 9H8l-1 5.5L12.5 7H8z";
+pub(super) const CROSS_ICON: &str = "M4 4l8 8M12 4l-8 8";
+pub(super) const DOWN_ARROW_ICON: &str = "M8 2.5v10M4.5 9L8 12.5 11.5 9";
+pub(super) const PAUSE_ICON: &str = "M5.5 3.5v9M10.5 3.5v9";
+pub(super) const PLAY_ICON: &str = "M5 3v10l8-5z";
+const BOLT_ICON: &str = "M9 1.5L3.5 9H8l-1 5.5L12.5 7H8z";
 
 /// A button that injects or removes a fault.
-pub(super) struct Fault {
+pub(super) struct FaultButton {
     /// The SVG path data of the icon.
     pub(super) icon: &'static str,
     pub(super) name: Word,
@@ -23,20 +23,20 @@ pub(super) struct Fault {
     pub(super) line: String,
     pub(super) act: Act,
     pub(super) is_on: bool,
-    pub(super) value: Option<Value>,
+    pub(super) value: Option<FaultParameter>,
 }
 
 /// The editable parameter of an active fault. Submitting a new value runs the command line `before` + value + `after`.
-pub(super) struct Value {
+pub(super) struct FaultParameter {
     pub(super) before: String,
     pub(super) value: String,
     pub(super) after: String,
 }
 
-impl Fault {
+impl FaultButton {
     /// Creates a button that applies `command`.
-    pub(super) fn new(icon: &'static str, name: Word, why: Word, key: &'static str, command: Command) -> Fault {
-        Fault { icon, name, why, key, line: command.to_string(), act: Act::Do(command), is_on: false, value: None }
+    pub(super) fn new(icon: &'static str, name: Word, why: Word, key: &'static str, command: Command) -> FaultButton {
+        FaultButton { icon, name, why, key, line: command.to_string(), act: Act::Do(command), is_on: false, value: None }
     }
 
     pub(super) fn row(self, ui: &Ui) -> Html {
@@ -60,7 +60,7 @@ impl Fault {
     }
 }
 
-fn value_form(ui: &Ui, Value { before, value, after }: Value, back: Callback<MouseEvent>) -> Html {
+fn value_form(ui: &Ui, FaultParameter { before, value, after }: FaultParameter, back: Callback<MouseEvent>) -> Html {
     let onsubmit = ui.submit(move |fields| Some(Act::Line(format!("{before}{}{after}", fields.text("value")).into())));
     html! {
         <form class="fault-value" {onsubmit}>
@@ -79,21 +79,21 @@ fn value_form(ui: &Ui, Value { before, value, after }: Value, back: Callback<Mou
 }
 
 /// Renders the fault buttons that apply to any server process: start, kill, stop, power loss and pause.
-pub(super) fn process(ui: &Ui, node: &NodeName, is_up: bool, is_paused: bool) -> Html {
+pub(super) fn process_faults(ui: &Ui, node: &NodeName, is_up: bool, is_paused: bool) -> Html {
     let node = || node.clone();
     if !is_up {
-        return Fault::new(PLAY, Word::Start, Word::StartWhy, "K", Command::Start { node: node(), configs: Vec::new() }).row(ui);
+        return FaultButton::new(PLAY_ICON, Word::Start, Word::StartWhy, "K", Command::Start { node: node(), configs: Vec::new() }).row(ui);
     }
     let pause = if is_paused {
-        Fault { is_on: true, ..Fault::new(PLAY, Word::Resume, Word::ResumeWhy, "P", Command::Resume { node: node() }) }
+        FaultButton { is_on: true, ..FaultButton::new(PLAY_ICON, Word::Resume, Word::ResumeWhy, "P", Command::Resume { node: node() }) }
     } else {
-        Fault::new(BARS, Word::Pause, Word::PauseWhy, "P", Command::Pause { node: node() })
+        FaultButton::new(PAUSE_ICON, Word::Pause, Word::PauseWhy, "P", Command::Pause { node: node() })
     };
     html! {
         <>
-            { Fault::new(CROSS, Word::Kill, Word::KillWhy, "K", Command::Kill { node: node() }).row(ui) }
-            { Fault::new(DOWN, Word::Stop, Word::StopWhy, "⇧K", Command::Stop { node: node() }).row(ui) }
-            { Fault::new(BOLT, Word::PowerFails, Word::PowerLossWhy, "L", Command::PowerLoss { node: node(), keep: None }).row(ui) }
+            { FaultButton::new(CROSS_ICON, Word::Kill, Word::KillWhy, "K", Command::Kill { node: node() }).row(ui) }
+            { FaultButton::new(DOWN_ARROW_ICON, Word::Stop, Word::StopWhy, "⇧K", Command::Stop { node: node() }).row(ui) }
+            { FaultButton::new(BOLT_ICON, Word::PowerFails, Word::PowerLossWhy, "L", Command::PowerLoss { node: node(), keep: None }).row(ui) }
             { pause.row(ui) }
         </>
     }

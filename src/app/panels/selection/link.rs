@@ -1,6 +1,6 @@
 //! A link's panel, with the state of both directions and the link's faults, and the list of a broker's links.
 
-use super::faults::{Fault, Value};
+use super::faults::{FaultButton, FaultParameter};
 use super::link_faults;
 use super::pieces::{number, select};
 use crate::app::act::LinkFault;
@@ -10,37 +10,43 @@ use kafka_playground::scene::view::{ClusterView, LinkDirection};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Word, span};
 use kafka_playground::world::command::{Fraction, NodeName};
-use kafka_playground::world::print::Span;
+use kafka_playground::world::print::DisplayDuration;
 use kafka_playground::world::{ADMIN, World};
 use std::rc::Rc;
 use yew::prelude::*;
 
-pub(super) const CUT: &str = "M1 8h4.5M10.5 8H15M6 4.5v7M10 4.5v7";
-const ONE_WAY: &str = "M1 8h6M11 8h4M9 4.5v7M5 5.5L7.5 8 5 10.5";
-pub(super) const DASHES: &str = "M1 8h3.5M6.5 8h3.5M12 8h3";
-pub(super) const DOTS: &str = "M2 8h.1M5 8h.1M8 8h.1M11 8h.1M14 8h.1";
-pub(super) const LINE: &str = "M1 8h14";
+pub(super) const CUT_ICON: &str = "M1 8h4.5M10.5 8H15M6 4.5v7M10 4.5v7";
+const ONE_WAY_ICON: &str = "M1 8h6M11 8h4M9 4.5v7M5 5.5L7.5 8 5 10.5";
+pub(super) const DASHES_ICON: &str = "M1 8h3.5M6.5 8h3.5M12 8h3";
+pub(super) const DOTS_ICON: &str = "M2 8h.1M5 8h.1M8 8h.1M11 8h.1M14 8h.1";
+pub(super) const LINE_ICON: &str = "M1 8h14";
 
 #[derive(Debug, PartialEq)]
-pub(crate) struct Link {
+pub(crate) struct LinkStatus {
     from: NodeId,
     to: NodeId,
     forward: LinkDirection,
     backward: LinkDirection,
     /// The link's latency when it has no fault.
-    usual: Micros,
+    normal_latency: Micros,
 }
 
-impl Link {
+impl LinkStatus {
     /// The link between two nodes, oriented the way the scene draws it.
-    pub(super) fn between(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> Link {
+    pub(super) fn between(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> LinkStatus {
         let is_drawn_back = cluster.links.iter().any(|link| (link.from, link.to) == (b, a));
         let (from, to) = if is_drawn_back { (b, a) } else { (a, b) };
         let way = |from, to| {
             let link = world.network.link(from, to);
             LinkDirection { cut: link.cut, latency: link.latency, loss: link.loss }
         };
-        Link { from, to, forward: way(from, to), backward: way(to, from), usual: world.network.usual_link(from, to).latency }
+        LinkStatus {
+            from,
+            to,
+            forward: way(from, to),
+            backward: way(to, from),
+            normal_latency: world.network.default_link(from, to).latency,
+        }
     }
 
     fn is_cut(&self) -> bool {
@@ -52,7 +58,7 @@ impl Link {
     }
 
     fn is_slow(&self) -> bool {
-        self.forward.latency != self.usual
+        self.forward.latency != self.normal_latency
     }
 
     fn is_lossy(&self) -> bool {
@@ -62,9 +68,9 @@ impl Link {
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct LinkPanel {
-    link: Link,
+    link: LinkStatus,
     /// The description of what the link is used for.
-    what: Word,
+    purpose: Word,
     /// The names of the two ends in the scenario language.
     names: (NodeName, NodeName),
     /// The number of messages held back by a cut.
@@ -74,13 +80,13 @@ pub(crate) struct LinkPanel {
 }
 
 pub(super) fn read(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> LinkPanel {
-    let link = Link::between(world, cluster, a, b);
+    let link = LinkStatus::between(world, cluster, a, b);
     let line = |fault| {
         let commands = link_faults::commands(world, link.from, link.to, fault);
         (fault, commands.iter().map(ToString::to_string).collect::<Vec<_>>().join(" · "))
     };
     LinkPanel {
-        what: what(world, link.from, link.to),
+        purpose: purpose(world, link.from, link.to),
         names: (world.node_name(link.from), world.node_name(link.to)),
         held: world.messages().filter(|(f, ..)| f.held && [(a, b), (b, a)].contains(&(f.from, f.to))).count(),
         lines: [LinkFault::Cut, LinkFault::OneWay, LinkFault::Slow, LinkFault::Lossy].map(line).into(),
@@ -88,7 +94,7 @@ pub(super) fn read(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -
     }
 }
 
-fn what(world: &World, from: NodeId, to: NodeId) -> Word {
+fn purpose(world: &World, from: NodeId, to: NodeId) -> Word {
     let is_one = |is: &dyn Fn(NodeId) -> bool| is(from) || is(to);
     if is_one(&|node| node == ADMIN) {
         Word::LinkAdmin
@@ -112,10 +118,10 @@ pub(super) fn panel(ui: &Ui, panel: &LinkPanel) -> Html {
     html! {
         <>
             { ui.heading(ui.say(Word::Link), &format!("{from} ↔ {to}"), false) }
-            <p>{ ui.say(panel.what) }</p>
+            <p>{ ui.say(panel.purpose) }</p>
             <dl class="figures">
-                { way(ui, from, to, panel.link.forward) }
-                { way(ui, to, from, panel.link.backward) }
+                { direction(ui, from, to, panel.link.forward) }
+                { direction(ui, to, from, panel.link.backward) }
                 { number(ui.say(Word::Held), panel.held) }
             </dl>
             <h3>{ ui.say(Word::WhatCanHappen) }</h3>
@@ -125,7 +131,7 @@ pub(super) fn panel(ui: &Ui, panel: &LinkPanel) -> Html {
     }
 }
 
-fn way(ui: &Ui, from: &NodeName, to: &NodeName, way: LinkDirection) -> Html {
+fn direction(ui: &Ui, from: &NodeName, to: &NodeName, way: LinkDirection) -> Html {
     html! {
         <div>
             <dt>{ format!("{from} → {to}") }</dt>
@@ -138,44 +144,45 @@ fn way(ui: &Ui, from: &NodeName, to: &NodeName, way: LinkDirection) -> Html {
     }
 }
 
-fn faults(panel: &LinkPanel) -> [Fault; 4] {
+fn faults(panel: &LinkPanel) -> [FaultButton; 4] {
     let (link, (from, to)) = (&panel.link, &panel.names);
     let fault = |fault, icon, name, why, key| {
         let line = panel.lines.iter().find(|(of, _)| *of == fault).map(|(_, line)| line.clone()).unwrap_or_default();
-        Fault { icon, name, why, key, line, act: Act::Link(link.from, link.to, fault), is_on: false, value: None }
+        FaultButton { icon, name, why, key, line, act: Act::Link(link.from, link.to, fault), is_on: false, value: None }
     };
     let cut = if link.is_cut() {
-        fault(LinkFault::Cut, LINE, Word::Heal, Word::HealWhy, "X")
+        fault(LinkFault::Cut, LINE_ICON, Word::Heal, Word::HealWhy, "X")
     } else {
-        fault(LinkFault::Cut, CUT, Word::Cut, Word::CutWhy, "X")
+        fault(LinkFault::Cut, CUT_ICON, Word::Cut, Word::CutWhy, "X")
     };
-    let latency = Span(link.forward.latency);
+    let latency = DisplayDuration(link.forward.latency);
     let loss = Fraction { part: link.forward.loss.0, of: link.forward.loss.1 };
-    let slow_value = Value {
+    let slow_value = FaultParameter {
         before: format!("slow {from} {to} latency="),
         value: latency.to_string(),
         after: if link.is_lossy() { format!(" loss={loss}") } else { String::new() },
     };
-    let loss_value = Value { before: format!("slow {from} {to} latency={latency} loss="), value: loss.to_string(), after: String::new() };
+    let loss_value =
+        FaultParameter { before: format!("slow {from} {to} latency={latency} loss="), value: loss.to_string(), after: String::new() };
     [
-        Fault { is_on: link.is_cut() && !link.is_cut_one_way(), ..cut },
-        Fault { is_on: link.is_cut_one_way(), ..fault(LinkFault::OneWay, ONE_WAY, Word::CutOneWay, Word::CutOneWayWhy, "⇧X") },
-        Fault {
+        FaultButton { is_on: link.is_cut() && !link.is_cut_one_way(), ..cut },
+        FaultButton { is_on: link.is_cut_one_way(), ..fault(LinkFault::OneWay, ONE_WAY_ICON, Word::CutOneWay, Word::CutOneWayWhy, "⇧X") },
+        FaultButton {
             is_on: link.is_slow(),
             value: link.is_slow().then_some(slow_value),
-            ..fault(LinkFault::Slow, DASHES, Word::SlowLink, Word::SlowLinkWhy, "D")
+            ..fault(LinkFault::Slow, DASHES_ICON, Word::SlowLink, Word::SlowLinkWhy, "D")
         },
-        Fault {
+        FaultButton {
             is_on: link.is_lossy(),
             value: link.is_lossy().then_some(loss_value),
-            ..fault(LinkFault::Lossy, DOTS, Word::Lossy, Word::LossyWhy, "L")
+            ..fault(LinkFault::Lossy, DOTS_ICON, Word::Lossy, Word::LossyWhy, "L")
         },
     ]
 }
 
 /// Renders a broker's links by the name of the other end, with buttons to select, cut and heal each.
-pub(super) fn list(ui: &Ui, links: &[(Rc<str>, Link)]) -> Html {
-    let row = |(name, link): &(Rc<str>, Link)| {
+pub(super) fn list(ui: &Ui, links: &[(Rc<str>, LinkStatus)]) -> Html {
+    let row = |(name, link): &(Rc<str>, LinkStatus)| {
         let state = state_word(link);
         let toggle = ui.say(if link.is_cut() { Word::Heal } else { Word::Cut });
         html! {
@@ -196,7 +203,7 @@ pub(super) fn list(ui: &Ui, links: &[(Rc<str>, Link)]) -> Html {
     html! { <ul class="broker-links">{ for links.iter().map(row) }</ul> }
 }
 
-fn state_word(link: &Link) -> Word {
+fn state_word(link: &LinkStatus) -> Word {
     match (link.forward.cut, link.backward.cut) {
         (true, true) => Word::CutState,
         (false, false) if link.is_slow() => Word::SlowState,

@@ -9,7 +9,7 @@ use kafka_playground::world::command::{Command, Fraction};
 /// Injects a fault on a link, or removes it if it is active.
 pub(crate) fn toggle(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {
     let commands = commands(run.session.borrow().player.lab.world(), a, b, fault);
-    commands.iter().for_each(|command| _ = run.give(command));
+    commands.iter().for_each(|command| _ = run.apply(command));
 }
 
 /// Returns whether a fault is active on any of a client's links to brokers, and the commands that toggle it on all of them.
@@ -19,7 +19,7 @@ pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (boo
         let (there, back) = (world.network.link(client, *broker), world.network.link(*broker, client));
         match fault {
             LinkFault::Cut | LinkFault::OneWay => there.cut || back.cut,
-            LinkFault::Slow => there.latency != world.network.usual_link(client, *broker).latency,
+            LinkFault::Slow => there.latency != world.network.default_link(client, *broker).latency,
             LinkFault::Lossy => there.loss.0 > 0,
         }
     };
@@ -31,7 +31,7 @@ pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (boo
 /// Returns the commands that inject a fault on a link, or remove it if it is active.
 pub(crate) fn commands(world: &World, a: NodeId, b: NodeId, fault: LinkFault) -> Vec<Command> {
     let (there, back) = (world.network.link(a, b), world.network.link(b, a));
-    let usual = world.network.usual_link(a, b);
+    let usual = world.network.default_link(a, b);
     let (from, to) = (world.node_name(a), world.node_name(b));
     let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
     let loss = (there.loss.0 > 0).then_some(Fraction { part: there.loss.0, of: there.loss.1 });

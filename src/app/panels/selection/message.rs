@@ -1,14 +1,14 @@
 //! A message's panel, with its sender, receiver and contents, and the list of messages in flight.
 
-use super::faults::{BARS, CROSS, DOWN, Fault};
+use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON};
 use super::pieces::number;
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, clock_at, pair};
 use kafka_playground::kafka::protocol::{Request, Response};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
-use kafka_playground::world::command::{self, Command, Part};
-use kafka_playground::world::{InHand, World};
+use kafka_playground::world::command::{self, CallPart, Command};
+use kafka_playground::world::{MessageFaultCommands, World};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -22,9 +22,9 @@ pub(crate) struct MessagePanel {
     /// Whether a cut link is holding the message back.
     is_held: bool,
     /// The message's contents, as lines of text.
-    carries: Vec<String>,
+    contents: Vec<String>,
     /// The commands that lose, delay or duplicate the message.
-    pub(super) in_hand: Option<InHand>,
+    pub(super) fault_commands: Option<MessageFaultCommands>,
 }
 
 pub(super) fn read(world: &World, id: u64) -> Option<MessagePanel> {
@@ -36,8 +36,8 @@ pub(super) fn read(world: &World, id: u64) -> Option<MessagePanel> {
         sent: clock_at(flight.sent_at),
         arrives: clock_at(flight.arrives_at),
         is_held: flight.held,
-        carries: response.map_or_else(|| request_lines(request), response_lines),
-        in_hand: world.in_hand(id),
+        contents: response.map_or_else(|| request_lines(request), response_lines),
+        fault_commands: world.fault_commands_for(id),
     })
 }
 
@@ -116,11 +116,11 @@ pub(super) fn panel(ui: &Ui, panel: &MessagePanel) -> Html {
                 { number(ui.say(Word::SentAt), &panel.sent) }
                 { number(ui.say(Word::ArrivesAt), &panel.arrives) }
             </dl>
-            if !panel.carries.is_empty() {
+            if !panel.contents.is_empty() {
                 <h3>{ ui.say(Word::Carries) }</h3>
-                <ul class="message-records mono">{ for panel.carries.iter().map(|line| html! { <li>{ line }</li> }) }</ul>
+                <ul class="message-records mono">{ for panel.contents.iter().map(|line| html! { <li>{ line }</li> }) }</ul>
             }
-            if let Some(in_hand) = &panel.in_hand {
+            if let Some(in_hand) = &panel.fault_commands {
                 <h3>{ ui.say(Word::WhatCanHappen) }</h3>
                 <ul class="actions">{ faults(ui, in_hand) }</ul>
             }
@@ -128,36 +128,36 @@ pub(super) fn panel(ui: &Ui, panel: &MessagePanel) -> Html {
     }
 }
 
-fn faults(ui: &Ui, in_hand: &InHand) -> Html {
-    let InHand { lose, delay, duplicate } = in_hand.clone();
-    let is_response = matches!(lose, Command::Fault { fault: command::Fault::Lose(Part::Response), .. });
+fn faults(ui: &Ui, in_hand: &MessageFaultCommands) -> Html {
+    let MessageFaultCommands { lose, delay, duplicate } = in_hand.clone();
+    let is_response = matches!(lose, Command::Fault { fault: command::RequestFault::Lose(CallPart::Response), .. });
     let lost = if is_response { Word::LoseResponseWhy } else { Word::LoseRequestWhy };
     html! {
         <>
-            { Fault::new(CROSS, Word::Lose, lost, "L", lose).row(ui) }
-            { Fault::new(BARS, Word::Delay, Word::DelayWhy, "D", delay).row(ui) }
+            { FaultButton::new(CROSS_ICON, Word::Lose, lost, "L", lose).row(ui) }
+            { FaultButton::new(PAUSE_ICON, Word::Delay, Word::DelayWhy, "D", delay).row(ui) }
             if let Some(duplicate) = duplicate {
-                { Fault::new(DOWN, Word::Duplicate, Word::DuplicateWhy, "U", duplicate).row(ui) }
+                { FaultButton::new(DOWN_ARROW_ICON, Word::Duplicate, Word::DuplicateWhy, "U", duplicate).row(ui) }
             }
         </>
     }
 }
 
 #[derive(Debug, PartialEq)]
-pub(crate) struct InFlight {
+pub(crate) struct InFlightRow {
     id: u64,
     /// The message's name, sender and receiver.
-    words: String,
+    label: String,
 }
 
-const IN_FLIGHT: usize = 12;
+const MAX_IN_FLIGHT_ROWS: usize = 12;
 
 /// The messages in flight that involve the selected item.
-pub(super) fn in_flight(world: &World, selected: Option<&Selected>) -> Vec<InFlight> {
+pub(super) fn in_flight(world: &World, selected: Option<&Selected>) -> Vec<InFlightRow> {
     let concerned = world.messages().filter(|(flight, request, _)| concerns(selected, flight.from, flight.to, request));
-    let rows = concerned.take(IN_FLIGHT).map(|(flight, request, response)| InFlight {
+    let rows = concerned.take(MAX_IN_FLIGHT_ROWS).map(|(flight, request, response)| InFlightRow {
         id: flight.id,
-        words: format!("{} {} → {}", name(request, response), world.name(flight.from), world.name(flight.to)),
+        label: format!("{} {} → {}", name(request, response), world.name(flight.from), world.name(flight.to)),
     });
     rows.collect()
 }
@@ -178,13 +178,13 @@ fn concerns(selected: Option<&Selected>, from: NodeId, to: NodeId, request: &Req
     }
 }
 
-pub(super) fn list(ui: &Ui, messages: &[InFlight]) -> Html {
+pub(super) fn list(ui: &Ui, messages: &[InFlightRow]) -> Html {
     if messages.is_empty() {
         return html! {};
     }
-    let row = |message: &InFlight| {
+    let row = |message: &InFlightRow| {
         let onclick = ui.act(Act::Select(Some(Selected::Message(message.id))));
-        html! { <li key={message.id}><button type="button" class="action" {onclick}>{ &message.words }</button></li> }
+        html! { <li key={message.id}><button type="button" class="action" {onclick}>{ &message.label }</button></li> }
     };
     html! {
         <>

@@ -22,7 +22,7 @@ use crate::app::act::RailPage;
 use crate::app::panels::forms::{self, FormsView};
 use crate::app::screen::Screen;
 use crate::app::ui::set_if_changed;
-use kafka_playground::scene::summary::Summary;
+use kafka_playground::scene::summary::ImpactTracker;
 use std::rc::Rc;
 use view::{Selection, SelectionView};
 use yew::{Html, html};
@@ -31,7 +31,7 @@ use yew::{Html, html};
 pub(crate) struct SelectionState {
     view: Rc<SelectionView>,
     /// How the whole run affected its clients.
-    account: Summary,
+    account: ImpactTracker,
     /// The cluster data shared by all forms on the page.
     pub(crate) forms: Rc<FormsView>,
 }
@@ -41,19 +41,19 @@ impl SelectionState {
         let Screen { ui, open, run, .. } = screen;
         let (player, cluster) = (&run.session.borrow().player, &run.scene.view);
         if open.page == RailPage::Selection {
-            let twin = run.racks.asked_twin();
+            let twin = run.side_by_side.selected_twin();
             let (lab, cluster) = twin.unwrap_or((&player.lab, cluster));
             let read = view::read(ui.lang, lab, cluster, run.selected.as_ref(), run.inside.opened(), &mut self.account);
             set_if_changed(&mut self.view, if twin.is_some() { read.of_twin() } else { read });
         }
         if open.has_send_form || matches!(open.page, RailPage::Selection | RailPage::Add) {
-            set_if_changed(&mut self.forms, forms::forms(player.lab.world(), cluster));
+            set_if_changed(&mut self.forms, forms::forms_view(player.lab.world(), cluster));
         }
     }
 
     /// Renders the panel.
     pub(crate) fn view(&self, Screen { ui, run, .. }: &Screen) -> Html {
-        let (ui, side) = (run.racks.asked_ui(ui), run.racks.asked().cloned());
+        let (ui, side) = (run.side_by_side.selection_ui(ui), run.side_by_side.selected_side().cloned());
         html! { <Selection {ui} {side} view={&self.view} why={&run.why.lines} forms={&self.forms} /> }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::app::act::Selected;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::question::Thing;
+use kafka_playground::question::SceneObject;
 use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use kafka_playground::world::fate::OffsetAndEpoch;
@@ -20,20 +20,20 @@ pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
 }
 
 pub(crate) fn find(name: &str, world: &World) -> Option<Selected> {
-    Thing::find(world, name).map(|thing| selected(&thing, world))
+    SceneObject::find(world, name).map(|thing| selected(&thing, world))
 }
 
-pub(crate) fn selected(thing: &Thing, world: &World) -> Selected {
+pub(crate) fn selected(thing: &SceneObject, world: &World) -> Selected {
     match thing {
-        Thing::Node(node) if world.brokers.contains_key(&node.0) => Selected::Broker(node.0),
-        Thing::Node(node) if world.controllers.contains_key(&node.0) => Selected::Controller(node.0),
-        Thing::Node(node) if world.producer(*node).is_some() => Selected::Producer(*node),
-        Thing::Node(node) if world.outside_client(*node).is_some() => Selected::Outside(*node),
-        Thing::Node(node) => Selected::Consumer(*node),
-        Thing::Topic(topic) => Selected::Topic(topic.clone()),
-        Thing::Partition(partition) => Selected::Partition(partition.clone()),
-        Thing::Record(partition, offset) => Selected::Record(partition.clone(), record_at(world, partition, *offset)),
-        Thing::Group(group) => Selected::Group(group.clone()),
+        SceneObject::Node(node) if world.brokers.contains_key(&node.0) => Selected::Broker(node.0),
+        SceneObject::Node(node) if world.controllers.contains_key(&node.0) => Selected::Controller(node.0),
+        SceneObject::Node(node) if world.producer(*node).is_some() => Selected::Producer(*node),
+        SceneObject::Node(node) if world.outside_client(*node).is_some() => Selected::Outside(*node),
+        SceneObject::Node(node) => Selected::Consumer(*node),
+        SceneObject::Topic(topic) => Selected::Topic(topic.clone()),
+        SceneObject::Partition(partition) => Selected::Partition(partition.clone()),
+        SceneObject::Record(partition, offset) => Selected::Record(partition.clone(), record_at(world, partition, *offset)),
+        SceneObject::Group(group) => Selected::Group(group.clone()),
     }
 }
 

@@ -1,7 +1,7 @@
 //! The panel of an external application: its writes and reads as inferred from its requests, and faults that affect only this client.
 
-use super::faults::Fault;
-use super::link::{CUT, DASHES, DOTS, LINE};
+use super::faults::FaultButton;
+use super::link::{CUT_ICON, DASHES_ICON, DOTS_ICON, LINE_ICON};
 use super::link_faults;
 use super::pieces::select;
 use crate::app::act::{Act, LinkFault, Selected};
@@ -18,7 +18,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// The window over which the record rate is averaged.
-const COUNTED: Micros = 5 * SECOND;
+const RATE_WINDOW_DURATION: Micros = 5 * SECOND;
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct OutsidePanel {
@@ -38,7 +38,7 @@ pub(crate) struct OutsidePanel {
 
 impl OutsidePanel {
     /// Whether the client is waiting for acks and has received none.
-    pub(super) fn waits(&self) -> bool {
+    pub(super) fn is_missing_acks(&self) -> bool {
         matches!(self.ack, AckView::Missing(_))
     }
 }
@@ -51,8 +51,9 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<Out
         Fact::BatchAcknowledged { base_offset, last_offset, .. } => last_offset - base_offset + 1,
         _ => 0,
     };
-    let lately = lab.facts().latest().take_while(|entry| entry.at > world.now - COUNTED).filter(|entry| entry.node == node);
-    let per_second = (lately.map(|entry| records(&entry.fact)).sum::<i64>() + 2) / (COUNTED / SECOND);
+    let lately =
+        lab.facts().newest_first().take_while(|entry| entry.at > world.now - RATE_WINDOW_DURATION).filter(|entry| entry.node == node);
+    let per_second = (lately.map(|entry| records(&entry.fact)).sum::<i64>() + 2) / (RATE_WINDOW_DURATION / SECOND);
     let fault = |fault| {
         let (is_on, commands) = link_faults::of_client(world, node, fault);
         (fault, is_on, commands.into_iter().collect())
@@ -83,7 +84,7 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
                     { pair(ui.say(Word::Writes), html! { outside::sends(ui.lang, acks, per_second) }) }
                 }
                 if let Some((label, time)) = outside::ack(ui.lang, panel.ack) {
-                    { pair(label, html! { <b class={panel.waits().then_some("bad")}>{ time }</b> }) }
+                    { pair(label, html! { <b class={panel.is_missing_acks().then_some("bad")}>{ time }</b> }) }
                 }
                 if let Some(name) = &panel.group {
                     { pair(ui.say(Word::Group), group(name)) }
@@ -106,11 +107,11 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
 
 fn row(ui: &Ui, (fault, is_on, commands): &(LinkFault, bool, Routine)) -> Html {
     let (icon, name, why) = match fault {
-        LinkFault::Cut | LinkFault::OneWay if *is_on => (LINE, Word::Heal, Word::HealWhy),
-        LinkFault::Cut | LinkFault::OneWay => (CUT, Word::CutClient, Word::CutWhy),
-        LinkFault::Slow => (DASHES, Word::SlowLink, Word::SlowLinkWhy),
-        LinkFault::Lossy => (DOTS, Word::Lossy, Word::LossyWhy),
+        LinkFault::Cut | LinkFault::OneWay if *is_on => (LINE_ICON, Word::Heal, Word::HealWhy),
+        LinkFault::Cut | LinkFault::OneWay => (CUT_ICON, Word::CutClient, Word::CutWhy),
+        LinkFault::Slow => (DASHES_ICON, Word::SlowLink, Word::SlowLinkWhy),
+        LinkFault::Lossy => (DOTS_ICON, Word::Lossy, Word::LossyWhy),
     };
     let (line, act) = (commands.to_string(), Act::Routine(commands.clone()));
-    Fault { icon, name, why, key: "", line, act, is_on: *is_on, value: None }.row(ui)
+    FaultButton { icon, name, why, key: "", line, act, is_on: *is_on, value: None }.row(ui)
 }

@@ -6,9 +6,9 @@ use crate::app::stage::pieces::marker;
 use crate::app::ui::{Ui, explained, icon, label, pair, rich};
 use kafka_playground::kafka::protocol::ElectionType;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::scene::view::{CellView, ClusterView, PartitionView, ReplicaHealth, ReplicaView, Role};
-use kafka_playground::scene::waiting::{self, Waiting};
-use kafka_playground::text::{self, Lang, Rich, Word, follower_fetching, ids, min_isr_of, safe_records, standing};
+use kafka_playground::scene::view::{CellView, ClusterView, DisplayedRole, PartitionView, ReplicaListing, ReplicaView};
+use kafka_playground::scene::waiting::{self, WaitReason};
+use kafka_playground::text::{self, Lang, Rich, Word, follower_fetching, ids, min_isr_of, replica_listing, safe_records};
 use kafka_playground::world::World;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::fate::OffsetAndEpoch;
@@ -28,8 +28,8 @@ pub(crate) struct PartitionPanel {
 
 pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, partition: &TopicPartition) -> Option<PartitionPanel> {
     let view = cluster.partition(partition)?;
-    let waits = waiting::partition(world, cluster, partition).into_iter().find(|one| matches!(one, Waiting::Leader { .. }));
-    let (acknowledged, lost) = (world.ledger.acknowledged(partition) as i64, world.ledger.lost_of(partition));
+    let waits = waiting::partition(world, cluster, partition).into_iter().find(|one| matches!(one, WaitReason::Leader { .. }));
+    let (acknowledged, lost) = (world.ledger.acknowledged(partition) as i64, world.ledger.lost_count(partition));
     Some(PartitionPanel {
         view: view.clone(),
         min_insync_replicas: cluster.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas),
@@ -151,15 +151,15 @@ fn actions(ui: &Ui, view: &PartitionView) -> Html {
 
 fn replica(ui: &Ui, log: &ReplicaView) -> Html {
     let (glyph, role) = match log.role {
-        Role::Leader => ("role-sign is-leader", ui.say(Word::Leader).to_owned()),
-        Role::Follower => ("role-sign is-follower", follower_fetching(ui.lang, log.end_offset)),
-        Role::WasLeader | Role::WasFollower => ("role-sign is-down", ui.say(Word::Down).to_owned()),
-        Role::Unknown => ("role-sign is-follower", ui.say(Word::Starting).to_owned()),
+        DisplayedRole::Leader => ("role-sign is-leader", ui.say(Word::Leader).to_owned()),
+        DisplayedRole::Follower => ("role-sign is-follower", follower_fetching(ui.lang, log.end_offset)),
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => ("role-sign is-down", ui.say(Word::Down).to_owned()),
+        DisplayedRole::Unknown => ("role-sign is-follower", ui.say(Word::Starting).to_owned()),
     };
-    let class = match log.standing {
-        ReplicaHealth::InIsr => "replica-state",
-        ReplicaHealth::InElr | ReplicaHealth::LastKnown => "replica-state is-eligible",
-        ReplicaHealth::Adding | ReplicaHealth::Out => "replica-state is-out",
+    let class = match log.listing {
+        ReplicaListing::InIsr => "replica-state",
+        ReplicaListing::InElr | ReplicaListing::LastKnown => "replica-state is-eligible",
+        ReplicaListing::Adding | ReplicaListing::Out => "replica-state is-out",
     };
     let watermark = if log.is_frozen() { "–".to_owned() } else { log.high_watermark.to_string() };
     let epochs: Vec<String> = log.epochs.iter().map(|(epoch, start)| format!("{epoch}:{start}")).collect();
@@ -169,7 +169,7 @@ fn replica(ui: &Ui, log: &ReplicaView) -> Html {
                 <span class={glyph}></span>
                 { broker(ui, log.broker) }
                 <span class="partition-role">{ role }</span>
-                <span {class}>{ ui.say(standing(log.standing)) }</span>
+                <span {class}>{ ui.say(replica_listing(log.listing)) }</span>
             </div>
             <div class="partition-replica-log">
                 { last_records(ui, log) }
@@ -183,7 +183,7 @@ fn replica(ui: &Ui, log: &ReplicaView) -> Html {
 
 /// Renders the end of a replica's log: the last records, which can be selected, and an empty slot for the next one.
 fn last_records(ui: &Ui, log: &ReplicaView) -> Html {
-    let is_leader = log.role == Role::Leader;
+    let is_leader = log.role == DisplayedRole::Leader;
     let class = match (log.is_frozen(), is_leader) {
         (true, _) => "log-frozen",
         (_, true) => "log-leader",

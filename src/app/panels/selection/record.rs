@@ -3,13 +3,13 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::kafka::fact::Fact;
-use kafka_playground::kafka::record::{Closed, RecordId, TopicPartition};
+use kafka_playground::kafka::record::{RecordId, RecordsUnavailable, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Word, closed, stored_twice, verdict, whereabouts};
-use kafka_playground::world::fate::{Fate, OffsetAndEpoch, Verdict};
-use kafka_playground::world::trace::Entry;
+use kafka_playground::text::{Word, stored_twice, unreadable_content, verdict, whereabouts};
+use kafka_playground::world::fate::{Fate, OffsetAndEpoch, RecordVerdict};
+use kafka_playground::world::trace::TraceEntry;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -22,22 +22,22 @@ pub(crate) struct RecordPanel {
     /// How many replicas the partition has.
     replicas: usize,
     /// The brokers whose logs contain the record.
-    on: Vec<i32>,
+    stored_on: Vec<i32>,
     /// The partition's leader, if it stores the record.
     leader: Option<i32>,
     key: Option<Rc<str>>,
     /// Known only while some log contains the record.
     value: Option<Rc<str>>,
     /// Why the record's contents can't be shown.
-    closed: Option<Closed>,
-    life: Life,
+    closed: Option<RecordsUnavailable>,
+    life: RecordLifecycle,
     /// The `acks` setting of the record's producer.
     acks: Option<i16>,
 }
 
 /// The times at which a record reached each stage of its lifecycle.
 #[derive(Debug, Default, PartialEq)]
-struct Life {
+struct RecordLifecycle {
     /// The id that the record got when its producer sent it.
     id: Option<RecordId>,
     key: Option<Rc<str>>,
@@ -62,14 +62,14 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition,
     let record = on.first().and_then(|id| batch(*id)?.record_at(offset));
     let closed = record.as_ref().and_then(|record| record.as_ref().err().copied());
     let record = record.and_then(Result::ok);
-    let life = Life::of(lab, partition, position, record.as_ref().and_then(|record| record.id));
+    let life = RecordLifecycle::of(lab, partition, position, record.as_ref().and_then(|record| record.id));
     Some(RecordPanel {
         partition: partition.clone(),
         position,
         fate: world.ledger.fate(partition, position),
         replicas: column.replicas.len(),
         leader: column.leader.filter(|leader| on.contains(leader)),
-        on,
+        stored_on: on,
         key: record.as_ref().map_or_else(|| life.key.clone(), |record| record.key.clone()),
         value: record.and_then(|record| record.value),
         closed,
@@ -78,20 +78,25 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition,
     })
 }
 
-impl Life {
+impl RecordLifecycle {
     /// Reconstructs the lifecycle of the record at a position from the facts. If `id` is `None` because no log contains the record, the id
     /// is taken from the facts too.
-    fn of(lab: &Lab, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch, id: Option<RecordId>) -> Life {
+    fn of(
+        lab: &Lab,
+        partition: &TopicPartition,
+        OffsetAndEpoch { epoch, offset }: OffsetAndEpoch,
+        id: Option<RecordId>,
+    ) -> RecordLifecycle {
         let facts = || lab.facts().since(0).map(|(_, entry)| entry);
         let is_of_it = |fact: &Fact| fact.is_about_record(partition, offset);
-        let appended = |entry: &Rc<Entry>| match &entry.fact {
+        let appended = |entry: &Rc<TraceEntry>| match &entry.fact {
             Fact::Appended { base_offset, leader_epoch, records, .. } if *leader_epoch == epoch && is_of_it(&entry.fact) => {
                 records.get((offset - base_offset) as usize).copied()
             }
             _ => None,
         };
         let id = id.or_else(|| facts().find_map(appended));
-        let mut life = Life { id, ..Life::default() };
+        let mut life = RecordLifecycle { id, ..RecordLifecycle::default() };
         for entry in facts() {
             let at = Some(entry.at);
             match &entry.fact {
@@ -106,7 +111,7 @@ impl Life {
                 fact if !is_of_it(fact) => {}
                 Fact::BatchAcknowledged { leader_epoch, .. } if *leader_epoch == epoch => life.acknowledged = at,
                 Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch => {
-                    life = Life { appended: at, copies: BTreeSet::from([entry.node]), committed: None, read: None, ..life };
+                    life = RecordLifecycle { appended: at, copies: BTreeSet::from([entry.node]), committed: None, read: None, ..life };
                 }
                 // Another record now has this offset, so later facts refer to that record.
                 Fact::Appended { leader_epoch, .. } if *leader_epoch > epoch => break,
@@ -123,9 +128,9 @@ impl Life {
 pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
     let judged = panel.fate.verdict();
     let class = match judged {
-        Verdict::Safe => "verdict is-good",
-        Verdict::Pending | Verdict::Failed | Verdict::Aborted => "verdict is-pending",
-        Verdict::LostAfterAck | Verdict::Vanished | Verdict::Lost => "verdict",
+        RecordVerdict::Safe => "verdict is-good",
+        RecordVerdict::Pending | RecordVerdict::Failed | RecordVerdict::Aborted => "verdict is-pending",
+        RecordVerdict::LostAfterAck | RecordVerdict::Vanished | RecordVerdict::Lost => "verdict",
     };
     let written: Vec<&str> = [&panel.key, &panel.value].into_iter().flatten().map(|text| &**text).collect();
     html! {
@@ -135,24 +140,24 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
                     <span class="kicker">{ ui.say(Word::Record) }</span>
                     <span class="mono">{ format!("{}@{}", panel.partition, panel.position.offset) }</span>
                     <span class="record-epoch mono">{ format!("e{} {}", panel.position.epoch, written.join("=")) }</span>
-                    { for panel.closed.map(|why| html! { <span class="record-epoch">{ closed(ui.lang, why) }</span> }) }
+                    { for panel.closed.map(|why| html! { <span class="record-epoch">{ unreadable_content(ui.lang, why) }</span> }) }
                 </h2>
                 { ui.icon_button("x", Word::Close, Act::Select(None)) }
             </header>
             <div {class}>
                 <b>{ verdict(ui.lang, judged) }</b>
-                <p>{ rich(&whereabouts(ui.lang, &panel.on, panel.leader, panel.fate.read)) }</p>
+                <p>{ rich(&whereabouts(ui.lang, &panel.stored_on, panel.leader, panel.fate.read)) }</p>
                 if panel.fate.duplicated {
                     <p>{ rich(&stored_twice(ui.lang)) }</p>
                 }
             </div>
-            { life(ui, panel) }
+            { lifecycle(ui, panel) }
         </>
     }
 }
 
 /// Renders the lifecycle stages. A pin marks where the producer got its ack, and a dimmed pin where `acks=all` would have put it.
-fn life(ui: &Ui, panel: &RecordPanel) -> Html {
+fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
     let life = &panel.life;
     let acked_with = panel.acks.filter(|_| life.acknowledged.is_some());
     let pin = |word| match (word, acked_with) {

@@ -2,12 +2,12 @@
 
 use super::pieces::{action, number, partitions};
 use crate::app::ui::{Ui, pair};
-use kafka_playground::scene::view::TopicView;
+use kafka_playground::scene::view::TopicColumnsView;
 use kafka_playground::text::Word;
 use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
-pub(super) fn panel(ui: &Ui, topic: &TopicView) -> Html {
+pub(super) fn panel(ui: &Ui, topic: &TopicColumnsView) -> Html {
     let delete = Command::Delete { topic: topic.name.clone() };
     html! {
         <>

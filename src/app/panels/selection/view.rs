@@ -4,7 +4,7 @@ use super::broker::{self, BrokerPanel};
 use super::config::{self, ConfigView, Configs};
 use super::controller::{self, ControllerPanel};
 use super::link::{self, LinkPanel};
-use super::message::{self, InFlight, MessagePanel};
+use super::message::{self, InFlightRow, MessagePanel};
 use super::outside::{self, OutsidePanel};
 use super::partition::{self, PartitionPanel};
 use super::record::{self, RecordPanel};
@@ -14,29 +14,29 @@ use crate::app::panels::alternatives;
 use crate::app::panels::forms::FormsView;
 use crate::app::stage::inside::can_open;
 use crate::app::stage::inside::crew::other_groups;
-use crate::app::stage::racks::side::SideView;
-use crate::app::stage::why::{Line, chain};
-use crate::app::ui::still::{has, use_still};
+use crate::app::stage::side_by_side::side::SideView;
+use crate::app::stage::why::{ChainLine, chain};
+use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, explained, rich};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::why::Question;
-use kafka_playground::scene::summary::Summary;
-use kafka_playground::scene::view::{ClusterView, ConsumerView, GroupView, ProducerView, TopicView};
-use kafka_playground::scene::waiting::{self, Waiting};
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::scene::summary::ImpactTracker;
+use kafka_playground::scene::view::{ClusterView, ConsumerView, GroupView, ProducerView, TopicColumnsView};
+use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::twin::letter_of;
 use kafka_playground::text::{self, Lang, Rich, Word};
-use kafka_playground::world::account::Client;
+use kafka_playground::world::account::ReportedClient;
 use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
 
 /// The panel data that is specific to the kind of the selected item.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) enum Panel {
+pub(crate) enum SelectionPanel {
     Broker(BrokerPanel),
     Controller(ControllerPanel),
     Partition(PartitionPanel),
-    Topic(TopicView),
+    Topic(TopicColumnsView),
     Record(RecordPanel),
     Producer(Rc<ProducerView>),
     /// A consumer, its group, and the other groups that it could move to.
@@ -54,17 +54,17 @@ pub(crate) enum Panel {
 
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct SelectionView {
-    thing: Option<Selected>,
-    panel: Panel,
+    selected: Option<Selected>,
+    panel: SelectionPanel,
     /// The selected item, if it has an inside view that isn't open yet.
-    opens: Option<Selected>,
+    openable: Option<Selected>,
     configs: Option<Rc<ConfigView>>,
     /// Sentences on what the selected item is waiting for.
     waits: Vec<Rich>,
     /// A sentence on records that a group processed twice, and the number of the fact that shows it.
-    again: Option<(Rich, u64)>,
+    reprocessed: Option<(Rich, u64)>,
     /// The messages in flight that involve the selected item, listed so that they can be reached by keyboard.
-    in_flight: Vec<InFlight>,
+    in_flight: Vec<InFlightRow>,
     /// Whether the selected item is a lost record and the run can be repeated with other settings.
     offers_comparison: bool,
 }
@@ -72,9 +72,9 @@ pub(crate) struct SelectionView {
 impl SelectionView {
     /// Adapts the view for a twin by removing the actions, which would apply to the main run: only that run accepts commands.
     pub(super) fn of_twin(mut self) -> SelectionView {
-        (self.opens, self.offers_comparison) = (None, false);
-        if let Panel::Message(message) = &mut self.panel {
-            message.in_hand = None;
+        (self.openable, self.offers_comparison) = (None, false);
+        if let SelectionPanel::Message(message) = &mut self.panel {
+            message.fault_commands = None;
         }
         self
     }
@@ -86,76 +86,78 @@ pub(crate) fn read(
     cluster: &ClusterView,
     selected: Option<&Selected>,
     opened: Option<&Selected>,
-    account: &mut Summary,
+    account: &mut ImpactTracker,
 ) -> SelectionView {
     let world = lab.world();
     let panel = selected.and_then(|selected| read_panel(lang, lab, cluster, selected)).unwrap_or_default();
     let configs = match &panel {
-        Panel::Broker(panel) => Some(config::of_broker(world, panel.id())),
-        Panel::Controller(_) => Some(config::of_brokers(world)),
-        Panel::Topic(topic) => Some(config::of_topic(world, &topic.name)),
-        Panel::Producer(producer) => config::of_producer(world, producer.node),
-        Panel::Consumer(consumer, ..) => config::of_consumer(world, consumer.node),
+        SelectionPanel::Broker(panel) => Some(config::of_broker(world, panel.id())),
+        SelectionPanel::Controller(_) => Some(config::of_brokers(world)),
+        SelectionPanel::Topic(topic) => Some(config::of_topic(world, &topic.name)),
+        SelectionPanel::Producer(producer) => config::of_producer(world, producer.node),
+        SelectionPanel::Consumer(consumer, ..) => config::of_consumer(world, consumer.node),
         _ => None,
     };
     let waits = match selected {
         Some(Selected::Partition(partition) | Selected::Record(partition, _)) => waiting::partition(world, cluster, partition),
         Some(Selected::Producer(node)) => waiting::producer(world, cluster, *node),
         Some(Selected::Consumer(node)) => waiting::consumer(world, cluster, *node),
-        Some(Selected::Outside(node) | Selected::Why(Question::Ack(node))) => waiting::outside(world, cluster, *node),
-        Some(Selected::Why(Question::Send(record))) => waiting::record(world, cluster, *record),
-        Some(Selected::Why(Question::Partition(partition) | Question::Refusal(partition))) => waiting::partition(world, cluster, partition),
+        Some(Selected::Outside(node) | Selected::Why(WhyTarget::Ack(node))) => waiting::outside(world, cluster, *node),
+        Some(Selected::Why(WhyTarget::Send(record))) => waiting::record(world, cluster, *record),
+        Some(Selected::Why(WhyTarget::Partition(partition) | WhyTarget::Refusal(partition))) => {
+            waiting::partition(world, cluster, partition)
+        }
         _ => Vec::new(),
     };
     // A partition's panel already has a note about the missing leader, with an action.
-    let is_told = |one: &&Waiting| matches!(panel, Panel::Partition(_)) && matches!(one, Waiting::Leader { .. });
+    let is_told = |one: &&WaitReason| matches!(panel, SelectionPanel::Partition(_)) && matches!(one, WaitReason::Leader { .. });
     let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::waiting(lang, one)).collect();
     let reader = match &panel {
-        Panel::Consumer(consumer, Some(_), _) => Some(Client::Consumer(consumer.node)),
-        Panel::Group(group) => Some(Client::Group(group.name.clone())),
+        SelectionPanel::Consumer(consumer, Some(_), _) => Some(ReportedClient::Consumer(consumer.node)),
+        SelectionPanel::Group(group) => Some(ReportedClient::Group(group.name.clone())),
         _ => None,
     };
-    let again = reader.and_then(|reader| account.follow(lab, 0)?.client(&reader)?.again.clone());
-    let again = again.map(|again| (text::members::again(lang, &again, |node| world.name(node)), again.fact));
-    let opens = selected.filter(|thing| panel != Panel::Nothing && opened != Some(thing) && can_open(world, thing)).cloned();
+    let again = reader.and_then(|reader| account.follow(lab, 0)?.client(&reader)?.last_reread.clone());
+    let again = again.map(|again| (text::members::read_twice(lang, &again, |node| world.name(node)), again.fact));
+    let opens = selected.filter(|thing| panel != SelectionPanel::Nothing && opened != Some(thing) && can_open(world, thing)).cloned();
     let question = match selected {
-        Some(Selected::Record(partition, position)) => Some(Question::Record(partition.clone(), *position)),
-        Some(Selected::Why(question)) => Some(question.clone().settled(world)),
+        Some(Selected::Record(partition, position)) => Some(WhyTarget::Record(partition.clone(), *position)),
+        Some(Selected::Why(question)) => Some(question.clone().resolved(world)),
         _ => None,
     };
-    let is_lost = matches!(question, Some(Question::Record(partition, position)) if world.ledger.fate(&partition, position).lost);
+    let is_lost = matches!(question, Some(WhyTarget::Record(partition, position)) if world.ledger.fate(&partition, position).lost);
     SelectionView {
         offers_comparison: is_lost && !cluster.has_outside(),
-        thing: selected.cloned(),
+        selected: selected.cloned(),
         panel,
-        opens,
+        openable: opens,
         configs: configs.map(Rc::new),
         waits,
-        again,
+        reprocessed: again,
         in_flight: message::in_flight(world, selected),
     }
 }
 
-fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected) -> Option<Panel> {
+fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected) -> Option<SelectionPanel> {
     let world = lab.world();
     Some(match selected {
-        Selected::Broker(id) => Panel::Broker(broker::read(lang, world, cluster, *id)?),
-        Selected::Controller(id) => Panel::Controller(controller::read(lang, lab, cluster, *id)?),
-        Selected::Partition(partition) => Panel::Partition(partition::read(lang, world, cluster, partition)?),
-        Selected::Topic(name) => Panel::Topic(cluster.topics.iter().find(|topic| topic.name == *name)?.clone()),
-        Selected::Record(partition, position) => Panel::Record(record::read(lab, cluster, partition, *position)?),
-        Selected::Producer(node) => Panel::Producer(cluster.producer(*node)?.clone()),
+        Selected::Broker(id) => SelectionPanel::Broker(broker::read(lang, world, cluster, *id)?),
+        Selected::Controller(id) => SelectionPanel::Controller(controller::read(lang, lab, cluster, *id)?),
+        Selected::Partition(partition) => SelectionPanel::Partition(partition::read(lang, world, cluster, partition)?),
+        Selected::Topic(name) => SelectionPanel::Topic(cluster.topics.iter().find(|topic| topic.name == *name)?.clone()),
+        Selected::Record(partition, position) => SelectionPanel::Record(record::read(lab, cluster, partition, *position)?),
+        Selected::Producer(node) => SelectionPanel::Producer(cluster.producer(*node)?.clone()),
         Selected::Consumer(node) => {
             let group = world.consumer(*node).and_then(|consumer| consumer.group.clone());
             let others = group.as_ref().map(|group| other_groups(world, group)).unwrap_or_default();
             let group = group.or_else(|| world.share_consumer(*node).map(|share| share.group.clone()));
-            Panel::Consumer(cluster.consumer(*node)?.clone(), group, others)
+            SelectionPanel::Consumer(cluster.consumer(*node)?.clone(), group, others)
         }
-        Selected::Outside(node) => Panel::Outside(outside::read(lab, cluster, *node)?),
-        Selected::Group(name) => Panel::Group(cluster.groups.iter().find(|group| group.name == *name)?.clone()),
-        Selected::Link(from, to) => Panel::Link(link::read(world, cluster, *from, *to)),
-        Selected::Message(id) => Panel::Message(message::read(world, *id)?),
-        Selected::Why(_) => Panel::Why,
+        Selected::Outside(node) => SelectionPanel::Outside(outside::read(lab, cluster, *node)?),
+        Selected::Group(name) => SelectionPanel::Group(cluster.groups.iter().find(|group| group.name == *name)?.clone()),
+        Selected::Link(from, to) => SelectionPanel::Link(link::read(world, cluster, *from, *to)),
+        Selected::Message(id) => SelectionPanel::Message(message::read(world, *id)?),
+        Selected::Why(_) => SelectionPanel::Why,
     })
 }
 
@@ -166,7 +168,7 @@ pub(crate) struct SelectionProps {
     pub(crate) side: Option<Rc<SideView>>,
     pub(crate) view: Rc<SelectionView>,
     /// The chain of causes for the selected item.
-    pub(crate) why: Rc<Vec<Line>>,
+    pub(crate) why: Rc<Vec<ChainLine>>,
     pub(crate) forms: Rc<FormsView>,
 }
 
@@ -175,56 +177,59 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
     let SelectionProps { ui, side, view: newest, why: newest_why, forms } = props;
     let place = use_node_ref();
     // Freeze the content while the pointer is over a form or the message list, so that the target doesn't move.
-    let is_used = |panel: &Element| has(panel, "form:hover, .flights:hover");
+    let is_used = |panel: &Element| matches_or_contains(panel, "form:hover, .flights:hover");
     let now = (newest.clone(), newest_why.clone(), forms.clone());
-    let (view, why, forms) = &use_still(&place, &now, is_used, |(shown, ..)| shown.thing != newest.thing);
+    let (view, why, forms) = &use_frozen(&place, &now, is_used, |(shown, ..)| shown.selected != newest.selected);
     // For clients, the notes go above the fault buttons.
-    let is_client = matches!(view.panel, Panel::Producer(_) | Panel::Consumer(..) | Panel::Outside(_) | Panel::Group(_));
+    let is_client = matches!(
+        view.panel,
+        SelectionPanel::Producer(_) | SelectionPanel::Consumer(..) | SelectionPanel::Outside(_) | SelectionPanel::Group(_)
+    );
     let notes = notes(ui, view);
     let panel = match &view.panel {
-        Panel::Broker(panel) => broker::panel(ui, panel),
-        Panel::Controller(panel) => controller::panel(ui, panel),
-        Panel::Partition(panel) => partition::panel(ui, panel),
-        Panel::Topic(topic) => topic::panel(ui, topic),
-        Panel::Record(panel) => record::panel(ui, panel),
-        Panel::Producer(producer) => {
+        SelectionPanel::Broker(panel) => broker::panel(ui, panel),
+        SelectionPanel::Controller(panel) => controller::panel(ui, panel),
+        SelectionPanel::Partition(panel) => partition::panel(ui, panel),
+        SelectionPanel::Topic(topic) => topic::panel(ui, topic),
+        SelectionPanel::Record(panel) => record::panel(ui, panel),
+        SelectionPanel::Producer(producer) => {
             // Use the latest outcomes even while frozen: more outcomes don't make the list taller.
-            let now = if let Panel::Producer(now) = &newest.panel { now } else { producer };
+            let now = if let SelectionPanel::Producer(now) = &newest.panel { now } else { producer };
             client::producer(ui, producer, &now.outcomes, forms, notes.clone())
         }
-        Panel::Consumer(consumer, group, others) => client::consumer(ui, consumer, group.as_ref(), others, notes.clone()),
-        Panel::Outside(panel) => {
-            let heading = if panel.waits() { Word::WhyNoAck } else { Word::Why };
+        SelectionPanel::Consumer(consumer, group, others) => client::consumer(ui, consumer, group.as_ref(), others, notes.clone()),
+        SelectionPanel::Outside(panel) => {
+            let heading = if panel.is_missing_acks() { Word::WhyNoAck } else { Word::Why };
             let chain = html! { if !why.is_empty() { <><h3>{ ui.say(heading) }</h3>{ chain(ui, why) }</> } };
             outside::panel(ui, panel, html! { <>{ chain }{ notes.clone() }</> })
         }
-        Panel::Group(group) => group::panel(ui, group, notes.clone()),
-        Panel::Link(panel) => link::panel(ui, panel),
-        Panel::Message(panel) => message::panel(ui, panel),
-        Panel::Why => ui.heading("", ui.say(Word::Why), false),
-        Panel::Nothing if matches!(view.thing, Some(Selected::Message(_))) => html! {
+        SelectionPanel::Group(group) => group::panel(ui, group, notes.clone()),
+        SelectionPanel::Link(panel) => link::panel(ui, panel),
+        SelectionPanel::Message(panel) => message::panel(ui, panel),
+        SelectionPanel::Why => ui.heading("", ui.say(Word::Why), false),
+        SelectionPanel::Nothing if matches!(view.selected, Some(Selected::Message(_))) => html! {
             <>{ ui.heading("", ui.say(Word::Message), false) }<p class="dim">{ ui.say(Word::MessageGone) }</p></>
         },
         // The item doesn't exist at this instant, but its chain of causes is still shown.
-        Panel::Nothing if !why.is_empty() => ui.heading("", ui.say(Word::Why), false),
-        Panel::Nothing => html! { <p class="dim">{ ui.say(Word::NothingSelected) }</p> },
+        SelectionPanel::Nothing if !why.is_empty() => ui.heading("", ui.say(Word::Why), false),
+        SelectionPanel::Nothing => html! { <p class="dim">{ ui.say(Word::NothingSelected) }</p> },
     };
     html! {
         <section ref={place} class="panel selection" aria-label={ui.say(Word::Selected)}>
             if let Some(side) = side {
                 <p class="selection-side"><b class="run-letter">{ letter_of(side.side) }</b><span>{ rich(&side.title) }</span></p>
             }
-            if let Some(thing) = &view.opens {
+            if let Some(thing) = &view.openable {
                 <button type="button" class="button selection-open" onclick={ui.act(Act::OpenInside(Some(thing.clone())))}>
                     { ui.say(Word::Open) }{ " " }<kbd aria-hidden="true">{ "Enter" }</kbd>
                 </button>
             }
             { panel }
             if view.offers_comparison {
-                { alternatives::entry(ui) }
+                { alternatives::open_button(ui) }
             }
-            if !why.is_empty() && !matches!(view.panel, Panel::Outside(_)) {
-                if !matches!(view.panel, Panel::Why | Panel::Nothing) || matches!(view.thing, Some(Selected::Message(_))) {
+            if !why.is_empty() && !matches!(view.panel, SelectionPanel::Outside(_)) {
+                if !matches!(view.panel, SelectionPanel::Why | SelectionPanel::Nothing) || matches!(view.selected, Some(Selected::Message(_))) {
                     <h3>{ ui.say(Word::Why) }</h3>
                 }
                 { chain(ui, why) }
@@ -244,11 +249,11 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
 fn notes(ui: &Ui, view: &SelectionView) -> Html {
     html! {
         <>
-            if let Some((words, fact)) = &view.again {
+            if let Some((words, fact)) = &view.reprocessed {
                 <div class="note">
                     <b>{ ui.say(Word::WorkTwice) }</b>
                     <p>{ rich(words) }</p>
-                    <button type="button" class="text-button bordered" onclick={ui.act(Act::Select(Some(Selected::Why(Question::Fact(*fact)))))}>
+                    <button type="button" class="text-button bordered" onclick={ui.act(Act::Select(Some(Selected::Why(WhyTarget::Fact(*fact)))))}>
                         { ui.say(Word::SeeHow) }
                     </button>
                 </div>

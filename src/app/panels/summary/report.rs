@@ -1,14 +1,14 @@
 //! The report on whether a finished run kept its promises. Each broken promise links to its worst moment.
 
-use crate::app::act::{Act, Run, Share, Time};
+use crate::app::act::{Act, RunAct, ShareFormat, TimeAct};
 use crate::app::ui::{Ui, clock_at, icon, rich};
 use kafka_playground::lab::review::Review;
 use kafka_playground::sim::Micros;
-use kafka_playground::text::promise::{broken, promise, proof, seen};
+use kafka_playground::text::promise::{broken, client_error, promise, proof};
 use kafka_playground::text::{Lang, Rich, Word, span};
 use kafka_playground::world::World;
-use kafka_playground::world::account::Wait;
-use kafka_playground::world::promise::Verdict;
+use kafka_playground::world::account::ClientWait;
+use kafka_playground::world::promise::PromiseVerdict;
 use yew::prelude::*;
 
 #[derive(Clone, PartialEq)]
@@ -19,14 +19,14 @@ pub(super) struct ReportView {
     /// The key figures: value, label, and whether the value indicates a problem.
     figures: [(AttrValue, Word, bool); 4],
     /// Broken promises come first.
-    promises: Vec<Promised>,
+    promises: Vec<PromiseRow>,
     /// Scenario lines whose trigger never fired.
-    in_vain: Vec<String>,
+    never_fired: Vec<String>,
     errors: Vec<Rich>,
 }
 
 #[derive(Clone, PartialEq)]
-struct Promised {
+struct PromiseRow {
     promise: Rich,
     proof: Rich,
     is_kept: bool,
@@ -35,26 +35,26 @@ struct Promised {
 
 pub(super) fn read(lang: Lang, review: &Review, world: &World, name: &str) -> ReportView {
     let report = &review.report;
-    let promised = |verdict: &Verdict| Promised {
+    let promised = |verdict: &PromiseVerdict| PromiseRow {
         promise: promise(lang, &verdict.promise),
         proof: proof(lang, verdict, |node| world.name(node)),
         is_kept: verdict.is_kept,
         worst: verdict.at().filter(|_| !verdict.is_kept),
     };
     let count = |count: u64, name: Word, is_trouble: bool| (count.to_string().into(), name, is_trouble && count > 0);
-    let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(Wait::lasts).max().unwrap_or(0);
+    let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
     ReportView {
         title: broken(lang, review).into(),
         about: format!("{name} · {}", span(lang, report.until - report.since)).into(),
         figures: [
-            count(report.all(|tally| tally.acknowledged), Word::FigureAcknowledged, false),
+            count(report.total(|tally| tally.acknowledged), Word::FigureAcknowledged, false),
             count(report.lost(), Word::FigureLost, true),
-            count(report.all(|tally| tally.read_twice), Word::FigureReadTwice, true),
+            count(report.total(|tally| tally.read_twice), Word::FigureReadTwice, true),
             (span(lang, still).into(), Word::FigureStill, still > 0),
         ],
         promises: review.verdicts.iter().map(promised).collect(),
-        in_vain: review.in_vain.iter().map(|line| line.to_string()).collect(),
-        errors: report.errors.iter().map(|error| seen(lang, error)).collect(),
+        never_fired: review.never_fired.iter().map(|line| line.to_string()).collect(),
+        errors: report.errors.iter().map(|error| client_error(lang, error)).collect(),
     }
 }
 
@@ -62,39 +62,39 @@ pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
     let figure = |(value, name, is_trouble): &(AttrValue, Word, bool)| {
         html! { <div class={is_trouble.then_some("bad")}><dd class="num">{ value }</dd><dt>{ ui.say(*name) }</dt></div> }
     };
-    let button = |name: &'static str, word: Word, what: Share| {
-        html! { <button type="button" class="button" onclick={ui.act(Act::Run(Run::Share(what)))}>{ icon(name) }{ ui.say(word) }</button> }
+    let button = |name: &'static str, word: Word, what: ShareFormat| {
+        html! { <button type="button" class="button" onclick={ui.act(Act::Run(RunAct::Share(what)))}>{ icon(name) }{ ui.say(word) }</button> }
     };
     html! {
         <div class="report">
             <p class="dim">{ &view.about }</p>
             <dl class="report-figures">{ for view.figures.iter().map(figure) }</dl>
             <ul class="report-promises">{ for view.promises.iter().map(|promised| line(ui, promised)) }</ul>
-            if !view.in_vain.is_empty() {
+            if !view.never_fired.is_empty() {
                 <h3 class="bad">{ ui.say(Word::NeverSetOff) }</h3>
-                <ul class="report-errors">{ for view.in_vain.iter().map(|line| html! { <li><code>{ line }</code></li> }) }</ul>
+                <ul class="report-errors">{ for view.never_fired.iter().map(|line| html! { <li><code>{ line }</code></li> }) }</ul>
             }
             if !view.errors.is_empty() {
                 <h3>{ ui.say(Word::ErrorsSeen) }</h3>
                 <ul class="report-errors">{ for view.errors.iter().map(|error| html! { <li>{ rich(error) }</li> }) }</ul>
             }
             <div class="report-tools">
-                { button("link", Word::CopyLink, Share::Link) }
-                { button("copy", Word::CopyReport, Share::Report) }
+                { button("link", Word::CopyLink, ShareFormat::Link) }
+                { button("copy", Word::CopyReport, ShareFormat::Report) }
             </div>
         </div>
     }
 }
 
-fn line(ui: &Ui, promised: &Promised) -> Html {
-    let Promised { promise, proof, is_kept, worst } = promised;
+fn line(ui: &Ui, promised: &PromiseRow) -> Html {
+    let PromiseRow { promise, proof, is_kept, worst } = promised;
     let (sign, word) = if *is_kept { ("check", Word::Holds) } else { ("x", Word::Broken) };
     html! {
         <li class={if *is_kept { "is-kept" } else { "is-broken" }} data-kept={is_kept.to_string()}>
             <span class="report-sign" role="img" aria-label={ui.say(word)}>{ icon(sign) }</span>
             <div>
                 if let Some(at) = worst {
-                    <button type="button" class="report-worst" onclick={ui.act(Act::Time(Time::At(*at)))}>
+                    <button type="button" class="report-worst" onclick={ui.act(Act::Time(TimeAct::At(*at)))}>
                         <b>{ rich(promise) }</b>{ " " }<span class="num dim">{ clock_at(*at) }</span>
                     </button>
                 } else {

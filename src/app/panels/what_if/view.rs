@@ -4,24 +4,26 @@
 use crate::app::act::{self, Act};
 use crate::app::panels::summary::clients;
 use crate::app::ui::{Ui, ViewProps, aria, icon, rich};
-use kafka_playground::lab::what_if::{Failure, FailureMode, Outcome, Row};
+use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
-use kafka_playground::text::{NOTICED, Rich, Word, do_failure, failure_lasts, measured_for, rows_counted, span, what_if_at, who_fails};
-use kafka_playground::world::account::{Tally, Wait};
+use kafka_playground::text::{
+    MIN_REPORTED_WAIT_DURATION, Rich, Word, failure_lasts, inject_failure_label, measured_for, rows_counted, span, what_if_at, who_fails,
+};
+use kafka_playground::world::account::{ClientStats, ClientWait};
 use std::ops::Range;
 use yew::prelude::*;
 
 /// The choices for a failure's duration. `None` means permanent.
-const LASTS: [Option<Micros>; 3] = [Some(10 * SECOND), Some(120 * SECOND), None];
+const FAILURE_DURATIONS: [Option<Micros>; 3] = [Some(10 * SECOND), Some(120 * SECOND), None];
 
 /// The panel's data, including the results computed so far.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct WhatIfView {
     /// The instant at which the failures are simulated.
     pub(crate) at: AttrValue,
-    pub(crate) failure: Failure,
+    pub(crate) failure: BrokerFailure,
     /// Single brokers, then whole racks, then pairs of brokers.
-    pub(crate) rows: Vec<Row>,
+    pub(crate) rows: Vec<WhatIfRow>,
     /// A note for each row: the racks of its brokers or, for a rack, its brokers.
     pub(crate) notes: Vec<AttrValue>,
     /// The expanded row.
@@ -36,19 +38,19 @@ pub(crate) struct WhatIfView {
     pub(crate) is_empty: bool,
     pub(crate) is_counting: bool,
     /// Whether the playhead has moved since the table was computed.
-    pub(crate) is_old: bool,
+    pub(crate) is_stale: bool,
 }
 
 #[function_component]
 pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
     let singles = view.rows.iter().take_while(|row| row.rack.is_none() && row.brokers.len() == 1).count();
     let pairs = singles + view.rows.iter().filter(|row| row.rack.is_some()).count();
-    let choice = |failure: Failure, words: String| {
-        let onclick = ui.act(Act::WhatIf(act::WhatIf::Fail(failure)));
+    let choice = |failure: BrokerFailure, words: String| {
+        let onclick = ui.act(Act::WhatIf(act::WhatIfAct::Fail(failure)));
         html! { <button type="button" aria-pressed={aria(view.failure == failure)} {onclick}>{ words }</button> }
     };
-    let mode = |mode: FailureMode, word: Word| choice(Failure { mode, ..view.failure }, ui.say(word).to_owned());
-    let lasts = |lasts: Option<Micros>| choice(Failure { lasts, ..view.failure }, failure_lasts(ui.lang, lasts));
+    let mode = |mode: FailureMode, word: Word| choice(BrokerFailure { mode, ..view.failure }, ui.say(word).to_owned());
+    let lasts = |lasts: Option<Micros>| choice(BrokerFailure { duration: lasts, ..view.failure }, failure_lasts(ui.lang, lasts));
     html! {
         <section class="panel what-if">
             { ui.title(Word::WhatIf, html! { <span class="kicker">{ what_if_at(ui.lang, &view.at) }</span> }) }
@@ -60,7 +62,7 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             </div>
             <div class="segmented" role="group" aria-label={ui.say(Word::HowLong)}>
                 <span>{ ui.say(Word::HowLong) }</span>
-                { for LASTS.into_iter().map(lasts) }
+                { for FAILURE_DURATIONS.into_iter().map(lasts) }
             </div>
             if let Some(assumed) = &view.assumed {
                 <p class="dim">{ rich(assumed) }</p>
@@ -70,7 +72,7 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             } else if view.is_empty {
                 <p class="note">{ ui.say(Word::NothingToLose) }</p>
             }
-            <table class={view.is_old.then_some("is-old")} aria-busy={aria(view.is_counting)}>
+            <table class={view.is_stale.then_some("is-old")} aria-busy={aria(view.is_counting)}>
                 <thead>
                     <tr>
                         <th scope="col">{ ui.say(Word::Fails) }</th>
@@ -87,7 +89,7 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
                 }
             </table>
             if pairs < view.rows.len() && !view.has_pairs {
-                <button type="button" onclick={ui.act(Act::WhatIf(act::WhatIf::Pairs(true)))}>{ ui.say(Word::ShowPairs) }</button>
+                <button type="button" onclick={ui.act(Act::WhatIf(act::WhatIfAct::Pairs(true)))}>{ ui.say(Word::ShowPairs) }</button>
             }
             <p class="dim">{ ui.say(Word::WhatIfHint) }</p>
         </section>
@@ -114,7 +116,7 @@ fn group(ui: &Ui, view: &WhatIfView, word: Word, range: Range<usize>) -> Html {
     }
 }
 
-fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &Row) -> Html {
+fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
     let is_open = view.selected == Some(at);
     let outcome = row.outcome.as_deref();
     let note = view.notes.get(at).filter(|note| !note.is_empty());
@@ -126,7 +128,7 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &Row) -> Html {
                         type="button"
                         class="what-if-who"
                         aria-expanded={aria(is_open)}
-                        onclick={ui.act(Act::WhatIf(act::WhatIf::Select(Some(at))))}
+                        onclick={ui.act(Act::WhatIf(act::WhatIfAct::Select(Some(at))))}
                     >
                         { who_fails(ui.lang, row) }
                         if let Some(note) = note {
@@ -134,16 +136,16 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &Row) -> Html {
                         }
                     </button>
                 </th>
-                { waits(ui, outcome, |tally| tally.unanswered.as_ref()) }
+                { waits(ui, outcome, |tally| tally.longest_ack_wait.as_ref()) }
                 { waits(ui, outcome, |tally| tally.unread.as_ref()) }
                 { lost(ui, outcome) }
                 <td>
                     <button
                         type="button"
                         class="icon-button"
-                        aria-label={do_failure(ui.lang, row)}
-                        title={do_failure(ui.lang, row)}
-                        onclick={ui.act(Act::WhatIf(act::WhatIf::Do(at)))}
+                        aria-label={inject_failure_label(ui.lang, row)}
+                        title={inject_failure_label(ui.lang, row)}
+                        onclick={ui.act(Act::WhatIf(act::WhatIfAct::Do(at)))}
                     >
                         { icon("play") }
                     </button>
@@ -162,17 +164,17 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &Row) -> Html {
 }
 
 /// Renders the longest wait of any client, or a dot while the row has no result yet.
-fn waits(ui: &Ui, outcome: Option<&Outcome>, of: fn(&Tally) -> Option<&Wait>) -> Html {
+fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Option<&ClientWait>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let longest = outcome.report.independent().filter_map(|client| of(&client.tally)).map(Wait::lasts).max().unwrap_or(0);
-    let class = if longest >= NOTICED { "bad" } else { "dim" };
+    let longest = outcome.report.independent().filter_map(|client| of(&client.tally)).map(ClientWait::duration).max().unwrap_or(0);
+    let class = if longest >= MIN_REPORTED_WAIT_DURATION { "bad" } else { "dim" };
     html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { span(ui.lang, longest) } }</span></td> }
 }
 
 /// Renders the number of lost acknowledged records, with a `+` if records were also given up, duplicated or reordered.
-fn lost(ui: &Ui, outcome: Option<&Outcome>) -> Html {
+fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let harmed = |tally: &Tally| tally.given_up + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
+    let harmed = |tally: &ClientStats| tally.given_up + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
     let has_more = outcome.report.independent().any(|client| harmed(&client.tally));
     let lost = outcome.report.lost();
     html! {

@@ -2,7 +2,7 @@
 
 pub(crate) mod view;
 
-use super::Answer;
+use super::PendingOutput;
 use crate::app::browser::fetch::post;
 use crate::app::browser::listener::Listener;
 use futures_channel::oneshot;
@@ -18,7 +18,7 @@ use web_sys::{Event, EventSource, MessageEvent};
 use yew::Callback;
 
 /// A server-sent event, or the loss of the connection.
-pub(crate) enum News {
+pub(crate) enum ServerEvent {
     /// The server's whole run so far, as a scenario.
     Begin(String),
     /// The scenario lines added since the previous event.
@@ -36,53 +36,58 @@ pub(crate) enum News {
 struct Inbox {
     /// The address at which applications reach each broker.
     brokers: RefCell<BTreeMap<i32, SocketAddr>>,
-    news: RefCell<VecDeque<News>>,
-    on_news: RefCell<Callback<()>>,
+    events: RefCell<VecDeque<ServerEvent>>,
+    on_event: RefCell<Callback<()>>,
 }
 
 /// The event stream from the server that serves this page.
-pub(crate) struct Connection {
+pub(crate) struct ServerConnection {
     inbox: Rc<Inbox>,
     _listeners: Vec<Listener>,
 }
 
-impl PartialEq for Connection {
-    fn eq(&self, other: &Connection) -> bool {
+impl PartialEq for ServerConnection {
+    fn eq(&self, other: &ServerConnection) -> bool {
         std::ptr::eq(self, other)
     }
 }
 
-impl Connection {
+impl ServerConnection {
     /// Connects and waits for the first event. Returns `None` if the page wasn't served with a live cluster.
-    pub(crate) async fn open() -> Option<Rc<Connection>> {
+    pub(crate) async fn open() -> Option<Rc<ServerConnection>> {
         let document = web_sys::window()?.document()?;
         let run = document.query_selector("meta[name=cluster]").ok()??.get_attribute("content")?;
         let source = EventSource::new(&run).ok()?;
         let inbox = Rc::new(Inbox::default());
         let data = |event: Event| event.dyn_ref::<MessageEvent>().and_then(|event| event.data().as_string()).unwrap_or_default();
-        let on = |kind: &'static str, news: fn(String) -> News| {
+        let on = |kind: &'static str, news: fn(String) -> ServerEvent| {
             let inbox = inbox.clone();
             Listener::new(&source, kind, move |event: Event| {
-                inbox.news.borrow_mut().push_back(news(data(event)));
-                let on_news = inbox.on_news.borrow().clone();
+                inbox.events.borrow_mut().push_back(news(data(event)));
+                let on_news = inbox.on_event.borrow().clone();
                 on_news.emit(());
             })
         };
         let told = inbox.clone();
         // The server sends the broker addresses before the run.
         let brokers = Listener::new(&source, "brokers", move |event: Event| _ = told.brokers.replace(addresses(&data(event))));
-        let news = [on("begin", News::Begin), on("more", News::More), on("state", News::State), on("forgotten", News::Forgotten)];
-        let listeners = news.into_iter().chain([brokers, on("error", |_| News::Lost)]).collect();
+        let news = [
+            on("begin", ServerEvent::Begin),
+            on("more", ServerEvent::More),
+            on("state", ServerEvent::State),
+            on("forgotten", ServerEvent::Forgotten),
+        ];
+        let listeners = news.into_iter().chain([brokers, on("error", |_| ServerEvent::Lost)]).collect();
         let (tell, told) = oneshot::channel();
         let tell = RefCell::new(Some(tell));
-        inbox.on_news.replace(Callback::from(move |()| _ = tell.take().map(|tell| tell.send(()))));
+        inbox.on_event.replace(Callback::from(move |()| _ = tell.take().map(|tell| tell.send(()))));
         _ = told.await;
-        Some(Rc::new(Connection { inbox, _listeners: listeners }))
+        Some(Rc::new(ServerConnection { inbox, _listeners: listeners }))
     }
 
     /// Sets the callback that is notified of each new event.
     pub(crate) fn listen(&self, on_news: Callback<()>) {
-        self.inbox.on_news.replace(on_news);
+        self.inbox.on_event.replace(on_news);
     }
 }
 
@@ -96,17 +101,17 @@ fn addresses(text: &str) -> BTreeMap<i32, SocketAddr> {
 }
 
 /// The server's live cluster.
-pub(crate) struct Live {
-    connection: Rc<Connection>,
+pub(crate) struct RemoteCluster {
+    connection: Rc<ServerConnection>,
     /// The server's run, while another run is displayed.
-    aside: Option<Player>,
+    background_player: Option<Player>,
     /// Whether the connection to the server is lost.
-    is_lost: bool,
+    is_disconnected: bool,
 }
 
-impl Live {
-    pub(super) fn new(connection: Rc<Connection>) -> Live {
-        Live { connection, aside: None, is_lost: false }
+impl RemoteCluster {
+    pub(super) fn new(connection: Rc<ServerConnection>) -> RemoteCluster {
+        RemoteCluster { connection, background_player: None, is_disconnected: false }
     }
 
     /// The `bootstrap.servers` value for the cluster.
@@ -121,16 +126,16 @@ impl Live {
     }
 
     /// Takes the events received since the last call.
-    pub(super) fn news(&mut self) -> VecDeque<News> {
-        let news = self.connection.inbox.news.take();
+    pub(super) fn take_events(&mut self) -> VecDeque<ServerEvent> {
+        let news = self.connection.inbox.events.take();
         if let Some(last) = news.back() {
-            self.is_lost = matches!(last, News::Lost);
+            self.is_disconnected = matches!(last, ServerEvent::Lost);
         }
         news
     }
 
     /// Sends a command to the server, which responds with the command's output or its error.
-    pub(super) fn give(&self, line: String) -> Answer {
+    pub(super) fn send_command(&self, line: String) -> PendingOutput {
         let (tell, answer) = oneshot::channel();
         spawn_local(async move {
             if let Some(text) = post("command", &line).await {
@@ -143,17 +148,17 @@ impl Live {
     /// Keeps `player` in the background if it follows the server, because another run is about to be displayed.
     pub(super) fn set_aside(&mut self, player: Player) {
         if player.lab.is_followed() {
-            self.aside = Some(player);
+            self.background_player = Some(player);
         }
     }
 
-    pub(super) fn aside(&mut self) -> Option<&mut Player> {
-        self.aside.as_mut()
+    pub(super) fn background_player(&mut self) -> Option<&mut Player> {
+        self.background_player.as_mut()
     }
 
     /// Takes the server's run out of the background, positioned at the live edge.
     pub(super) fn take_back(&mut self) -> Option<Player> {
-        let mut player = self.aside.take()?;
+        let mut player = self.background_player.take()?;
         player.go_live();
         Some(player)
     }

@@ -1,6 +1,6 @@
 //! The banner above the scene that says how the displayed run differs from the server's live cluster. The live view itself has no banner.
 
-use crate::app::act::{Act, Run, Time};
+use crate::app::act::{Act, RunAct, TimeAct};
 use crate::app::session::Session;
 use crate::app::session::runs::RunId;
 use crate::app::ui::{Ui, icon, rich};
@@ -9,7 +9,7 @@ use kafka_playground::text::{self, Word, clock_short, span};
 use yew::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Apart {
+pub(crate) enum LiveDeviation {
     /// The playhead is `ago` behind the live cluster, whose time is `now`.
     Past { ago: Micros, now: Micros },
     /// Another run is displayed. `live` is the id of the server's run.
@@ -22,37 +22,45 @@ pub(crate) enum Apart {
 
 impl Session {
     /// How the displayed run differs from the live cluster. `None` if it doesn't, or if the page has no server.
-    pub(crate) fn apart(&self) -> Option<Apart> {
+    pub(crate) fn live_deviation(&self) -> Option<LiveDeviation> {
         let (live, lab) = (self.live.as_ref()?, &self.player.lab);
         let now = lab.end_at();
         if !lab.is_followed() {
-            return self.runs.live().map(|live| Apart::Simulation { live }).or(live.is_lost.then_some(Apart::Lost { since: now }));
+            return self
+                .runs
+                .live()
+                .map(|live| LiveDeviation::Simulation { live })
+                .or(live.is_disconnected.then_some(LiveDeviation::Lost { since: now }));
         }
         if let Some(since) = lab.differs_since() {
-            return Some(Apart::Differs { since });
+            return Some(LiveDeviation::Differs { since });
         }
         if !self.player.is_live() {
-            return Some(Apart::Past { ago: now - lab.now(), now });
+            return Some(LiveDeviation::Past { ago: now - lab.now(), now });
         }
-        live.is_lost.then_some(Apart::Lost { since: now })
+        live.is_disconnected.then_some(LiveDeviation::Lost { since: now })
     }
 
     /// Renders the banner, if one is needed, and returns it with the CSS class for the stage.
-    pub(crate) fn bar(&self, ui: &Ui) -> Option<(&'static str, Html)> {
-        let (apart, lang) = (self.apart()?, ui.lang);
+    pub(crate) fn live_banner(&self, ui: &Ui) -> Option<(&'static str, Html)> {
+        let (apart, lang) = (self.live_deviation()?, ui.lang);
         let address = self.live.as_ref().map(|live| live.address()).unwrap_or_default();
         let (name, headline, because) = match apart {
-            Apart::Past { ago, now } => ("again", text::ago(lang, &span(lang, ago)), text::live_is_at(lang, &clock_short(now - EPOCH))),
-            Apart::Simulation { .. } => ("fork", ui.say(Word::Simulation).to_owned(), text::goes_on_live(lang, &address)),
-            Apart::Lost { since } => ("x", text::not_heard(lang, &address), text::heard_until(lang, &clock_short(since - EPOCH))),
-            Apart::Differs { since } => ("x", text::differs_since(lang, &clock_short(since - EPOCH)), text::reload_to_follow(lang)),
+            LiveDeviation::Past { ago, now } => {
+                ("again", text::ago(lang, &span(lang, ago)), text::live_is_at(lang, &clock_short(now - EPOCH)))
+            }
+            LiveDeviation::Simulation { .. } => ("fork", ui.say(Word::Simulation).to_owned(), text::live_unaffected(lang, &address)),
+            LiveDeviation::Lost { since } => {
+                ("x", text::server_unreachable(lang, &address), text::last_received_at(lang, &clock_short(since - EPOCH)))
+            }
+            LiveDeviation::Differs { since } => ("x", text::differs_since(lang, &clock_short(since - EPOCH)), text::reload_to_follow(lang)),
         };
         let back = match apart {
-            Apart::Past { .. } => Some(Act::Time(Time::Last)),
-            Apart::Simulation { live } => Some(Act::Run(Run::Return(live))),
-            Apart::Lost { .. } | Apart::Differs { .. } => None,
+            LiveDeviation::Past { .. } => Some(Act::Time(TimeAct::Last)),
+            LiveDeviation::Simulation { live } => Some(Act::Run(RunAct::Return(live))),
+            LiveDeviation::Lost { .. } | LiveDeviation::Differs { .. } => None,
         };
-        let is_past = matches!(apart, Apart::Past { .. });
+        let is_past = matches!(apart, LiveDeviation::Past { .. });
         let html = html! {
             <div class={classes!("live-bar", back.is_none().then_some("is-bad"))} role={if back.is_none() { "alert" } else { "note" }}>
                 { icon(name) }

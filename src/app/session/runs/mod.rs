@@ -7,30 +7,30 @@ pub(crate) mod view;
 use crate::app::browser::{panic_report, storage};
 use crate::app::ui::{clock_at, set_if_changed};
 use js_sys::Date;
-use kafka_playground::lab::player::{Player, Rate};
+use kafka_playground::lab::player::{PlaybackRate, Player};
 use kafka_playground::lab::{Lab, scenario_of};
-use kafka_playground::scene::timeline::Timeline;
+use kafka_playground::scene::timeline::TimelineLayout;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::twin::twin_name;
 use kafka_playground::text::{Lang, Rich, Word, branch_name, branched_at, from_incident, simulated};
 use kafka_playground::world::command::When;
 use kafka_playground::world::error::ScenarioError;
-use picture::Picture;
+use picture::RunThumbnail;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::rc::Rc;
-use view::{Copied, Row, RunsView};
+use view::{Copied, RunRow, RunsView};
 
-const UNNAMED: usize = 20;
+const MAX_UNNAMED_RUNS: usize = 20;
 /// How many runs are kept that were opened from a link and never modified.
-const ONLY_SEEN: usize = 5;
+const MAX_UNMODIFIED_LINK_RUNS: usize = 5;
 /// The minimum time between two saves of the playhead.
-const SAVE_EVERY: f64 = 1_000.0;
+const SAVE_INTERVAL_MS: f64 = 1_000.0;
 /// A run that has been open for this long without a panic is no longer suspected of crashing the program.
-const TRUSTED_AFTER: f64 = 3_000.0;
+const CRASH_PROBATION_MS: f64 = 3_000.0;
 /// Storage keys: the prefix of each run's key, and the key that identifies the displayed run.
-const RUN: &str = "run.";
-const PRESENT: &str = "present";
+const RUN_KEY_PREFIX: &str = "run.";
+const CURRENT_RUN_KEY: &str = "present";
 
 /// Identifies a run by its wall-clock creation time, in milliseconds since the Unix epoch.
 pub(crate) type RunId = u64;
@@ -83,7 +83,7 @@ pub(crate) enum Source {
 
 /// A run as it is saved in browser storage.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-struct Run {
+struct SavedRun {
     id: RunId,
     parent: Option<RunId>,
     source: Source,
@@ -100,29 +100,29 @@ struct Run {
     end: Micros,
     /// When the run was last displayed, in milliseconds since the Unix epoch.
     used: f64,
-    picture: Picture,
+    picture: RunThumbnail,
 }
 
 /// The playback state of the current run that is restored after a reload.
 #[derive(Serialize, Deserialize)]
-struct Present {
+struct PlaybackState {
     run: RunId,
     playhead: Micros,
     end: Micros,
     is_playing: bool,
-    fixed: Option<Rate>,
+    fixed: Option<PlaybackRate>,
 }
 
 #[derive(Default)]
 pub(crate) struct RunsState {
-    present: Run,
+    present: SavedRun,
     /// The other runs, most recently used first.
-    others: Vec<Run>,
+    others: Vec<SavedRun>,
     /// Whether runs are saved to browser storage.
-    is_kept: bool,
+    is_persisted: bool,
     /// Whether the browser refused to save. `is_refusal_reported` is whether the user has been notified.
     is_refused: bool,
-    is_refusal_told: bool,
+    is_refusal_reported: bool,
     /// The text last copied from the current run, and whether copying succeeded.
     pub(crate) shared: Option<Copied>,
     /// When that text was copied, in milliseconds since the Unix epoch.
@@ -135,20 +135,20 @@ pub(crate) struct RunsState {
     saved: (RunId, usize),
     saved_at: f64,
     /// When the current run was marked as a possible cause of a crash, if it still is.
-    doubted_since: Option<f64>,
+    suspect_since: Option<f64>,
     pub(crate) view: Rc<RunsView>,
 }
 
-impl Run {
-    fn new(id: RunId, source: Source) -> Run {
-        Run { id, source, ..Run::default() }
+impl SavedRun {
+    fn new(id: RunId, source: Source) -> SavedRun {
+        SavedRun { id, source, ..SavedRun::default() }
     }
 
     /// Updates the saved commands, playhead and end from `lab`.
     fn record(&mut self, lab: &Lab) {
         self.first = self.first_of(lab);
         if !self.is_live() {
-            self.scenario = scenario_of(lab.commands(), lab.in_turn());
+            self.scenario = scenario_of(lab.commands(), lab.sequential_len());
         }
         self.playhead = lab.now();
         self.end = lab.end_at();
@@ -157,7 +157,7 @@ impl Run {
 
     fn first_of(&self, lab: &Lab) -> Option<(Micros, String)> {
         let shared = match self.source {
-            Source::Opening | Source::Incident { .. } | Source::Live { .. } => lab.opening(),
+            Source::Opening | Source::Incident { .. } | Source::Live { .. } => lab.setup_len(),
             Source::Branch { shared, .. }
             | Source::Simulation { shared, .. }
             | Source::Twin { shared, .. }
@@ -165,12 +165,12 @@ impl Run {
             Source::Link => self.linked.1,
             Source::Cluster | Source::File(_) => 0,
         };
-        let (_, first) = lab.acts(shared).next()?;
+        let (_, first) = lab.user_actions(shared).next()?;
         Some((first.when.at, first.command.to_string()))
     }
 
     /// Whether deleting the run would lose user input: its name or a command.
-    fn has_own(&self, lab: &Lab) -> bool {
+    fn has_user_changes(&self, lab: &Lab) -> bool {
         self.name.is_some() || self.first_of(lab).is_some()
     }
 
@@ -183,7 +183,7 @@ impl Run {
     }
 
     /// Whether the run came from a link and is unmodified, so that the link can restore it.
-    fn is_only_seen(&self) -> bool {
+    fn is_unmodified_link(&self) -> bool {
         self.source == Source::Link && self.first.is_none()
     }
 
@@ -231,7 +231,7 @@ impl Run {
     fn open(&self) -> Result<Player, ScenarioError> {
         let mut player = Player::open(&format!("{}{}\n", self.scenario, When { at: self.end, steps: None }))?;
         if let Source::Twin { opening, .. } = self.source {
-            player.lab.prepared(opening);
+            player.lab.mark_setup(opening);
         }
         player.lab.seek(self.playhead);
         Ok(player)
@@ -241,7 +241,7 @@ impl Run {
 impl RunsState {
     /// Creates the state with the opening scene as the current run.
     pub(crate) fn new() -> RunsState {
-        RunsState { present: Run::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
+        RunsState { present: SavedRun::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
     }
 
     /// Replaces the current run, which `lab` has recorded, with a new one. The old run is saved if it is worth keeping.
@@ -249,10 +249,10 @@ impl RunsState {
         let is_branch = matches!(source, Source::Branch { .. } | Source::Simulation { .. });
         // The user didn't choose the opening scene that was shown before the live cluster connected, so it needn't be kept.
         let is_same = source == self.present.source || matches!(source, Source::Live { .. });
-        let mut next = Run::new(self.new_id(), source);
+        let mut next = SavedRun::new(self.new_id(), source);
         next.parent = is_branch.then_some(self.present.id);
         let left = std::mem::replace(&mut self.present, next);
-        if is_branch || !is_same || left.is_live() || left.source == Source::Link || left.has_own(lab) {
+        if is_branch || !is_same || left.is_live() || left.source == Source::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
             storage::remove(&left.key());
@@ -261,8 +261,8 @@ impl RunsState {
 
     /// Replaces the current run with the run of a link. A known run with the same title and commands is reused.
     pub(crate) fn open_link(&mut self, lab: &Lab, linked: &Lab, title: &str) {
-        let scenario = scenario_of(linked.commands(), linked.in_turn());
-        let is_same = |run: &&Run| !run.is_question() && run.scenario == scenario && [run.given_title(), ""].contains(&title);
+        let scenario = scenario_of(linked.commands(), linked.sequential_len());
+        let is_same = |run: &&SavedRun| !run.is_question() && run.scenario == scenario && [run.given_title(), ""].contains(&title);
         self.present.record(lab);
         if is_same(&&self.present) {
             return;
@@ -289,9 +289,9 @@ impl RunsState {
     /// Records an undo: the current run continues without its last command, and the version with that command is saved as a branch.
     /// Repeated undos add no further branches.
     pub(crate) fn undo(&mut self, lab: &Lab, branch: Source) {
-        let mut undone = Run::new(self.new_id(), branch.clone());
+        let mut undone = SavedRun::new(self.new_id(), branch.clone());
         undone.parent = Some(self.present.id);
-        let scenario = scenario_of(lab.commands(), lab.in_turn());
+        let scenario = scenario_of(lab.commands(), lab.sequential_len());
         if !self.others.iter().any(|run| run.scenario.starts_with(&scenario)) {
             self.keep(undone, lab);
         }
@@ -307,8 +307,8 @@ impl RunsState {
     /// while.
     pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, ScenarioError> {
         let Some(run) = self.others.iter().find(|run| run.id == id) else { return Ok(None) };
-        panic_report::doubt();
-        self.doubted_since = Some(Date::now());
+        panic_report::mark_suspect();
+        self.suspect_since = Some(Date::now());
         run.open().map(Some)
     }
 
@@ -318,7 +318,7 @@ impl RunsState {
         let next = self.others.remove(index);
         let left = std::mem::replace(&mut self.present, next);
         let has_branches = self.others.iter().chain([&self.present]).any(|run| run.parent == Some(left.id));
-        if has_branches || left.is_live() || left.is_question() || left.source == Source::Link || left.has_own(lab) {
+        if has_branches || left.is_live() || left.is_question() || left.source == Source::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
             storage::remove(&left.key());
@@ -326,7 +326,7 @@ impl RunsState {
     }
 
     /// Marks the first `commands` commands of the current run as belonging to its question rather than to the user.
-    pub(crate) fn share(&mut self, commands: usize) {
+    pub(crate) fn set_question_commands(&mut self, commands: usize) {
         if let Source::Question { shared, .. } = &mut self.present.source {
             *shared = commands;
         }
@@ -351,23 +351,23 @@ impl RunsState {
         self.others.iter().any(|run| run.id == id)
     }
 
-    fn keep(&mut self, mut run: Run, lab: &Lab) {
+    fn keep(&mut self, mut run: SavedRun, lab: &Lab) {
         run.record(lab);
-        run.picture = Picture::of(lab, run.begins_at());
+        run.picture = RunThumbnail::of(lab, run.begins_at());
         self.write(&run);
-        let (mut unnamed, mut only_seen) = (0, usize::from(run.is_only_seen()));
+        let (mut unnamed, mut only_seen) = (0, usize::from(run.is_unmodified_link()));
         self.others.retain(|other| {
             // Questions and unmodified links can be reopened, so they don't count towards the limit for unnamed runs.
             let is_kept = match other.question() {
                 Some(question) => run.question() != Some(question),
                 None if other.name.is_some() || other.is_live() => true,
-                None if other.is_only_seen() => {
+                None if other.is_unmodified_link() => {
                     only_seen += 1;
-                    only_seen <= ONLY_SEEN
+                    only_seen <= MAX_UNMODIFIED_LINK_RUNS
                 }
                 None => {
                     unnamed += 1;
-                    unnamed < UNNAMED
+                    unnamed < MAX_UNNAMED_RUNS
                 }
             };
             if !is_kept {
@@ -402,22 +402,22 @@ impl RunsState {
     // ---- browser storage
 
     /// Loads the runs of earlier visits and enables saving.
-    pub(crate) fn recall(&mut self) {
-        self.is_kept = true;
-        self.others = storage::all(RUN);
+    pub(crate) fn load_saved(&mut self) {
+        self.is_persisted = true;
+        self.others = storage::read_all(RUN_KEY_PREFIX);
         self.others.sort_by_cached_key(|run| Reverse(run.used as RunId));
     }
 
     /// Loads the runs of earlier visits. Returns the player of the run that was displayed last, and the user's fixed speed, if any.
-    pub(crate) fn restore(&mut self) -> Option<(Player, Option<Rate>)> {
-        self.recall();
-        let Present { run, playhead, end, is_playing, fixed } = storage::read_own(PRESENT)?;
+    pub(crate) fn restore(&mut self) -> Option<(Player, Option<PlaybackRate>)> {
+        self.load_saved();
+        let PlaybackState { run, playhead, end, is_playing, fixed } = storage::read_for_tab(CURRENT_RUN_KEY)?;
         let index = self.others.iter().position(|other| other.id == run)?;
         let run = self.others.get_mut(index)?;
         (run.playhead, run.end) = (playhead, end);
-        self.is_held_back = panic_report::is_doubted();
+        self.is_held_back = panic_report::is_suspect();
         if self.is_held_back {
-            self.doubted_since = Some(Date::now());
+            self.suspect_since = Some(Date::now());
             return None;
         }
         let id = run.id;
@@ -429,17 +429,17 @@ impl RunsState {
     }
 
     /// Saves new commands immediately, and the playhead periodically. Returns true the first time that the browser refuses.
-    pub(crate) fn save(&mut self, player: &Player, fixed: Option<Rate>, at_once: bool) -> bool {
+    pub(crate) fn save(&mut self, player: &Player, fixed: Option<PlaybackRate>, at_once: bool) -> bool {
         let (lab, now) = (&player.lab, Date::now());
         let state = (self.present.id, lab.commands().len());
-        if self.doubted_since.is_some_and(|since| at_once || now > since + TRUSTED_AFTER) {
-            self.doubted_since = None;
-            panic_report::trust();
+        if self.suspect_since.is_some_and(|since| at_once || now > since + CRASH_PROBATION_MS) {
+            self.suspect_since = None;
+            panic_report::clear_suspect();
         }
         let is_new = self.saved != state;
         // Live runs and unmodified questions aren't saved as current, so a reload returns from a question to the previous run.
-        let is_passing = self.present.is_live() || self.present.is_question() && !self.present.has_own(lab);
-        if !self.is_kept || is_passing || !(is_new || at_once || now > self.saved_at + SAVE_EVERY) {
+        let is_passing = self.present.is_live() || self.present.is_question() && !self.present.has_user_changes(lab);
+        if !self.is_persisted || is_passing || !(is_new || at_once || now > self.saved_at + SAVE_INTERVAL_MS) {
             return false;
         }
         if is_new {
@@ -448,26 +448,26 @@ impl RunsState {
             let run = self.present.clone();
             self.write(&run);
         }
-        let present = Present { run: self.present.id, playhead: lab.now(), end: lab.end_at(), is_playing: player.playing, fixed };
-        self.is_refused |= !storage::write_own(PRESENT, &present);
+        let present = PlaybackState { run: self.present.id, playhead: lab.now(), end: lab.end_at(), is_playing: player.playing, fixed };
+        self.is_refused |= !storage::write_for_tab(CURRENT_RUN_KEY, &present);
         (self.saved, self.saved_at) = (state, now);
-        self.is_refused && !std::mem::replace(&mut self.is_refusal_told, self.is_refused)
+        self.is_refused && !std::mem::replace(&mut self.is_refusal_reported, self.is_refused)
     }
 
     /// Handles another tab's change to the storage key `name`. If both tabs continue the same run, this tab's copy gets a new id.
-    pub(crate) fn changed_elsewhere(&mut self, name: &str) {
+    pub(crate) fn on_storage_changed(&mut self, name: &str) {
         if name == self.present.key() {
             self.present.id = self.new_id();
             self.saved = (0, 0);
         }
         self.others.retain(|run| run.key() != name);
-        if let Some(run) = Some(name).filter(|name| name.starts_with(RUN)).and_then(storage::read) {
+        if let Some(run) = Some(name).filter(|name| name.starts_with(RUN_KEY_PREFIX)).and_then(storage::read) {
             self.others.insert(0, run);
         }
     }
 
-    fn write(&mut self, run: &Run) {
-        if self.is_kept && !run.is_live() {
+    fn write(&mut self, run: &SavedRun) {
+        if self.is_persisted && !run.is_live() {
             self.is_refused = !storage::write(&run.key(), run);
         }
     }
@@ -475,13 +475,13 @@ impl RunsState {
     // ---- view
 
     /// Refreshes the current run's name and, if the list is open, its rows.
-    pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, timeline: &Timeline, is_open: bool) {
+    pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, timeline: &TimelineLayout, is_open: bool) {
         let title = self.present.title(lang, self.present.first_of(lab).as_ref());
         let name = title.text().into();
         let rows = if is_open {
-            let picture = Picture::new(timeline, self.present.begins_at());
+            let picture = RunThumbnail::new(timeline, self.present.begins_at());
             let present = self.row(&self.present, title, picture, lab.end_at());
-            let row = |run: &Run| self.row(run, run.title(lang, run.first.as_ref()), run.picture.clone(), run.end);
+            let row = |run: &SavedRun| self.row(run, run.title(lang, run.first.as_ref()), run.picture.clone(), run.end);
             self.in_order().into_iter().map(|run| if run.id == self.present.id { present.clone() } else { row(run) }).collect()
         } else {
             Vec::new()
@@ -493,8 +493,8 @@ impl RunsState {
         set_if_changed(&mut self.view, RunsView { name, is_live, rows, shared, error, is_refused, is_held_back });
     }
 
-    fn row(&self, run: &Run, title: Rich, picture: Picture, end: Micros) -> Row {
-        Row {
+    fn row(&self, run: &SavedRun, title: Rich, picture: RunThumbnail, end: Micros) -> RunRow {
+        RunRow {
             id: run.id,
             title,
             name: run.name.clone().unwrap_or_default().into(),
@@ -507,8 +507,8 @@ impl RunsState {
     }
 
     /// The runs in display order: each root run is followed by its branches, and the most recently used group comes first.
-    fn in_order(&self) -> Vec<&Run> {
-        let mut runs: Vec<(usize, &Run)> = Vec::new();
+    fn in_order(&self) -> Vec<&SavedRun> {
+        let mut runs: Vec<(usize, &SavedRun)> = Vec::new();
         let mut roots: Vec<RunId> = Vec::new();
         for run in [&self.present].into_iter().chain(&self.others) {
             let root = self.root(run).id;
@@ -523,8 +523,8 @@ impl RunsState {
     }
 
     /// The oldest ancestor of `run` that is still saved, or `run` itself.
-    fn root<'a>(&'a self, run: &'a Run) -> &'a Run {
-        let parent = |run: &Run| [&self.present].into_iter().chain(&self.others).find(|other| Some(other.id) == run.parent);
+    fn root<'a>(&'a self, run: &'a SavedRun) -> &'a SavedRun {
+        let parent = |run: &SavedRun| [&self.present].into_iter().chain(&self.others).find(|other| Some(other.id) == run.parent);
         let mut root = run;
         while let Some(run) = parent(root) {
             root = run;
@@ -533,9 +533,9 @@ impl RunsState {
     }
 }
 
-impl Run {
+impl SavedRun {
     /// The run's key in browser storage.
     fn key(&self) -> String {
-        format!("{RUN}{}", self.id)
+        format!("{RUN_KEY_PREFIX}{}", self.id)
     }
 }

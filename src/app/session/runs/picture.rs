@@ -1,7 +1,7 @@
 //! A thumbnail of a run's timeline for the list of runs.
 
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::timeline::{self, Chronicle, Mark, Timeline, TimelineInput};
+use kafka_playground::scene::timeline::{self, TimelineBuilder, TimelineInput, TimelineLayout, TimelineMark};
 use kafka_playground::sim::Micros;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
@@ -10,11 +10,11 @@ use yew::prelude::*;
 const WIDTH: u32 = 284;
 const HEIGHT: u32 = 14;
 /// The minimum distance between marks of the same kind. Closer marks would overlap.
-const NEAR: u32 = 3;
+const MIN_MARK_DISTANCE_PX: u32 = 3;
 
 /// A timeline thumbnail, as SVG path data for each kind of line and mark.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Picture {
+pub(crate) struct RunThumbnail {
     line: String,
     downs: String,
     records: String,
@@ -24,36 +24,39 @@ pub(crate) struct Picture {
     end: String,
 }
 
-impl Picture {
+impl RunThumbnail {
     /// Builds the thumbnail of a whole run, starting at instant `from`.
-    pub(super) fn of(lab: &Lab, from: Micros) -> Picture {
-        let mut chronicle = Chronicle::default();
+    pub(super) fn of(lab: &Lab, from: Micros) -> RunThumbnail {
+        let mut chronicle = TimelineBuilder::default();
         chronicle.follow(lab.first_facts(usize::MAX));
         let brokers: Vec<i32> = lab.world().brokers.keys().copied().collect();
         let input = TimelineInput { lab, commands: lab.commands().len(), brokers: &brokers, end_at: lab.end_at(), close_up: None };
-        Picture::new(&chronicle.timeline(&input), from)
+        RunThumbnail::new(&chronicle.timeline(&input), from)
     }
 
     /// Builds the thumbnail of a timeline, starting at instant `from`.
-    pub(super) fn new(timeline: &Timeline, from: Micros) -> Picture {
+    pub(super) fn new(timeline: &TimelineLayout, from: Micros) -> RunThumbnail {
         let place = |x: u32| x * WIDTH / timeline::WIDTH;
         let (from, end) = (timeline.axis.x(from), place(timeline.end));
-        let mut picture = Picture { line: format!("M{} 7H{end}", place(from)), end: format!("M{end} 0v14"), ..Picture::default() };
+        let mut picture =
+            RunThumbnail { line: format!("M{} 7H{end}", place(from)), end: format!("M{end} 0v14"), ..RunThumbnail::default() };
         for down in timeline.brokers.iter().flat_map(|(_, downs)| downs).filter(|down| down.x.1 > from) {
             picture.downs += &format!("M{} 7H{}", place(down.x.0.max(from)), place(down.x.1));
         }
         let mut free_from = [0; 4];
         for placed in timeline.marks.iter().filter(|placed| placed.x >= from) {
             let (kind, path, shape) = match &placed.mark {
-                Mark::Command { .. } => (0, &mut picture.acts, "v11.5v-11.5h7l-2 2.5 2 2.5h-7"),
-                Mark::Election => (1, &mut picture.elections, "m0 1l4.5 4.5-4.5 4.5-4.5-4.5z"),
-                Mark::Record { lost: true, .. } | Mark::Record { failed: true, .. } => (2, &mut picture.losses, "m-3.5 2l7 7m0-7l-7 7"),
-                Mark::Record { .. } => (3, &mut picture.records, "m0 1h2.5v9h-2.5z"),
+                TimelineMark::Command { .. } => (0, &mut picture.acts, "v11.5v-11.5h7l-2 2.5 2 2.5h-7"),
+                TimelineMark::Election => (1, &mut picture.elections, "m0 1l4.5 4.5-4.5 4.5-4.5-4.5z"),
+                TimelineMark::Record { lost: true, .. } | TimelineMark::Record { failed: true, .. } => {
+                    (2, &mut picture.losses, "m-3.5 2l7 7m0-7l-7 7")
+                }
+                TimelineMark::Record { .. } => (3, &mut picture.records, "m0 1h2.5v9h-2.5z"),
                 _ => continue,
             };
             let x = place(placed.x);
             if x >= free_from[kind] {
-                free_from[kind] = x + NEAR;
+                free_from[kind] = x + MIN_MARK_DISTANCE_PX;
                 *path += &format!("M{x} 1.5{shape}");
             }
         }

@@ -1,10 +1,10 @@
 //! The list of runs in the rail. The user can open, rename or delete each run.
 
 use super::RunId;
-use super::picture::Picture;
-use crate::app::act::{self, Act, RailPage, Share};
+use super::picture::RunThumbnail;
+use crate::app::act::{self, Act, RailPage, ShareFormat};
 use crate::app::browser::files;
-use crate::app::ui::still::{has, use_still};
+use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, aria, icon, rich};
 use kafka_playground::text::{Rich, Word, run_refused};
 use kafka_playground::world::error::ScenarioError;
@@ -14,11 +14,11 @@ use web_sys::{HtmlElement, HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
 /// Many chat and mail programs truncate links that are longer than this.
-const LONG_LINK: usize = 8_000;
+const MAX_SAFE_LINK_BYTES: usize = 8_000;
 
 /// One run in the list.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Row {
+pub(crate) struct RunRow {
     pub(crate) id: RunId,
     pub(crate) title: Rich,
     /// The name that the user gave the run, or an empty string.
@@ -29,13 +29,13 @@ pub(crate) struct Row {
     /// Whether this is the server's live run.
     pub(crate) is_live: bool,
     pub(crate) is_branch: bool,
-    pub(crate) picture: Picture,
+    pub(crate) picture: RunThumbnail,
 }
 
 /// The text that the user last copied for sharing.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Copied {
-    pub(crate) what: Share,
+    pub(crate) what: ShareFormat,
     pub(crate) text: Rc<str>,
     /// The formatted playhead time when the text was copied.
     pub(crate) at: Rc<str>,
@@ -50,7 +50,7 @@ pub(crate) struct RunsView {
     /// Whether the current run is the server's live run.
     pub(crate) is_live: bool,
     /// Empty while the list is closed.
-    pub(crate) rows: Vec<Row>,
+    pub(crate) rows: Vec<RunRow>,
     pub(crate) shared: Option<Copied>,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
@@ -82,7 +82,7 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
     // An opened run moves to the top, but the order is frozen while the list is hovered or focused.
     let place = use_node_ref();
     let ids: Vec<RunId> = view.rows.iter().map(|row| row.id).collect();
-    let order = use_still(&place, &ids, |list| has(list, ":hover, :focus-visible"), |_| false);
+    let order = use_frozen(&place, &ids, |list| matches_or_contains(list, ":hover, :focus-visible"), |_| false);
     let mut rows = view.rows.clone();
     rows.sort_by_cached_key(|row| order.iter().position(|id| *id == row.id));
     let kept = if view.is_refused { Word::RunsRefused } else { Word::RunsKept };
@@ -104,18 +104,18 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
             <p class={classes!("small", if view.is_refused { "bad" } else { "dim" })}>{ ui.say(kept) }</p>
             if *has_incident {
                 <h3>{ ui.say(Word::ShareIncident) }</h3>
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Incident(act::Incident::Copy))}>
+                <button type="button" class="button is-primary" onclick={ui.act(Act::Incident(act::IncidentAct::Copy))}>
                     { icon("copy") }{ ui.say(Word::CopyMarkdown) }
                 </button>
                 <p class="small dim">{ ui.say(Word::IncidentStays) }</p>
             } else {
                 { share(ui, view.shared.as_ref()) }
                 <div class="runs-files">
-                    { button(ui, "save", Word::SaveFile, act::Run::Save) }
+                    { button(ui, "save", Word::SaveFile, act::RunAct::Save) }
                     <label class="button">
                         <input type="file" class="visually-hidden" accept=".txt,text/plain" {onchange} />{ icon("open") }{ ui.say(Word::OpenFile) }
                     </label>
-                    { button(ui, "embed", Word::Embed, act::Run::Share(Share::Frame)) }
+                    { button(ui, "embed", Word::Embed, act::RunAct::Share(ShareFormat::Frame)) }
                     <button type="button" class="button" data-picture="svg">{ icon("save") }{ "SVG" }</button>
                     <button type="button" class="button" data-picture="png">{ icon("save") }{ "PNG" }</button>
                 </div>
@@ -124,23 +124,23 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
     }
 }
 
-fn button(ui: &Ui, name: &'static str, word: Word, act: act::Run) -> Html {
+fn button(ui: &Ui, name: &'static str, word: Word, act: act::RunAct) -> Html {
     html! { <button type="button" class="button" onclick={ui.act(Act::Run(act))}>{ icon(name) }{ ui.say(word) }</button> }
 }
 
 /// Renders the button that copies the run's link. The text itself is shown below if copying failed or if it is embed HTML.
 fn share(ui: &Ui, shared: Option<&Copied>) -> Html {
-    let is_copied = shared.is_some_and(|shared| shared.what == Share::Link && shared.is_copied);
-    let text = shared.filter(|shared| shared.what == Share::Frame || !shared.is_copied).map(|shared| shared.text.clone());
-    let is_long = shared.is_some_and(|shared| shared.text.len() > LONG_LINK);
+    let is_copied = shared.is_some_and(|shared| shared.what == ShareFormat::Link && shared.is_copied);
+    let text = shared.filter(|shared| shared.what == ShareFormat::Frame || !shared.is_copied).map(|shared| shared.text.clone());
+    let is_long = shared.is_some_and(|shared| shared.text.len() > MAX_SAFE_LINK_BYTES);
     html! {
         <>
             <h3>{ ui.say(Word::ShareRun) }</h3>
-            <button type="button" class="button is-primary" onclick={ui.act(Act::Run(act::Run::Share(Share::Link)))}>
+            <button type="button" class="button is-primary" onclick={ui.act(Act::Run(act::RunAct::Share(ShareFormat::Link)))}>
                 { icon(if is_copied { "check" } else { "link" }) }{ ui.say(if is_copied { Word::CopiedText } else { Word::CopyLink }) }
             </button>
             if let Some(text) = text {
-                <Selected {ui} {text} />
+                <CopyField {ui} {text} />
             }
             <p class={classes!("small", if is_long { "bad" } else { "dim" })}>{ ui.say(if is_long { Word::LongLink } else { Word::LinkHolds }) }</p>
         </>
@@ -148,14 +148,14 @@ fn share(ui: &Ui, shared: Option<&Copied>) -> Html {
 }
 
 #[derive(PartialEq, Properties)]
-struct SelectedProps {
+struct CopyFieldProps {
     ui: Ui,
     text: Rc<str>,
 }
 
 /// A read-only text area with its content selected, for copying manually.
 #[function_component]
-fn Selected(SelectedProps { ui, text }: &SelectedProps) -> Html {
+fn CopyField(CopyFieldProps { ui, text }: &CopyFieldProps) -> Html {
     let field = use_node_ref();
     let shown = field.clone();
     use_effect_with(text.clone(), move |_| {
@@ -170,7 +170,7 @@ fn Selected(SelectedProps { ui, text }: &SelectedProps) -> Html {
 #[derive(PartialEq, Properties)]
 struct ItemProps {
     ui: Ui,
-    row: Row,
+    row: RunRow,
 }
 
 #[function_component]
@@ -205,7 +205,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
         }
     };
     let id = row.id;
-    let rename = ui.submit(move |fields| Some(Act::Run(act::Run::Rename(id, fields.text("name").into()))));
+    let rename = ui.submit(move |fields| Some(Act::Run(act::RunAct::Rename(id, fields.text("name").into()))));
     let onsubmit = move |event: SubmitEvent| {
         rename.emit(event);
         close();
@@ -219,7 +219,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                     class="run-open"
                     aria-current={row.is_present.then_some("true")}
                     title={row.title.text()}
-                    onclick={ui.act(Act::Run(act::Run::Return(id)))}
+                    onclick={ui.act(Act::Run(act::RunAct::Return(id)))}
                 >
                     if row.is_branch {
                         { icon("fork") }
@@ -249,7 +249,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                     <input ref={field} name="name" ~defaultValue={&*row.name} maxlength="80" autocomplete="off" aria-label={ui.say(Word::RunName)} />
                     <button class="button">{ ui.say(Word::Save) }</button>
                     if !row.is_present {
-                        <button type="button" class="button" onclick={ui.act(Act::Run(act::Run::Delete(id)))}>{ ui.say(Word::Delete) }</button>
+                        <button type="button" class="button" onclick={ui.act(Act::Run(act::RunAct::Delete(id)))}>{ ui.say(Word::Delete) }</button>
                     }
                 </form>
             }

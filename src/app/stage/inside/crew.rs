@@ -1,7 +1,7 @@
 //! Controls for a group's membership: add a consumer, or move the selected consumer to another group.
 
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, chosen, icon};
+use crate::app::ui::{Ui, icon, selected_value};
 use kafka_playground::lab::group_protocol::members;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 /// The data for a group's membership controls.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Crew {
+pub(super) struct MembershipControls {
     pub(super) group: Rc<str>,
     /// The selected member.
     pub(super) selected: Option<(NodeId, Rc<str>)>,
@@ -21,7 +21,7 @@ pub(super) struct Crew {
     others: Vec<Rc<str>>,
 }
 
-pub(super) fn read(world: &World, group: &Rc<str>, selected: Option<&Selected>) -> Crew {
+pub(super) fn read(world: &World, group: &Rc<str>, selected: Option<&Selected>) -> MembershipControls {
     let selected = match selected {
         Some(Selected::Consumer(node)) if world.is_up(*node) => members(world, group)
             .map(|member| &member.name)
@@ -29,7 +29,7 @@ pub(super) fn read(world: &World, group: &Rc<str>, selected: Option<&Selected>) 
             .map(|name| (*node, name.clone())),
         _ => None,
     };
-    Crew { group: group.clone(), selected, others: other_groups(world, group) }
+    MembershipControls { group: group.clone(), selected, others: other_groups(world, group) }
 }
 
 /// The other groups that a member of `group` could move to.
@@ -38,7 +38,7 @@ pub(crate) fn other_groups(world: &World, group: &Rc<str>) -> Vec<Rc<str>> {
     groups.into_iter().filter(|other| *other != group).cloned().collect()
 }
 
-pub(super) fn tools(ui: &Ui, crew: &Crew) -> Html {
+pub(super) fn tools(ui: &Ui, crew: &MembershipControls) -> Html {
     html! {
         <div class="crew">
             <button type="button" class="button" onclick={ui.act(Act::Join(None, crew.group.clone()))}>
@@ -60,8 +60,8 @@ pub(crate) fn move_to(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
         return Html::default();
     }
     let name = name.clone();
-    let onchange =
-        ui.act_of(move |event: Event| Some(Act::Join(Some(name.clone()), chosen(&event).filter(|group| !group.is_empty())?.into())));
+    let onchange = ui
+        .act_of(move |event: Event| Some(Act::Join(Some(name.clone()), selected_value(&event).filter(|group| !group.is_empty())?.into())));
     // The key resets the selector after a move, when the list of groups changes.
     html! {
         <select key={groups.join(",")} class="crew-move" aria-label={ui.say(Word::MoveToGroup)} {onchange}>

@@ -1,12 +1,12 @@
 //! The members of a group: up to six are drawn as rows, more as tiles. Each column is a partition, and its height shows the lag.
 
-use super::crew::{Crew, tools};
+use super::crew::{MembershipControls, tools};
 use crate::app::act::{Act, Selected};
-use crate::app::ui::arrow_keys::{presses, roam};
+use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
 use crate::app::ui::{Ui, aria, rich};
 use kafka_playground::lab::change::Change;
-use kafka_playground::scene::inside::members::{Dealt, Glance, MembersInside, Tile};
-use kafka_playground::scene::measure::{Face, fitted, fitted_partition};
+use kafka_playground::scene::inside::members::{AssignmentSummary, MemberCategory, MemberTile, MembersInside};
+use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width};
 use kafka_playground::scene::path::n;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, list, members as say, rebalance};
@@ -16,64 +16,64 @@ use web_sys::Element;
 use yew::prelude::*;
 
 /// Up to this many members, each gets a row that names its partitions.
-const ROWS: usize = 6;
+const MAX_MEMBER_ROWS: usize = 6;
 /// Tile sizes as (width, height, gap), largest first. The first size at which all tiles fit is used.
-const SIZES: [(f64, f64, f64); 4] = [(88.0, 38.0, 6.0), (40.0, 34.0, 6.0), (22.0, 20.0, 4.0), (9.0, 8.0, 2.0)];
+const TILE_SIZES_PX: [(f64, f64, f64); 4] = [(88.0, 38.0, 6.0), (40.0, 34.0, 6.0), (22.0, 20.0, 4.0), (9.0, 8.0, 2.0)];
 /// The height available for all tiles.
-const ROOM: f64 = 372.0;
+const MAX_GRID_HEIGHT_PX: f64 = 372.0;
 
 /// How the members are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct MemberOptions {
     pub(super) width: f64,
     /// If set, members outside this category are dimmed.
-    pub(super) only: Option<Glance>,
+    pub(super) only: Option<MemberCategory>,
 }
 
 /// The layout of the tiles.
 struct Grid {
     columns: usize,
-    wide: f64,
-    tall: f64,
-    between: f64,
+    tile_width: f64,
+    tile_height: f64,
+    gap: f64,
     left: f64,
 }
 
 impl Grid {
     fn new(count: usize, width: f64) -> Grid {
-        if count <= ROWS {
-            return Grid { columns: 1, wide: width - 2.0, tall: 40.0, between: 6.0, left: 1.0 };
+        if count <= MAX_MEMBER_ROWS {
+            return Grid { columns: 1, tile_width: width - 2.0, tile_height: 40.0, gap: 6.0, left: 1.0 };
         }
         let grid = |(wide, tall, between): (f64, f64, f64)| {
             let left = if width > 700.0 { 62.0 } else { 1.0 };
             let columns = (((width - left) / (wide + between)) as usize).max(1);
-            Grid { columns, wide, tall, between, left }
+            Grid { columns, tile_width: wide, tile_height: tall, gap: between, left }
         };
         let fits = |size: &&(f64, f64, f64)| {
             let grid = grid(**size);
-            count.div_ceil(grid.columns) as f64 * (grid.tall + grid.between) <= ROOM
+            count.div_ceil(grid.columns) as f64 * (grid.tile_height + grid.gap) <= MAX_GRID_HEIGHT_PX
         };
-        grid(*SIZES.iter().find(fits).unwrap_or(&SIZES[SIZES.len() - 1]))
+        grid(*TILE_SIZES_PX.iter().find(fits).unwrap_or(&TILE_SIZES_PX[TILE_SIZES_PX.len() - 1]))
     }
 
     fn place(&self, at: usize) -> (f64, f64) {
         let (row, column) = (at / self.columns, at % self.columns);
-        (self.left + column as f64 * (self.wide + self.between), 1.0 + row as f64 * (self.tall + self.between))
+        (self.left + column as f64 * (self.tile_width + self.gap), 1.0 + row as f64 * (self.tile_height + self.gap))
     }
 
     fn height(&self, count: usize) -> f64 {
-        count.div_ceil(self.columns) as f64 * (self.tall + self.between) + 2.0
+        count.div_ceil(self.columns) as f64 * (self.tile_height + self.gap) + 2.0
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> Html {
+pub(super) fn inside(ui: &Ui, view: &MembersInside, crew: &MembershipControls, options: MemberOptions) -> Html {
     let (headline, because) = say::summary(ui.lang, view);
     html! {
         <div class="members">
             { tools(ui, crew) }
             <p class="dim members-head"><span>{ say::size(ui.lang, view) }</span><span>{ ui.say(Word::ColumnIsPartition) }</span></p>
             { tiles(ui, view, crew, options) }
-            { dealt(ui, view, crew, (options.width - 60.0).min(600.0)) }
+            { assignor_comparison(ui, view, crew, (options.width - 60.0).min(600.0)) }
             <p class="caption" data-caption="true">{ rich(&headline) }{ " " }<span class="caption-why">{ rich(&because) }</span></p>
         </div>
     }
@@ -91,25 +91,25 @@ struct Shapes {
 }
 
 impl Shapes {
-    fn add(&mut self, tile: &Tile, (x, y): (f64, f64), grid: &Grid, most: i64) {
+    fn add(&mut self, tile: &MemberTile, (x, y): (f64, f64), grid: &Grid, most: i64) {
         let outline = match tile {
             tile if tile.reads.is_empty() => &mut self.idle,
             tile if tile.grows() => &mut self.hot,
             _ => &mut self.calm,
         };
-        block(outline, x, y, grid.wide, grid.tall);
+        add_rect(outline, x, y, grid.tile_width, grid.tile_height);
         // In a row, the member's name comes before the columns.
         let (left, most_wide) = if grid.columns == 1 { (96.0, 108.0) } else { (3.5, 9.5) };
         let count = tile.reads.len().max(1) as f64;
-        let step = ((grid.wide - left - 3.0) / count).min(most_wide + 2.5);
-        let tall = grid.tall - 7.0;
+        let step = ((grid.tile_width - left - 3.0) / count).min(most_wide + 2.5);
+        let tall = grid.tile_height - 7.0;
         for (nth, reads) in tile.reads.iter().enumerate() {
             let at = x + left + step * nth as f64;
             let wide = (step - 2.5).max(step * 0.6);
-            block(&mut self.wells, at, y + 3.5, wide, tall);
+            add_rect(&mut self.wells, at, y + 3.5, wide, tall);
             if reads.lag > 0 {
                 let lag = (tall * reads.lag as f64 / most.max(12) as f64).clamp(1.5, tall);
-                block(if reads.grows { &mut self.hot_lags } else { &mut self.lags }, at, y + 3.5 + tall - lag, wide, lag);
+                add_rect(if reads.grows { &mut self.hot_lags } else { &mut self.lags }, at, y + 3.5 + tall - lag, wide, lag);
             }
         }
     }
@@ -129,17 +129,17 @@ impl Shapes {
 }
 
 /// Adds a rectangle to a path.
-fn block(path: &mut String, x: f64, y: f64, wide: f64, tall: f64) {
+fn add_rect(path: &mut String, x: f64, y: f64, wide: f64, tall: f64) {
     // Writing into a String cannot fail.
     let _ = write!(path, "M{} {}h{}v{}h-{}z", n(x), n(y), n(wide), n(tall), n(wide));
 }
 
-fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> Html {
+fn tiles(ui: &Ui, view: &MembersInside, crew: &MembershipControls, options: MemberOptions) -> Html {
     let grid = Grid::new(view.tiles.len(), options.width);
     let (mut shown, mut faint) = (Shapes::default(), Shapes::default());
     for (at, tile) in view.tiles.iter().enumerate() {
-        let shapes = if options.only.is_none_or(|only| only.counts(tile)) { &mut shown } else { &mut faint };
-        shapes.add(tile, grid.place(at), &grid, view.most_lag);
+        let shapes = if options.only.is_none_or(|only| only.includes(tile)) { &mut shown } else { &mut faint };
+        shapes.add(tile, grid.place(at), &grid, view.max_lag);
     }
     let node_of = |target: Option<Element>| -> Option<Act> {
         let node = target?.closest("[data-node]").ok()??.get_attribute("data-node")?.parse().ok()?;
@@ -147,11 +147,11 @@ fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> 
     };
     let onclick = ui.act_of(move |event: MouseEvent| node_of(event.target().and_then(|target| target.dyn_into().ok())));
     let press = ui.act_of(move |event: KeyboardEvent| {
-        presses(&event).then(|| node_of(event.target().and_then(|target| target.dyn_into().ok()))).flatten()
+        is_activation_key(&event).then(|| node_of(event.target().and_then(|target| target.dyn_into().ok()))).flatten()
     });
     let onkeydown = Callback::from(move |event: KeyboardEvent| {
         press.emit(event.clone());
-        roam(event);
+        move_focus_by_arrow_key(event);
     });
     let selected = crew.selected.as_ref().and_then(|(node, _)| view.tiles.iter().position(|tile| tile.node == *node));
     let is_rows = grid.columns == 1;
@@ -171,8 +171,8 @@ fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> 
             } else if grid.left > 10.0 {
                 <g aria-hidden="true">
                     for (at, tile) in view.tiles.iter().enumerate().step_by(grid.columns) {
-                        <text class="text-11 mono dim" x="0" y={n(grid.place(at).1 + grid.tall / 2.0 + 4.0)}>
-                            { fitted(&tile.name, Face::Mono, 11.0, grid.left - 4.0) }
+                        <text class="text-11 mono dim" x="0" y={n(grid.place(at).1 + grid.tile_height / 2.0 + 4.0)}>
+                            { truncate_to_width(&tile.name, FontFace::Mono, 11.0, grid.left - 4.0) }
                         </text>
                     }
                 </g>
@@ -185,13 +185,13 @@ fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> 
 }
 
 /// The labels of a row: the member's name, and each partition with its lag.
-fn row_names(tile: &Tile, (x, y): (f64, f64)) -> Html {
+fn row_names(tile: &MemberTile, (x, y): (f64, f64)) -> Html {
     html! {
         <g aria-hidden="true">
-            <text class="text-12 strong" x={n(x + 12.0)} y={n(y + 25.0)}>{ fitted(&tile.name, Face::Strong, 12.0, 82.0) }</text>
+            <text class="text-12 strong" x={n(x + 12.0)} y={n(y + 25.0)}>{ truncate_to_width(&tile.name, FontFace::Strong, 12.0, 82.0) }</text>
             for (nth, reads) in tile.reads.iter().enumerate().take(8) {
                 <text class="text-11 mono" x={n(x + 102.0 + 110.5 * nth as f64)} y={n(y + 17.0)}>
-                    { fitted_partition(&reads.partition, Face::Mono, 11.0, 102.0) }
+                    { truncate_partition_name(&reads.partition, FontFace::Mono, 11.0, 102.0) }
                 </text>
                 <text class="text-11 num" x={n(x + 102.0 + 110.5 * nth as f64)} y={n(y + 31.0)}>{ reads.lag }</text>
             }
@@ -199,7 +199,7 @@ fn row_names(tile: &Tile, (x, y): (f64, f64)) -> Html {
     }
 }
 
-fn button(ui: &Ui, tile: &Tile, (x, y): (f64, f64), grid: &Grid, is_first: bool, is_selected: bool) -> Html {
+fn button(ui: &Ui, tile: &MemberTile, (x, y): (f64, f64), grid: &Grid, is_first: bool, is_selected: bool) -> Html {
     html! {
         <g
             key={tile.node.0}
@@ -215,8 +215,8 @@ fn button(ui: &Ui, tile: &Tile, (x, y): (f64, f64), grid: &Grid, is_first: bool,
                 class={if is_selected { "hit-area is-selected" } else { "hit-area" }}
                 x={n(x)}
                 y={n(y)}
-                width={n(grid.wide)}
-                height={n(grid.tall)}
+                width={n(grid.tile_width)}
+                height={n(grid.tile_height)}
                 rx="3"
             />
         </g>
@@ -225,7 +225,7 @@ fn button(ui: &Ui, tile: &Tile, (x, y): (f64, f64), grid: &Grid, is_first: bool,
 
 /// The side panel's summary: whether the selected member keeps up, and the number of members in each category. Clicking a count dims the
 /// other members.
-pub(super) fn at_a_glance(ui: &Ui, view: &MembersInside, crew: &Crew, only: Option<Glance>) -> Html {
+pub(super) fn at_a_glance(ui: &Ui, view: &MembersInside, crew: &MembershipControls, only: Option<MemberCategory>) -> Html {
     let selected = crew.selected.as_ref().and_then(|(node, _)| view.tiles.iter().find(|tile| tile.node == *node));
     html! {
         <section class="panel">
@@ -238,18 +238,18 @@ pub(super) fn at_a_glance(ui: &Ui, view: &MembersInside, crew: &Crew, only: Opti
     }
 }
 
-fn glances(ui: &Ui, view: &MembersInside, only: Option<Glance>) -> Html {
+fn glances(ui: &Ui, view: &MembersInside, only: Option<MemberCategory>) -> Html {
     html! {
         <ul class="glances" aria-label={ui.say(Word::AtAGlance)}>
-            for (glance, count) in &view.glances {
+            for (glance, count) in &view.category_counts {
                 <li>
                     <button
                         type="button"
-                        class={classes!("text-button", (*glance == Glance::Grows && *count > 0).then_some("warn"))}
+                        class={classes!("text-button", (*glance == MemberCategory::LagGrowing && *count > 0).then_some("warn"))}
                         aria-pressed={aria(only == Some(*glance))}
                         onclick={ui.act(Act::Glance(Some(*glance).filter(|glance| only != Some(*glance))))}
                     >
-                        <b class="num">{ count }</b>{ say::glance(ui.lang, *glance) }
+                        <b class="num">{ count }</b>{ say::category_label(ui.lang, *glance) }
                     </button>
                 </li>
             }
@@ -258,16 +258,16 @@ fn glances(ui: &Ui, view: &MembersInside, only: Option<Glance>) -> Html {
 }
 
 /// How each assignor would distribute the partitions of this group.
-fn dealt(ui: &Ui, view: &MembersInside, crew: &Crew, width: f64) -> Html {
+fn assignor_comparison(ui: &Ui, view: &MembersInside, crew: &MembershipControls, width: f64) -> Html {
     html! {
         <section class="dealt" aria-label={ui.say(Word::OtherAssignors)}>
             <h3>{ ui.say(Word::OtherAssignors) }</h3>
-            <ul class="dealt-list">{ for view.dealt.iter().map(|one| dealt_row(ui, one, crew, width)) }</ul>
+            <ul class="dealt-list">{ for view.assignments.iter().map(|one| assignor_row(ui, one, crew, width)) }</ul>
         </section>
     }
 }
 
-fn dealt_row(ui: &Ui, one: &Dealt, crew: &Crew, width: f64) -> Html {
+fn assignor_row(ui: &Ui, one: &AssignmentSummary, crew: &MembershipControls, width: f64) -> Html {
     let names = list(one.protocols.iter().map(|protocol| protocol.assignor()));
     let all: usize = one.shares.iter().map(|(_, members)| members).sum();
     let mut x = 0.0;

@@ -12,43 +12,43 @@ mod share;
 mod transaction;
 mod view;
 
-use crate::app::act::{Inside, Selected};
+use crate::app::act::{InsideTab, Selected};
 use crate::app::ui::{Ui, set_if_changed};
-use crew::Crew;
+use crew::MembershipControls;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::group_protocol::{self, GroupProtocol};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::scene::inside;
-use kafka_playground::scene::inside::compared::Compared;
-use kafka_playground::scene::inside::members::{Glance, MembersInside};
+use kafka_playground::scene::inside::compared::ProtocolComparison;
+use kafka_playground::scene::inside::members::{MemberCategory, MembersInside};
 use kafka_playground::scene::inside::producer::ProducerInside;
 use kafka_playground::scene::inside::rebalance::RebalanceInside;
 use kafka_playground::scene::inside::share::ShareInside;
 use kafka_playground::scene::inside::transaction::TransactionInside;
-use kafka_playground::scene::layout::Fold;
+use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Acknowledgement, Command};
 use members::MemberOptions;
-use producer::picked;
+use producer::selected_record;
 use std::rc::Rc;
 use view::{Opened, OpenedView};
 use yew::{Html, html};
 
 /// How many steps of twin runs are simulated per frame during playback.
-const STEPS: usize = 4_000;
+const TWIN_STEPS_PER_FRAME: usize = 4_000;
 /// A group with at least this many members opens on the members overview.
-const MANY: usize = 7;
+const MIN_LARGE_GROUP_MEMBERS: usize = 7;
 
 /// The content of the inside view. Every value is read from the run at the playhead.
 #[derive(Debug, Default, PartialEq)]
-enum Body {
+enum InsideBody {
     Batches(ProducerInside),
     /// The last field is the available width in CSS pixels.
-    Rebalance(RebalanceInside, Crew, f64),
-    Members(MembersInside, Crew, MemberOptions),
+    Rebalance(RebalanceInside, MembershipControls, f64),
+    Members(MembersInside, MembershipControls, MemberOptions),
     Transactions(TransactionInside),
     Records(ShareInside),
     /// The opened item doesn't exist at this instant.
@@ -57,34 +57,36 @@ enum Body {
 }
 
 /// An item's tabs, with the default tab first. An item without tabs can't be opened.
-fn tabs(world: &World, thing: &Selected) -> &'static [Inside] {
+fn tabs(world: &World, thing: &Selected) -> &'static [InsideTab] {
     match thing {
-        Selected::Producer(_) => &[Inside::Batches],
-        Selected::Partition(_) => &[Inside::Transactions],
-        Selected::Group(group) if world.share_consumers().any(|(_, share)| share.group == *group) => &[Inside::Records],
+        Selected::Producer(_) => &[InsideTab::Batches],
+        Selected::Partition(_) => &[InsideTab::Transactions],
+        Selected::Group(group) if world.share_consumers().any(|(_, share)| share.group == *group) => &[InsideTab::Records],
         Selected::Group(name) => match group_protocol::members(world, name).count() {
             0 => &[],
-            1..MANY => &[Inside::Rebalance, Inside::Members],
-            _ => &[Inside::Members, Inside::Rebalance],
+            1..MIN_LARGE_GROUP_MEMBERS => &[InsideTab::Rebalance, InsideTab::Members],
+            _ => &[InsideTab::Members, InsideTab::Rebalance],
         },
         _ => &[],
     }
 }
 
 /// Reads the content of a tab that needs no twins. `window` is the window's width in CSS pixels.
-fn read(player: &Player, thing: &Selected, tab: Inside, selected: Option<&Selected>, window: f64) -> Option<Body> {
+fn read(player: &Player, thing: &Selected, tab: InsideTab, selected: Option<&Selected>, window: f64) -> Option<InsideBody> {
     let world = player.lab.world();
-    let room = pieces::room(window);
+    let room = pieces::cells_per_row(window);
     Some(match (tab, thing) {
-        (Inside::Batches, Selected::Producer(node)) => {
+        (InsideTab::Batches, Selected::Producer(node)) => {
             // In a wide window, the requests in flight are shown beside the batches.
-            let room = if Fold::of_window(window) == Fold::Wide { room * 2 / 3 } else { room };
-            Body::Batches(inside::producer::read(world, *node, picked(selected), room)?)
+            let room = if LayoutMode::of_window(window) == LayoutMode::Wide { room * 2 / 3 } else { room };
+            InsideBody::Batches(inside::producer::read(world, *node, selected_record(selected), room)?)
         }
-        (Inside::Transactions, Selected::Partition(partition)) => {
-            Body::Transactions(inside::transaction::read(world, partition, offset(selected, partition), room)?)
+        (InsideTab::Transactions, Selected::Partition(partition)) => {
+            InsideBody::Transactions(inside::transaction::read(world, partition, offset(selected, partition), room)?)
         }
-        (Inside::Records, Selected::Group(group)) => Body::Records(inside::share::read(&player.lab, group, record(selected), room)?),
+        (InsideTab::Records, Selected::Group(group)) => {
+            InsideBody::Records(inside::share::read(&player.lab, group, record(selected), room)?)
+        }
         _ => return None,
     })
 }
@@ -96,10 +98,10 @@ pub(crate) fn can_open(world: &World, thing: &Selected) -> bool {
 #[derive(Default)]
 pub(crate) struct InsideState {
     thing: Option<Selected>,
-    tab: Option<Inside>,
-    compared: Compared,
+    tab: Option<InsideTab>,
+    compared: ProtocolComparison,
     /// The filter for the members that aren't dimmed.
-    only: Option<Glance>,
+    highlighted: Option<MemberCategory>,
     view: Rc<OpenedView>,
 }
 
@@ -121,11 +123,11 @@ impl InsideState {
         }
     }
 
-    pub(crate) fn dim_all_but(&mut self, only: Option<Glance>) {
-        self.only = only;
+    pub(crate) fn dim_all_but(&mut self, only: Option<MemberCategory>) {
+        self.highlighted = only;
     }
 
-    pub(crate) fn tab(&mut self, tab: Inside) {
+    pub(crate) fn tab(&mut self, tab: InsideTab) {
         self.tab = Some(tab);
     }
 
@@ -136,47 +138,47 @@ impl InsideState {
         let tabs = tabs(world, thing);
         let tab = self.tab.or(tabs.first().copied());
         let body = match (tab, thing) {
-            (Some(Inside::Rebalance), Selected::Group(group)) => {
+            (Some(InsideTab::Rebalance), Selected::Group(group)) => {
                 let read = inside::rebalance::read(&mut self.compared, &player.lab, group);
-                read.map(|view| Body::Rebalance(view, crew::read(world, group, selected), width(window)))
+                read.map(|view| InsideBody::Rebalance(view, crew::read(world, group, selected), width(window)))
             }
-            (Some(Inside::Members), Selected::Group(group)) => {
+            (Some(InsideTab::Members), Selected::Group(group)) => {
                 let read = inside::members::read(&mut self.compared, &player.lab, group);
-                let options = MemberOptions { width: width(window), only: self.only };
-                read.map(|view| Body::Members(view, crew::read(world, group, selected), options))
+                let options = MemberOptions { width: width(window), only: self.highlighted };
+                read.map(|view| InsideBody::Members(view, crew::read(world, group, selected), options))
             }
             _ => tab.and_then(|tab| read(player, thing, tab, selected, window)),
         };
         let body = body.unwrap_or_default();
-        let (kind, name) = named(world, thing);
+        let (kind, name) = kind_and_name(world, thing);
         set_if_changed(&mut self.view, OpenedView { kind, name, tabs, tab, body });
     }
 
     /// Advances the twins for one frame if the open tab compares the run with them. Returns true while there is work left.
-    pub(crate) fn repeat(&mut self, player: &Player) -> bool {
+    pub(crate) fn advance_twins(&mut self, player: &Player) -> bool {
         let Some(Selected::Group(group)) = &self.thing else { return false };
         let Some(own) = GroupProtocol::of(player.lab.world(), group) else { return false };
         let others = match self.view.tab {
-            Some(Inside::Rebalance) => inside::rebalance::others(own),
-            Some(Inside::Members) => inside::members::others(own),
+            Some(InsideTab::Rebalance) => inside::rebalance::other_protocols(own),
+            Some(InsideTab::Members) => inside::members::other_protocols(own),
             _ => return false,
         };
         // While paused, the twins can use the whole frame.
-        let steps = if player.playing { STEPS } else { 4 * STEPS };
+        let steps = if player.playing { TWIN_STEPS_PER_FRAME } else { 4 * TWIN_STEPS_PER_FRAME };
         self.compared.advance(&player.lab, group, &others, steps)
     }
 
     /// Renders the opened item's extra content in the rail, above the selection panel.
-    pub(crate) fn beside(&self, ui: &Ui) -> Html {
+    pub(crate) fn rail_content(&self, ui: &Ui) -> Html {
         match &self.view.body {
-            Body::Members(view, crew, options) if self.thing.is_some() => members::at_a_glance(ui, view, crew, options.only),
+            InsideBody::Members(view, crew, options) if self.thing.is_some() => members::at_a_glance(ui, view, crew, options.only),
             _ => Html::default(),
         }
     }
 
     /// The command that acknowledges the record which the opened share group shows in detail.
-    pub(crate) fn answer(&self, answer: Acknowledgement) -> Option<Command> {
-        let Body::Records(ShareInside { story: Some(story), .. }) = &self.view.body else { return None };
+    pub(crate) fn acknowledge_command(&self, answer: Acknowledgement) -> Option<Command> {
+        let InsideBody::Records(ShareInside { selected_record: Some(story), .. }) = &self.view.body else { return None };
         let consumer = story.holder.as_ref()?.name.clone();
         Some(Command::Acknowledge { consumer, records: Some(vec![(story.partition.clone(), story.offset)]), answer })
     }
@@ -215,7 +217,7 @@ fn record(selected: Option<&Selected>) -> Option<(&TopicPartition, i64)> {
     }
 }
 
-fn named(world: &World, thing: &Selected) -> (Word, Rc<str>) {
+fn kind_and_name(world: &World, thing: &Selected) -> (Word, Rc<str>) {
     match thing {
         Selected::Producer(node) => (Word::Producer, world.name(*node)),
         Selected::Group(name) => (Word::Group, name.clone()),

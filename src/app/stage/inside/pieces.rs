@@ -1,7 +1,7 @@
 //! Shared building blocks of the inside views: tables of cells with arrow-key navigation.
 
 use crate::app::ui::rich;
-use kafka_playground::scene::layout::Fold;
+use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Rich;
 use wasm_bindgen::JsCast;
@@ -9,16 +9,16 @@ use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 /// How many cells fit in a row, given the window width in CSS pixels.
-pub(super) fn room(window: f64) -> usize {
+pub(super) fn cells_per_row(window: f64) -> usize {
     let rail = if window >= 1200.0 { 324.0 } else { 0.0 };
-    let (names, cell) = if Fold::of_window(window) == Fold::Narrow { (154.0, 28.0) } else { (220.0, 36.0) };
+    let (names, cell) = if LayoutMode::of_window(window) == LayoutMode::Narrow { (154.0, 28.0) } else { (220.0, 36.0) };
     ((window - rail - names) / cell).max(4.0) as usize
 }
 
 /// A table whose cells are buttons. Arrow keys move the focus. W (why) acts like Enter, because selecting a cell already shows its
 /// explanation.
 pub(super) fn grid(class: &'static str, name: &'static str, rows: Html) -> Html {
-    html! { <table class={classes!("cells", class)} aria-label={name} onkeydown={walk}><tbody>{ rows }</tbody></table> }
+    html! { <table class={classes!("cells", class)} aria-label={name} onkeydown={move_focus}><tbody>{ rows }</tbody></table> }
 }
 
 /// The `tabindex` of a cell. Tab reaches only the newest cell of a row; arrow keys reach the others.
@@ -27,13 +27,13 @@ pub(super) fn tab_index<T: PartialEq>(row: &[T], cell: &T) -> &'static str {
 }
 
 /// Moves the focus with the arrow keys.
-fn walk(event: KeyboardEvent) {
+fn move_focus(event: KeyboardEvent) {
     let Some(cell) = event.target_dyn_into::<HtmlElement>().filter(|cell| cell.tag_name() == "BUTTON") else { return };
     let next = match event.key().as_str() {
-        "ArrowLeft" => beside(&cell, -1),
-        "ArrowRight" => beside(&cell, 1),
-        "ArrowUp" => above(&cell, -1),
-        "ArrowDown" => above(&cell, 1),
+        "ArrowLeft" => horizontal_neighbor(&cell, -1),
+        "ArrowRight" => horizontal_neighbor(&cell, 1),
+        "ArrowUp" => vertical_neighbor(&cell, -1),
+        "ArrowDown" => vertical_neighbor(&cell, 1),
         "w" | "W" => {
             cell.click();
             Some(cell)
@@ -53,14 +53,14 @@ fn buttons(of: &Element) -> Vec<HtmlElement> {
     (0..found.length()).filter_map(|at| found.get(at)?.dyn_into().ok()).collect()
 }
 
-fn beside(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
+fn horizontal_neighbor(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     let row = buttons(&cell.closest("tr").ok()??);
     let at = row.iter().position(|one| one == cell)?;
     row.get(at.checked_add_signed(by)?).cloned()
 }
 
 /// The nearest button in the next row that has buttons, searching upwards if `by` is negative and downwards otherwise.
-fn above(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
+fn vertical_neighbor(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     let middle = |one: &HtmlElement| {
         let bounds = one.get_bounding_client_rect();
         (bounds.left() + bounds.right()) / 2.0
@@ -81,7 +81,7 @@ fn above(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
 pub(super) struct StepRow {
     pub(super) name: Html,
     /// The row's accessible label, in one sentence.
-    pub(super) says: String,
+    pub(super) label: String,
     pub(super) bars: Vec<Bar>,
     /// The content of the last column, to the right of the axis.
     pub(super) tail: Html,
@@ -126,7 +126,7 @@ pub(super) fn steps(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows:
             <thead><tr><td></td>{ for heads.iter().map(|(_, head)| html! { <th scope="col">{ head.clone() }</th> }) }<td></td></tr></thead>
             <tbody>
                 for row in &rows {
-                    <tr aria-label={row.says.clone()}><th scope="row">{ row.name.clone() }</th>{ for bars(row) }<td class="steps-tail">{ row.tail.clone() }</td></tr>
+                    <tr aria-label={row.label.clone()}><th scope="row">{ row.name.clone() }</th>{ for bars(row) }<td class="steps-tail">{ row.tail.clone() }</td></tr>
                 }
             </tbody>
         </table>
@@ -134,7 +134,7 @@ pub(super) fn steps(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows:
 }
 
 /// The footer: the caption for the current instant, and the legend.
-pub(super) fn foot(headline: &Rich, because: &Rich, legend: &[(&'static str, &'static str)]) -> Html {
+pub(super) fn footer(headline: &Rich, because: &Rich, legend: &[(&'static str, &'static str)]) -> Html {
     html! {
         <div class="stage-foot">
             <p class="caption" data-caption="true">{ rich(headline) }{ " " }<span class="caption-why">{ rich(because) }</span></p>

@@ -1,22 +1,24 @@
 //! The inside of a producer: its batches, the requests in flight, and the timers of one batch.
 
-use super::pieces::{Bar, StepRow, foot, grid, steps, tab_index};
+use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, aria, rich};
 use kafka_playground::kafka::clients::producer::BatchState;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
-use kafka_playground::lab::why::Question;
-use kafka_playground::scene::inside::producer::{Batch, Connection, Life, ProducerInside, Row, Step, Timer};
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::scene::inside::producer::{
+    BatchEvent, BatchLifecycle, BatchTimer, BatchView, ConnectionView, PartitionBatches, ProducerInside,
+};
 use kafka_playground::text::{Word, inside as say, seconds_left, span};
 use yew::prelude::*;
 
 /// The batch states listed in the legend.
-const STATES: [BatchState; 4] = [BatchState::Acknowledged, BatchState::InFlight, BatchState::Retrying, BatchState::Filling];
+const LEGEND_STATES: [BatchState; 4] = [BatchState::Acknowledged, BatchState::InFlight, BatchState::Retrying, BatchState::Filling];
 
 /// The ID of the selected record, if a send is selected.
-pub(super) fn picked(selected: Option<&Selected>) -> Option<RecordId> {
+pub(super) fn selected_record(selected: Option<&Selected>) -> Option<RecordId> {
     match selected {
-        Some(Selected::Why(Question::Send(record))) => Some(*record),
+        Some(Selected::Why(WhyTarget::Send(record))) => Some(*record),
         _ => None,
     }
 }
@@ -33,7 +35,7 @@ fn class_of(state: BatchState) -> &'static str {
 
 pub(super) fn inside(ui: &Ui, view: &ProducerInside) -> Html {
     let rows = view.rows.iter().map(|row| batches(ui, row)).collect();
-    let connections = view.connections.iter().map(|connection| slots(ui, connection, view.slots)).collect();
+    let connections = view.connections.iter().map(|connection| slots(ui, connection, view.max_in_flight)).collect();
     html! {
         <>
             <div class="inside-columns">
@@ -53,7 +55,7 @@ pub(super) fn inside(ui: &Ui, view: &ProducerInside) -> Html {
                     { grid("slots", ui.say(Word::InFlight), connections) }
                 </section>
             </div>
-            if let Some(life) = &view.life {
+            if let Some(life) = &view.selected_batch {
                 { timers(ui, life) }
             }
         </>
@@ -61,7 +63,7 @@ pub(super) fn inside(ui: &Ui, view: &ProducerInside) -> Html {
 }
 
 /// A partition's batches, in order.
-fn batches(ui: &Ui, row: &Row) -> Html {
+fn batches(ui: &Ui, row: &PartitionBatches) -> Html {
     html! {
         <tr key={row.partition.to_string()} aria-label={say::batches(ui.lang, row)}>
             <th scope="row">
@@ -87,9 +89,9 @@ fn leader(ui: &Ui, leader: Option<i32>) -> String {
     leader.map_or_else(|| ui.say(Word::NoLeader).to_owned(), |id| format!("{} {id}", ui.say(Word::Leader)))
 }
 
-fn batch(ui: &Ui, row: &Row, batch: &Batch) -> Html {
+fn batch(ui: &Ui, row: &PartitionBatches, batch: &BatchView) -> Html {
     let first = batch.records.first().map(|(record, _)| *record);
-    let act = first.map(|record| ui.act(Act::Select(Some(Selected::Why(Question::Send(record))))));
+    let act = first.map(|record| ui.act(Act::Select(Some(Selected::Why(WhyTarget::Send(record))))));
     let tries = (batch.tries > 1).then(|| format!("{}×", batch.tries));
     let left = batch.left.map(|us| span(ui.lang, us));
     html! {
@@ -112,7 +114,7 @@ fn batch(ui: &Ui, row: &Row, batch: &Batch) -> Html {
 }
 
 /// The in-flight request slots of the connection to one broker.
-fn slots(ui: &Ui, connection: &Connection, all: usize) -> Html {
+fn slots(ui: &Ui, connection: &ConnectionView, all: usize) -> Html {
     let taken = connection.requests.len() + connection.others;
     let carries = |(partition, records): &(TopicPartition, usize)| {
         html! {
@@ -149,25 +151,25 @@ fn slots(ui: &Ui, connection: &Connection, all: usize) -> Html {
 }
 
 /// The lifecycle of one batch, from `send()` to completion, with all its timers.
-fn timers(ui: &Ui, life: &Life) -> Html {
+fn timers(ui: &Ui, life: &BatchLifecycle) -> Html {
     let mut has_gone = false;
-    let head = |(at, step): &(i64, Step)| {
+    let head = |(at, step): &(i64, BatchEvent)| {
         let word = match step {
-            Step::Created => "send()",
-            Step::Sent if std::mem::replace(&mut has_gone, true) => ui.say(Word::SentAgain),
-            Step::Sent => ui.say(Word::Sent),
-            Step::Refused => ui.say(Word::RefusedStep),
-            Step::Acknowledged => ui.say(Word::Acked),
-            Step::Failed => ui.say(Word::GivenUp),
-            Step::Now => ui.say(Word::PresentRun),
-            Step::WillGo => ui.say(Word::WillGo),
-            Step::WillTimeOut => ui.say(Word::WillTimeOut),
-            Step::WillFail => ui.say(Word::WillFail),
+            BatchEvent::Created => "send()",
+            BatchEvent::Sent if std::mem::replace(&mut has_gone, true) => ui.say(Word::SentAgain),
+            BatchEvent::Sent => ui.say(Word::Sent),
+            BatchEvent::Refused => ui.say(Word::RefusedStep),
+            BatchEvent::Acknowledged => ui.say(Word::Acked),
+            BatchEvent::Failed => ui.say(Word::GivenUp),
+            BatchEvent::Now => ui.say(Word::PresentRun),
+            BatchEvent::WillGo => ui.say(Word::WillGo),
+            BatchEvent::WillTimeOut => ui.say(Word::WillTimeOut),
+            BatchEvent::WillFail => ui.say(Word::WillFail),
         };
         let class = match step {
-            Step::Refused | Step::Failed => Some("is-refused"),
-            Step::Now => Some("is-now"),
-            Step::Acknowledged => Some("is-acked"),
+            BatchEvent::Refused | BatchEvent::Failed => Some("is-refused"),
+            BatchEvent::Now => Some("is-now"),
+            BatchEvent::Acknowledged => Some("is-acked"),
             _ => None,
         };
         (
@@ -183,8 +185,8 @@ fn timers(ui: &Ui, life: &Life) -> Html {
     }
     let rows = life.timers.iter().map(|timer| row(ui, life, timer)).collect();
     let sequences = life.sequences.map(|(first, last)| if first == last { first.to_string() } else { format!("{first}–{last}") });
-    let (headline, because) = say::life(ui.lang, life);
-    let legend = STATES.map(|state| (class_of(state), say::batch_state(ui.lang, state)));
+    let (headline, because) = say::batch_status(ui.lang, life);
+    let legend = LEGEND_STATES.map(|state| (class_of(state), say::batch_state(ui.lang, state)));
     html! {
         <>
             <section class="inside-card">
@@ -194,12 +196,12 @@ fn timers(ui: &Ui, life: &Life) -> Html {
                 </h3>
                 { steps(ui.say(Word::FromSend).to_owned(), heads, life.until, rows) }
             </section>
-            { foot(&headline, &because, &legend) }
+            { footer(&headline, &because, &legend) }
         </>
     }
 }
 
-fn row(ui: &Ui, life: &Life, timer: &Timer) -> StepRow {
+fn row(ui: &Ui, life: &BatchLifecycle, timer: &BatchTimer) -> StepRow {
     let left = timer.ends_at.map(|at| at - life.until);
     let last = timer.runs.len().wrapping_sub(1);
     let mut bars: Vec<Bar> = Vec::new();
@@ -210,7 +212,7 @@ fn row(ui: &Ui, life: &Life, timer: &Timer) -> StepRow {
     bars.extend(timer.ends_at.map(|at| Bar { from: life.until, to: at, class: "is-left", text: html! { span(ui.lang, at - life.until) } }));
     StepRow {
         name: html! { <><code>{ timer.name }</code><span class="dim">{ span(ui.lang, timer.length) }</span></> },
-        says: say::timer(ui.lang, timer, left),
+        label: say::timer(ui.lang, timer, left),
         bars,
         tail: left.map_or_else(
             || html! { <span class="dim">{ ui.say(Word::NotRunning) }</span> },

@@ -1,15 +1,15 @@
 //! The inside view of a rebalance: each member's partitions over time, in this run and in reruns with other protocols.
 
-use super::crew::{Crew, tools};
+use super::crew::{MembershipControls, tools};
 use crate::app::act::{Act, Selected};
-use crate::app::stage::pieces::{hexagon, number_runs};
-use crate::app::ui::arrow_keys::{presses, roam};
+use crate::app::stage::pieces::{hexagon, number_ranges};
+use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::why::Question;
-use kafka_playground::scene::inside::rebalance::{Bar, Line, Lived, MemberRow, RebalanceInside, Stretch};
-use kafka_playground::scene::measure::{Face, fitted, width};
+use kafka_playground::lab::why::WhyTarget;
+use kafka_playground::scene::inside::rebalance::{LineSegment, MemberRow, PartitionLine, ProtocolRebalance, RebalanceInside, SegmentKind};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{Word, list, rebalance as say, span};
@@ -17,9 +17,9 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// The vertical distance from one partition's bar to the next.
-const LINE: f64 = 14.5;
-const BAR: f64 = 12.5;
-const BETWEEN: f64 = 8.0;
+const LINE_HEIGHT_PX: f64 = 14.5;
+const BAR_HEIGHT_PX: f64 = 12.5;
+const MEMBER_GAP_PX: f64 = 8.0;
 
 /// Maps simulated time to an x coordinate.
 #[derive(Clone, Copy)]
@@ -45,20 +45,20 @@ impl Axis {
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &RebalanceInside, crew: &Crew, room: f64) -> Html {
+pub(super) fn inside(ui: &Ui, view: &RebalanceInside, crew: &MembershipControls, room: f64) -> Html {
     let axis = Axis::new(view, room);
-    let (headline, because) = say::compared(ui.lang, &view.lived);
+    let (headline, because) = say::compared(ui.lang, &view.by_protocol);
     // Tab reaches the first bar, and arrow keys the others.
-    let first = view.lived.iter().position(|one| one.is_this_run && !one.members.is_empty());
+    let first = view.by_protocol.iter().position(|one| one.is_this_run && !one.members.is_empty());
     html! {
-        <div class="rebalance roam" onkeydown={roam}>
+        <div class="rebalance roam" onkeydown={move_focus_by_arrow_key}>
             <div class="rebalance-head">
                 { tools(ui, crew) }
                 <p>{ rich(&headline) }{ " " }<span class="caption-why">{ rich(&because) }</span></p>
             </div>
             { ruler(ui, &axis, view.began) }
-            for (at, lived) in view.lived.iter().enumerate() {
-                { one(ui, lived, &crew.group, &axis, view.began, first == Some(at)) }
+            for (at, lived) in view.by_protocol.iter().enumerate() {
+                { run_section(ui, lived, &crew.group, &axis, view.began, first == Some(at)) }
             }
             { legend(ui) }
         </div>
@@ -83,10 +83,10 @@ fn ruler(ui: &Ui, axis: &Axis, began: Micros) -> Html {
     }
 }
 
-fn one(ui: &Ui, lived: &Lived, group: &Rc<str>, axis: &Axis, began: Micros, is_first: bool) -> Html {
-    let figures = &lived.figures;
+fn run_section(ui: &Ui, lived: &ProtocolRebalance, group: &Rc<str>, axis: &Axis, began: Micros, is_first: bool) -> Html {
+    let figures = &lived.stats;
     let is_measured = lived.stopped.is_none() && lived.progress == 100;
-    let name = say::way(lived.protocol);
+    let name = say::protocol_name(lived.protocol);
     let bad = |is_so: bool| if is_so { "num warn" } else { "num" };
     let (reads, after) = say::reads_after(ui.lang, figures);
     html! {
@@ -94,7 +94,7 @@ fn one(ui: &Ui, lived: &Lived, group: &Rc<str>, axis: &Axis, began: Micros, is_f
             <div class="rebalance-run-members">
                 <header>
                     <h3>{ name }</h3>
-                    <code class="dim">{ say::way_configs(lived.protocol) }</code>
+                    <code class="dim">{ say::protocol_configs(lived.protocol) }</code>
                     if is_measured {
                         <b class={classes!("rebalance-verdict", (!figures.stopped.is_empty()).then_some("warn"))}>{ say::verdict(ui.lang, figures) }</b>
                     }
@@ -130,8 +130,8 @@ fn one(ui: &Ui, lived: &Lived, group: &Rc<str>, axis: &Axis, began: Micros, is_f
 }
 
 /// The y coordinate of each member's first line, followed by the total height.
-fn tops(members: &[MemberRow]) -> Vec<f64> {
-    let height = |row: &MemberRow| row.lines.len().max(1) as f64 * LINE + BETWEEN;
+fn member_tops(members: &[MemberRow]) -> Vec<f64> {
+    let height = |row: &MemberRow| row.lines.len().max(1) as f64 * LINE_HEIGHT_PX + MEMBER_GAP_PX;
     let mut top = 4.0;
     let mut tops = vec![top];
     tops.extend(members.iter().map(|row| {
@@ -141,10 +141,10 @@ fn tops(members: &[MemberRow]) -> Vec<f64> {
     tops
 }
 
-fn bars(ui: &Ui, lived: &Lived, axis: &Axis, began: Micros, is_first: bool) -> Html {
-    let tops = tops(&lived.members);
+fn bars(ui: &Ui, lived: &ProtocolRebalance, axis: &Axis, began: Micros, is_first: bool) -> Html {
+    let tops = member_tops(&lived.members);
     let height = tops.last().copied().unwrap_or(0.0);
-    let y = |(member, line): (usize, usize)| tops.get(member).copied().unwrap_or(0.0) + line as f64 * LINE;
+    let y = |(member, line): (usize, usize)| tops.get(member).copied().unwrap_or(0.0) + line as f64 * LINE_HEIGHT_PX;
     let is_wide = axis.left > 100.0;
     html! {
         <>
@@ -160,7 +160,7 @@ fn bars(ui: &Ui, lived: &Lived, axis: &Axis, began: Micros, is_first: bool) -> H
                 }
                 <g aria-hidden="true">
                     for handover in &lived.handovers {
-                        { handed(axis.x(handover.at), y(handover.from), y(handover.to)) }
+                        { handover_line(axis.x(handover.at), y(handover.from), y(handover.to)) }
                     }
                 </g>
             </svg>
@@ -172,14 +172,14 @@ fn bars(ui: &Ui, lived: &Lived, axis: &Axis, began: Micros, is_first: bool) -> H
 }
 
 /// How many lines the member had at time `at`; at least one.
-fn had(row: &MemberRow, at: Micros) -> f64 {
-    let began = |line: &&Line| line.stretches.first().is_some_and(|first| first.from <= at);
+fn line_count_at(row: &MemberRow, at: Micros) -> f64 {
+    let began = |line: &&PartitionLine| line.stretches.first().is_some_and(|first| first.from <= at);
     row.lines.iter().filter(began).count().max(1) as f64
 }
 
 /// Draws a partition handover: a line from the old owner's bar to the new owner's, ending in a dot.
-fn handed(x: f64, from: f64, to: f64) -> Html {
-    let (from, to) = if from < to { (from + BAR, to + BAR / 2.0) } else { (from, to + BAR / 2.0) };
+fn handover_line(x: f64, from: f64, to: f64) -> Html {
+    let (from, to) = if from < to { (from + BAR_HEIGHT_PX, to + BAR_HEIGHT_PX / 2.0) } else { (from, to + BAR_HEIGHT_PX / 2.0) };
     html! {
         <>
             <path class="rebalance-handover" d={format!("M{} {}V{}", n(x), n(from), n(to))} />
@@ -188,11 +188,11 @@ fn handed(x: f64, from: f64, to: f64) -> Html {
     }
 }
 
-fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_first, is_wide): (bool, bool)) -> Html {
-    let newcomer = lived.figures.newcomers.iter().find(|newcomer| newcomer.name == row.name);
+fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top: f64, (is_first, is_wide): (bool, bool)) -> Html {
+    let newcomer = lived.stats.newcomers.iter().find(|newcomer| newcomer.name == row.name);
     let first_read = newcomer.and_then(|newcomer| newcomer.reads).map(|(first, _)| first);
     let sentence = say::member(ui.lang, row, first_read);
-    let height = row.lines.len().max(1) as f64 * LINE;
+    let height = row.lines.len().max(1) as f64 * LINE_HEIGHT_PX;
     let state = match row {
         row if row.ended.is_some() => Some(Word::Closed),
         row if row.joined.is_some() => Some(Word::Joins),
@@ -200,13 +200,13 @@ fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_fi
         _ => None,
     };
     let middle = top + height / 2.0 + 3.0;
-    let beside = width(&row.name, Face::Strong, 12.0) + 6.0;
+    let beside = width(&row.name, FontFace::Strong, 12.0) + 6.0;
     let select = Act::Select(Some(Selected::Consumer(row.node)));
     let by_key = select.clone();
     html! {
         <g role="listitem" aria-label={sentence}>
             if top > 10.0 {
-                <path class="hairline" d={format!("M0 {}H{}", n(top - BETWEEN / 2.0 - 0.5), n(axis.width))} aria-hidden="true" />
+                <path class="hairline" d={format!("M0 {}H{}", n(top - MEMBER_GAP_PX / 2.0 - 0.5), n(axis.width))} aria-hidden="true" />
             }
             <g
                 class="rebalance-member"
@@ -215,17 +215,17 @@ fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_fi
                 data-roam="true"
                 aria-label={row.name.to_string()}
                 onclick={ui.act(select)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| presses(&event).then(|| by_key.clone()))}
+                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
                 <title>{ &*row.name }</title>
-                <text class="text-12 strong" x="0" y={n(middle)}>{ fitted(&row.name, Face::Strong, 12.0, axis.left - 4.0) }</text>
+                <text class="text-12 strong" x="0" y={n(middle)}>{ truncate_to_width(&row.name, FontFace::Strong, 12.0, axis.left - 4.0) }</text>
             </g>
-            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.say(state)).filter(|state| beside + width(state, Face::Sans, 11.0) < axis.left) {
+            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.say(state)).filter(|state| beside + width(state, FontFace::Sans, 11.0) < axis.left) {
                 <text class="text-11 dim" x={n(beside)} y={n(middle)} aria-hidden="true">{ state }</text>
             }
             for (at, line) in row.lines.iter().enumerate() {
                 for (nth, stretch) in line.stretches.iter().filter(|stretch| stretch.to >= axis.from && stretch.from <= axis.to).enumerate() {
-                    { drawn(ui, row, line, stretch, axis, top + at as f64 * LINE, (is_first && at == 0 && nth == 0, is_told(row, at, stretch))) }
+                    { interval_bar(ui, row, line, stretch, axis, top + at as f64 * LINE_HEIGHT_PX, (is_first && at == 0 && nth == 0, is_labelled_above(row, at, stretch))) }
                 }
             }
             <g aria-hidden="true">
@@ -235,7 +235,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_fi
                         x={n(axis.x(*from))}
                         y={n(top)}
                         width={n(axis.x(*to) - axis.x(*from))}
-                        height={n(had(row, *from) * LINE - 2.0)}
+                        height={n(line_count_at(row, *from) * LINE_HEIGHT_PX - 2.0)}
                     />
                 }
                 if let Some(at) = row.joined {
@@ -247,28 +247,36 @@ fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_fi
 }
 
 /// Whether the line above has an identical unread interval. Partitions that wait together are labelled only once.
-fn is_told(row: &MemberRow, at: usize, stretch: &Stretch) -> bool {
+fn is_labelled_above(row: &MemberRow, at: usize, stretch: &LineSegment) -> bool {
     let above = at.checked_sub(1).and_then(|above| row.lines.get(above));
-    let same = |one: &Stretch| (one.from, one.to, &one.bar) == (stretch.from, stretch.to, &stretch.bar);
-    matches!(stretch.bar, Bar::Unread(_)) && above.is_some_and(|line| line.stretches.iter().any(same))
+    let same = |one: &LineSegment| (one.from, one.to, &one.bar) == (stretch.from, stretch.to, &stretch.bar);
+    matches!(stretch.bar, SegmentKind::Unread(_)) && above.is_some_and(|line| line.stretches.iter().any(same))
 }
 
-fn drawn(ui: &Ui, row: &MemberRow, line: &Line, stretch: &Stretch, axis: &Axis, y: f64, (is_first, is_told): (bool, bool)) -> Html {
+fn interval_bar(
+    ui: &Ui,
+    row: &MemberRow,
+    line: &PartitionLine,
+    stretch: &LineSegment,
+    axis: &Axis,
+    y: f64,
+    (is_first, is_told): (bool, bool),
+) -> Html {
     let (x, to) = (axis.x(stretch.from), axis.x(stretch.to));
     let wide = (to - x).max(1.5);
     // Leave room for the hexagon that marks where the member joined.
     let inset = if row.joined.is_some_and(|at| (axis.x(at) - x).abs() < 6.0) { 9.0 } else { 4.0 };
-    let names = named(&line.partitions);
+    let names = partitions_label(&line.partitions);
     let (class, text) = match &stretch.bar {
-        Bar::Stays => ("rebalance-bar", names),
-        Bar::Moves => ("rebalance-bar is-moved", names),
-        Bar::Unread(waits) => ("rebalance-bar is-unread", say::waits(ui.lang, waits)),
+        SegmentKind::Stays => ("rebalance-bar", names),
+        SegmentKind::Moves => ("rebalance-bar is-moved", names),
+        SegmentKind::Unread(waits) => ("rebalance-bar is-unread", say::waits(ui.lang, waits)),
     };
-    let fits = width(&text, Face::Sans, 10.5) + inset + 4.0 < wide;
+    let fits = width(&text, FontFace::Sans, 10.5) + inset + 4.0 < wide;
     let label = say::bar(ui.lang, &row.name, &list(&line.partitions), &stretch.bar, stretch.to - stretch.from);
     let shape = html! {
         <>
-            <rect class="rebalance-bar-ground" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR)} rx="2" />
+            <rect class="rebalance-bar-ground" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR_HEIGHT_PX)} rx="2" />
             if fits && !is_told {
                 <text class="text-10" x={n(x + inset)} y={n(y + 10.0)} aria-hidden="true">{ text }</text>
             }
@@ -277,7 +285,7 @@ fn drawn(ui: &Ui, row: &MemberRow, line: &Line, stretch: &Stretch, axis: &Axis, 
     let Some(fact) = stretch.fact else {
         return html! { <g class={class}><title>{ label }</title>{ shape }</g> };
     };
-    let why = Act::Select(Some(Selected::Why(Question::Fact(fact))));
+    let why = Act::Select(Some(Selected::Why(WhyTarget::Fact(fact))));
     let by_key = why.clone();
     html! {
         <g
@@ -287,18 +295,18 @@ fn drawn(ui: &Ui, row: &MemberRow, line: &Line, stretch: &Stretch, axis: &Axis, 
             data-roam="true"
             aria-label={label}
             onclick={ui.act(why)}
-            onkeydown={ui.act_of(move |event: KeyboardEvent| presses(&event).then(|| by_key.clone()))}
+            onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
         >
             { shape }
-            <rect class="hit-area" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR)} rx="2" />
+            <rect class="hit-area" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR_HEIGHT_PX)} rx="2" />
         </g>
     }
 }
 
 /// The label of a bar: partition numbers if all belong to one topic, otherwise full names.
-fn named(partitions: &[TopicPartition]) -> String {
+fn partitions_label(partitions: &[TopicPartition]) -> String {
     let is_one_topic = partitions.windows(2).all(|pair| pair[0].topic == pair[1].topic);
-    if is_one_topic { number_runs(partitions.iter().map(|one| one.partition), usize::MAX) } else { list(partitions) }
+    if is_one_topic { number_ranges(partitions.iter().map(|one| one.partition), usize::MAX) } else { list(partitions) }
 }
 
 fn legend(ui: &Ui) -> Html {

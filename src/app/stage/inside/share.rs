@@ -1,10 +1,12 @@
 //! The inside view of a share group. A record is acquired by one member at a time, and is drawn in that member's row.
 
-use super::pieces::{Bar, StepRow, foot, grid, steps, tab_index};
-use crate::app::act::{Act, ConfigOf, Selected};
+use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
+use crate::app::act::{Act, ConfigTarget, Selected};
 use crate::app::ui::{Ui, aria, clock_at, rich};
 use kafka_playground::kafka::record::share::RecordState;
-use kafka_playground::scene::inside::share::{Cell, Delivery, Held, Member, Partition, ShareInside, Story};
+use kafka_playground::scene::inside::share::{
+    AcquiredRange, DeliveryAttempt, DeliveryHistory, ShareCell, ShareInside, ShareMemberView, SharePartitionView,
+};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, inside as say, span};
 use kafka_playground::world::command::Acknowledgement;
@@ -13,7 +15,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 /// The record states listed in the legend.
-const STATES: [Option<RecordState>; 5] =
+const LEGEND_STATES: [Option<RecordState>; 5] =
     [None, Some(RecordState::Available), Some(RecordState::Acquired), Some(RecordState::Acknowledged), Some(RecordState::Archived)];
 
 fn class_of(state: Option<RecordState>) -> &'static str {
@@ -27,7 +29,7 @@ fn class_of(state: Option<RecordState>) -> &'static str {
 }
 
 pub(super) fn inside(ui: &Ui, view: &ShareInside) -> Html {
-    let legend = STATES.map(|state| (class_of(state), say::record_state(ui.lang, state)));
+    let legend = LEGEND_STATES.map(|state| (class_of(state), say::record_state(ui.lang, state)));
     html! {
         <>
             <section class="inside-card">
@@ -36,26 +38,27 @@ pub(super) fn inside(ui: &Ui, view: &ShareInside) -> Html {
                 if view.others > 0 {
                     <p class="dim">{ say::other_partitions(ui.lang, view.others as i64) }</p>
                 }
-                { for implicit(view).map(|name| answer_by_hand(ui, name)) }
+                { for implicit_members(view).map(|name| explicit_mode_prompt(ui, name)) }
             </section>
-            if let Some(story) = &view.story {
-                { why_again(ui, view, story) }
+            if let Some(story) = &view.selected_record {
+                { delivery_history(ui, view, story) }
             }
-            if let Some((headline, because)) = view.story.as_ref().map(|story| say::shared_now(ui.lang, story, view.deliveries)) {
-                { foot(&headline, &because, &legend) }
+            if let Some((headline, because)) = view.selected_record.as_ref().map(|story| say::shared_record_status(ui.lang, story, view.delivery_limit)) {
+                { footer(&headline, &because, &legend) }
             }
         </>
     }
 }
 
 /// The names of the members that use implicit acknowledgement, where the next poll accepts the records.
-fn implicit(view: &ShareInside) -> impl Iterator<Item = &Rc<str>> {
+fn implicit_members(view: &ShareInside) -> impl Iterator<Item = &Rc<str>> {
     let names = view.partitions.iter().flat_map(|one| &one.members).filter(|member| !member.explicit).map(|member| &member.name);
     names.collect::<BTreeSet<_>>().into_iter()
 }
 
-fn answer_by_hand(ui: &Ui, name: &Rc<str>) -> Html {
-    let change = Act::Configure { of: ConfigOf::Client(name.clone()), name: "share.acknowledgement.mode".into(), value: "explicit".into() };
+fn explicit_mode_prompt(ui: &Ui, name: &Rc<str>) -> Html {
+    let change =
+        Act::Configure { of: ConfigTarget::Client(name.clone()), name: "share.acknowledgement.mode".into(), value: "explicit".into() };
     html! {
         <p class="share-by-hand">
             <span>{ rich(&say::accepts_by_polling(ui.lang, name)) }</span>
@@ -66,7 +69,7 @@ fn answer_by_hand(ui: &Ui, name: &Rc<str>) -> Html {
     }
 }
 
-fn partition(ui: &Ui, view: &ShareInside, one: &Partition) -> Html {
+fn partition(ui: &Ui, view: &ShareInside, one: &SharePartitionView) -> Html {
     // With several partitions, hide members that hold no record: their rows would push the others off screen.
     let is_alone = view.partitions.len() == 1;
     let shown = one.members.iter().filter(|member| is_alone || !member.holds.is_empty());
@@ -96,8 +99,8 @@ fn partition(ui: &Ui, view: &ShareInside, one: &Partition) -> Html {
 }
 
 /// A record's cell, with its delivery count below the offset.
-fn record(ui: &Ui, view: &ShareInside, of: &Partition, cell: &Cell) -> Html {
-    let is_picked = view.story.as_ref().is_some_and(|story| story.partition == of.partition && story.offset == cell.at.offset);
+fn record(ui: &Ui, view: &ShareInside, of: &SharePartitionView, cell: &ShareCell) -> Html {
+    let is_picked = view.selected_record.as_ref().is_some_and(|story| story.partition == of.partition && story.offset == cell.at.offset);
     let sign = match cell.state {
         Some(RecordState::Acknowledged) => "✓",
         Some(RecordState::Archiving | RecordState::Archived) => "✕",
@@ -109,14 +112,14 @@ fn record(ui: &Ui, view: &ShareInside, of: &Partition, cell: &Cell) -> Html {
             tabindex={tab_index(&of.cells, cell)}
             class={classes!("record", class_of(cell.state))}
             aria-pressed={aria(is_picked)}
-            aria-label={say::shared_record(ui.lang, cell, view.deliveries)}
+            aria-label={say::shared_record(ui.lang, cell, view.delivery_limit)}
             onclick={ui.act(Act::Select(Some(Selected::Record(of.partition.clone(), cell.at))))}
         >
             { cell.at.offset % 1_000 }<small>{ sign }</small>
-            if view.deliveries <= 6 {
+            if view.delivery_limit <= 6 {
                 <span class="share-deliveries">
-                    for at in 0..view.deliveries {
-                        <i class={(at < cell.deliveries).then_some(if cell.deliveries * 2 > view.deliveries { "is-many" } else { "is-on" })} />
+                    for at in 0..view.delivery_limit {
+                        <i class={(at < cell.deliveries).then_some(if cell.deliveries * 2 > view.delivery_limit { "is-many" } else { "is-on" })} />
                     }
                 </span>
             } else {
@@ -127,7 +130,7 @@ fn record(ui: &Ui, view: &ShareInside, of: &Partition, cell: &Cell) -> Html {
 }
 
 /// A member's row: the records it has acquired, with the time left on each lock.
-fn member(ui: &Ui, view: &ShareInside, of: &Partition, member: &Member) -> Html {
+fn member(ui: &Ui, view: &ShareInside, of: &SharePartitionView, member: &ShareMemberView) -> Html {
     let column = |offset: i64| of.cells.partition_point(|cell| cell.at.offset < offset);
     let (mut cells, mut at) = (Vec::new(), 0);
     let gap = |from: usize, to: usize| html! { if to > from { <td colspan={(to - from).to_string()}></td> } };
@@ -153,8 +156,8 @@ fn member(ui: &Ui, view: &ShareInside, of: &Partition, member: &Member) -> Html 
     }
 }
 
-fn lock(ui: &Ui, view: &ShareInside, held: &Held) -> Html {
-    let part = (held.left * 100 / view.lock.max(1)).clamp(0, 100);
+fn lock(ui: &Ui, view: &ShareInside, held: &AcquiredRange) -> Html {
+    let part = (held.left * 100 / view.lock_duration.max(1)).clamp(0, 100);
     html! {
         <span class={classes!("share-lock", (part < 20).then_some("is-ending"))}>
             { span(ui.lang, held.left) }
@@ -163,8 +166,8 @@ fn lock(ui: &Ui, view: &ShareInside, held: &Held) -> Html {
     }
 }
 
-fn dead_letters(ui: &Ui, of: &Partition, topic: &Rc<str>) -> Html {
-    let sent = |cell: &Cell| html! { <td>if cell.is_dead_letter { <span class="record record-counts is-small">{ cell.at.offset % 1_000 }</span> }</td> };
+fn dead_letters(ui: &Ui, of: &SharePartitionView, topic: &Rc<str>) -> Html {
+    let sent = |cell: &ShareCell| html! { <td>if cell.is_dead_letter { <span class="record record-counts is-small">{ cell.at.offset % 1_000 }</span> }</td> };
     html! {
         <tr>
             <th scope="row"><b class="mono">{ &**topic }</b><span class="dim">{ ui.say(Word::DeadLetters) }</span></th>
@@ -174,7 +177,7 @@ fn dead_letters(ui: &Ui, of: &Partition, topic: &Rc<str>) -> Html {
 }
 
 /// The deliveries of one record, and the acknowledgements that its current holder can send.
-fn why_again(ui: &Ui, view: &ShareInside, story: &Story) -> Html {
+fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Html {
     let now = story.now;
     let title = ui.say(if story.deliveries.len() < 2 { Word::Deliveries } else { Word::WhyAgain });
     let mut heads: Vec<(Micros, Html)> = Vec::new();
@@ -196,47 +199,47 @@ fn why_again(ui: &Ui, view: &ShareInside, story: &Story) -> Html {
     let mut names: Vec<Option<&Rc<str>>> = story.deliveries.iter().map(|one| one.member.as_ref()).collect();
     names.sort();
     names.dedup();
-    let rows = names.into_iter().map(|name| had_it(ui, story, name)).collect();
+    let rows = names.into_iter().map(|name| member_deliveries(ui, story, name)).collect();
     html! {
         <section class="inside-card">
             <h3>
                 { title }
                 <span class="kicker"><code>{ format!("{}@{}", story.partition, story.offset) }</code></span>
-                { answers(ui, story) }
+                { acknowledge_buttons(ui, story) }
             </h3>
             if !heads.is_empty() {
                 { steps(title.to_owned(), heads, now + 1, rows) }
             }
             <p class="dim">
-                <code>{ "share.record.lock.duration.ms" }</code>{ " " }{ span(ui.lang, view.lock) }{ " · " }
-                <code>{ "share.delivery.count.limit" }</code>{ " " }{ view.deliveries }
+                <code>{ "share.record.lock.duration.ms" }</code>{ " " }{ span(ui.lang, view.lock_duration) }{ " · " }
+                <code>{ "share.delivery.count.limit" }</code>{ " " }{ view.delivery_limit }
             </p>
         </section>
     }
 }
 
-fn had_it(ui: &Ui, story: &Story, name: Option<&Rc<str>>) -> StepRow {
+fn member_deliveries(ui: &Ui, story: &DeliveryHistory, name: Option<&Rc<str>>) -> StepRow {
     let word = name.map_or(ui.say(Word::FormerMember), |name| name);
-    let own: Vec<&Delivery> = story.deliveries.iter().filter(|one| one.member.as_ref() == name).collect();
-    let bar = |one: &&Delivery| {
+    let own: Vec<&DeliveryAttempt> = story.deliveries.iter().filter(|one| one.member.as_ref() == name).collect();
+    let bar = |one: &&DeliveryAttempt| {
         let to = one.ended.map_or(story.now, |(at, _)| at);
         let class = if one.ended.is_some() { "is-over" } else { "is-held" };
         Bar { from: one.at, to: if one.ended.is_some() { to } else { to + 1 }, class, text: html! { span(ui.lang, to - one.at) } }
     };
     StepRow {
         name: html! { <b>{ word }</b> },
-        says: say::deliveries(ui.lang, word, own.len() as i64),
+        label: say::deliveries(ui.lang, word, own.len() as i64),
         bars: own.iter().map(bar).collect(),
         tail: Html::default(),
     }
 }
 
 /// Buttons that acknowledge the record, if its holder uses explicit acknowledgement.
-fn answers(ui: &Ui, story: &Story) -> Html {
+fn acknowledge_buttons(ui: &Ui, story: &DeliveryHistory) -> Html {
     let Some(holder) = story.holder.as_ref().filter(|holder| holder.explicit) else { return Html::default() };
     let answer = |word: Word, why: Word, key: &'static str, answer: Acknowledgement| {
         html! {
-            <button type="button" class="button" title={ui.say(why)} onclick={ui.act(Act::Answer(answer))}>
+            <button type="button" class="button" title={ui.say(why)} onclick={ui.act(Act::Acknowledge(answer))}>
                 { ui.say(word) }
                 if !key.is_empty() {
                     <kbd aria-hidden="true">{ key }</kbd>

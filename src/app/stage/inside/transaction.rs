@@ -1,16 +1,19 @@
 //! The transaction view of a partition: transactions above the log, consumers below it, and one column per offset.
 
-use super::pieces::{Bar, StepRow, foot, grid, steps, tab_index};
+use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::kafka::record::coordinator::TransactionState;
-use kafka_playground::scene::inside::transaction::{Cell, Content, Instance, Reader, Row, State, Transaction, TransactionInside, Writers};
+use kafka_playground::scene::inside::transaction::{
+    CellContent, PartitionReader, ProducerInstance, TransactionCell, TransactionInside, TransactionPhase, TransactionRow, TransactionSpan,
+    TransactionalIdHistory,
+};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, inside as say};
 use yew::prelude::*;
 
 pub(super) fn inside(ui: &Ui, view: &TransactionInside) -> Html {
-    let (headline, because) = say::stable(ui.lang, view);
+    let (headline, because) = say::visibility_summary(ui.lang, view);
     let legend = [
         ("record-counts", ui.say(Word::Counts)),
         ("record-counts is-pending", ui.say(Word::FigureYet)),
@@ -27,15 +30,15 @@ pub(super) fn inside(ui: &Ui, view: &TransactionInside) -> Html {
                 { log(ui, view) }
             </section>
             if let Some(writers) = &view.writers {
-                { who_may_write(ui, writers) }
+                { writers_section(ui, writers) }
             }
-            { foot(&headline, &because, &legend) }
+            { footer(&headline, &because, &legend) }
         </>
     }
 }
 
 /// The CSS classes that mark the high watermark, the last stable offset and the range between them in an offset's column.
-fn edge(view: &TransactionInside, offset: i64) -> Classes {
+fn column_classes(view: &TransactionInside, offset: i64) -> Classes {
     let is_hidden = (view.last_stable_offset..view.high_watermark).contains(&offset);
     classes!(
         (offset == view.high_watermark).then_some("is-watermark"),
@@ -53,25 +56,25 @@ fn log(ui: &Ui, view: &TransactionInside) -> Html {
                     <b class="mono">{ view.partition.to_string() }</b>
                     <span class="dim">{ ui.say(Word::Leader) }{ " " }{ view.leader }</span>
                 </th>
-                { for view.cells.iter().map(|cell| html! { <td class={edge(view, cell.at.offset)}>{ record(ui, view, cell) }</td> }) }
-                <td class={edge(view, view.end_offset)}><span class="record-next"></span></td>
+                { for view.cells.iter().map(|cell| html! { <td class={column_classes(view, cell.at.offset)}>{ record(ui, view, cell) }</td> }) }
+                <td class={column_classes(view, view.end_offset)}><span class="record-next"></span></td>
             </tr>
             { for view.readers.iter().map(|one| reader(ui, view, one)) }
-            { marks(view) }
+            { offset_labels(view) }
         </>
     };
     grid("offsets", ui.say(Word::Transactions), rows)
 }
 
-fn record(ui: &Ui, view: &TransactionInside, cell: &Cell) -> Html {
-    let (class, sign, word) = match cell.what {
-        Content::Counts => ("record-counts", "", Word::Counts),
-        Content::Undecided => ("record-undecided", "", Word::Undecided),
-        Content::Aborted => ("record-aborted", "", Word::AbortedRecord),
-        Content::CommitMarker => ("record-marker", "✓", Word::Marker),
-        Content::AbortMarker => ("record-marker", "✕", Word::Marker),
+fn record(ui: &Ui, view: &TransactionInside, cell: &TransactionCell) -> Html {
+    let (class, sign, word) = match cell.content {
+        CellContent::Counts => ("record-counts", "", Word::Counts),
+        CellContent::Undecided => ("record-undecided", "", Word::Undecided),
+        CellContent::Aborted => ("record-aborted", "", Word::AbortedRecord),
+        CellContent::CommitMarker => ("record-marker", "✓", Word::Marker),
+        CellContent::AbortMarker => ("record-marker", "✕", Word::Marker),
     };
-    let pending = (cell.at.offset >= view.high_watermark && !cell.what.is_marker()).then_some("is-pending");
+    let pending = (cell.at.offset >= view.high_watermark && !cell.content.is_marker()).then_some("is-pending");
     let act = ui.act(Act::Select(Some(Selected::Record(view.partition.clone(), cell.at))));
     let label = format!("{} {}{sign}", cell.at.offset, ui.say(word));
     html! {
@@ -88,14 +91,14 @@ fn record(ui: &Ui, view: &TransactionInside, cell: &Cell) -> Html {
 }
 
 /// The row of one transactional ID: each transaction is a bar over its offsets.
-fn transactions(ui: &Ui, view: &TransactionInside, row: &Row) -> Html {
+fn transactions(ui: &Ui, view: &TransactionInside, row: &TransactionRow) -> Html {
     let column = |offset: i64| view.cells.partition_point(|cell| cell.at.offset < offset);
     let (mut cells, mut at) = (Vec::new(), 0);
     let gap = |from: usize, to: usize| html! { if to > from { <td colspan={(to - from).to_string()}></td> } };
     for one in &row.transactions {
         let (from, to) = (column(one.first_offset).max(at), column(one.last_offset + 1));
         // An open transaction may still get more records, so its bar extends past the log end.
-        let to = if one.state == State::Open { view.cells.len() + 1 } else { to };
+        let to = if one.state == TransactionPhase::Open { view.cells.len() + 1 } else { to };
         if to > from {
             cells.push(gap(at, from));
             cells.push(html! { <td colspan={(to - from).to_string()}>{ transaction(ui, one, to - from) }</td> });
@@ -115,12 +118,12 @@ fn transactions(ui: &Ui, view: &TransactionInside, row: &Row) -> Html {
     }
 }
 
-fn transaction(ui: &Ui, one: &Transaction, columns: usize) -> Html {
+fn transaction(ui: &Ui, one: &TransactionSpan, columns: usize) -> Html {
     let (class, sign) = match one.state {
-        State::Open => ("transaction-open", "…"),
-        State::Prepared { .. } => ("transaction-prepared", "⋯"),
-        State::Committed => ("transaction-committed", "✓"),
-        State::Aborted => ("transaction-aborted", "✕"),
+        TransactionPhase::Open => ("transaction-open", "…"),
+        TransactionPhase::Prepared { .. } => ("transaction-prepared", "⋯"),
+        TransactionPhase::Committed => ("transaction-committed", "✓"),
+        TransactionPhase::Aborted => ("transaction-aborted", "✕"),
     };
     let word = say::transaction_state(ui.lang, one.state);
     let text = match columns {
@@ -133,32 +136,32 @@ fn transaction(ui: &Ui, one: &Transaction, columns: usize) -> Html {
 }
 
 /// A consumer's row: the records it has read, and those it cannot see yet.
-fn reader(ui: &Ui, view: &TransactionInside, reader: &Reader) -> Html {
+fn reader(ui: &Ui, view: &TransactionInside, reader: &PartitionReader) -> Html {
     let next = reader.next.unwrap_or(view.end_offset);
-    let seen = |cell: &Cell| {
+    let seen = |cell: &TransactionCell| {
         let offset = cell.at.offset;
-        let is_hidden = offset >= if reader.committed { view.last_stable_offset } else { view.high_watermark };
-        match cell.what {
-            _ if cell.what.is_marker() => "read-nothing",
-            Content::Aborted if reader.committed && !is_hidden => "read-skipped",
+        let is_hidden = offset >= if reader.reads_committed { view.last_stable_offset } else { view.high_watermark };
+        match cell.content {
+            _ if cell.content.is_marker() => "read-nothing",
+            CellContent::Aborted if reader.reads_committed && !is_hidden => "read-skipped",
             _ if offset < next => "read-passed",
             _ if is_hidden => "read-hidden",
             _ => "read-next",
         }
     };
     let act = ui.act(Act::Select(Some(Selected::Consumer(reader.node))));
-    let isolation = if reader.committed { "read_committed" } else { "read_uncommitted" };
+    let isolation = if reader.reads_committed { "read_committed" } else { "read_uncommitted" };
     html! {
         <tr key={reader.node.0} class="reader" aria-label={say::reader(ui.lang, reader)}>
             <th scope="row"><button type="button" class="link-button" onclick={act}>{ &*reader.name }</button><span class="dim mono">{ isolation }</span></th>
-            { for view.cells.iter().map(|cell| html! { <td class={edge(view, cell.at.offset)}><i class={seen(cell)}></i></td> }) }
-            <td class={edge(view, view.end_offset)}></td>
+            { for view.cells.iter().map(|cell| html! { <td class={column_classes(view, cell.at.offset)}><i class={seen(cell)}></i></td> }) }
+            <td class={column_classes(view, view.end_offset)}></td>
         </tr>
     }
 }
 
 /// The row of labels for the last stable offset, the high watermark and the log end offset.
-fn marks(view: &TransactionInside) -> Html {
+fn offset_labels(view: &TransactionInside) -> Html {
     // The label of an offset before the first visible cell is drawn at the left edge.
     let first = view.cells.first().map_or(0, |cell| cell.at.offset);
     let mark = |offset: i64| {
@@ -175,7 +178,7 @@ fn marks(view: &TransactionInside) -> Html {
     html! { <tr class="offsets-marks" aria-hidden="true"><td></td>{ for offsets.map(|offset| html! { <td>{ mark(offset) }</td> }) }</tr> }
 }
 
-fn who_may_write(ui: &Ui, writers: &Writers) -> Html {
+fn writers_section(ui: &Ui, writers: &TransactionalIdHistory) -> Html {
     let starts: Vec<Micros> = writers.changes.iter().map(|(at, ..)| *at).collect();
     let mut heads: Vec<(Micros, Html)> = Vec::new();
     for at in &starts {
@@ -190,7 +193,7 @@ fn who_may_write(ui: &Ui, writers: &Writers) -> Html {
     });
     let coordinator = StepRow {
         name: html! { <><b>{ format!("broker-{}", writers.coordinator) }</b><span class="dim">{ "coordinator" }</span></> },
-        says: say::transaction_coordinator(ui.lang, writers),
+        label: say::transaction_coordinator(ui.lang, writers),
         bars: states.collect(),
         tail: Html::default(),
     };
@@ -206,7 +209,7 @@ fn who_may_write(ui: &Ui, writers: &Writers) -> Html {
     }
 }
 
-fn instance(ui: &Ui, writers: &Writers, one: &Instance) -> StepRow {
+fn instance(ui: &Ui, writers: &TransactionalIdHistory, one: &ProducerInstance) -> StepRow {
     let name = one.producer.as_ref().map_or_else(|| ui.say(Word::EarlierInstance).to_owned(), |(_, name)| name.to_string());
     let end = one.fenced_at.unwrap_or(writers.now + 1);
     let ends = |at: usize| one.epochs.get(at + 1).map_or(end, |(at, _)| *at);
@@ -228,7 +231,7 @@ fn instance(ui: &Ui, writers: &Writers, one: &Instance) -> StepRow {
             }
             None => html! { <span class="dim">{ &name }</span> },
         },
-        says: say::instance(ui.lang, &name, one),
+        label: say::instance(ui.lang, &name, one),
         bars: epochs.chain(fenced).collect(),
         tail: Html::default(),
     }

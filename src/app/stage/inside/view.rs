@@ -1,8 +1,8 @@
 //! The frame around an inside view: the back button, the title, the tabs and the body.
 
-use super::Body;
+use super::InsideBody;
 use super::{members, producer, rebalance, share, transaction};
-use crate::app::act::{Act, Inside};
+use crate::app::act::{Act, InsideTab};
 use crate::app::ui::{Ui, ViewProps, focus, icon};
 use kafka_playground::text::Word;
 use std::rc::Rc;
@@ -12,35 +12,35 @@ use yew::prelude::*;
 pub(super) struct OpenedView {
     pub(super) kind: Word,
     pub(super) name: Rc<str>,
-    pub(super) tabs: &'static [Inside],
-    pub(super) tab: Option<Inside>,
-    pub(super) body: Body,
+    pub(super) tabs: &'static [InsideTab],
+    pub(super) tab: Option<InsideTab>,
+    pub(super) body: InsideBody,
 }
 
 impl Default for OpenedView {
     fn default() -> OpenedView {
-        OpenedView { kind: Word::Cluster, name: Rc::default(), tabs: &[], tab: None, body: Body::Nothing }
+        OpenedView { kind: Word::Cluster, name: Rc::default(), tabs: &[], tab: None, body: InsideBody::Nothing }
     }
 }
 
-fn word(tab: Inside) -> Word {
+fn tab_label(tab: InsideTab) -> Word {
     match tab {
-        Inside::Batches => Word::Batches,
-        Inside::Rebalance => Word::Rebalance,
-        Inside::Members => Word::Members,
-        Inside::Transactions => Word::Transactions,
-        Inside::Records => Word::SharedRecords,
+        InsideTab::Batches => Word::Batches,
+        InsideTab::Rebalance => Word::Rebalance,
+        InsideTab::Members => Word::Members,
+        InsideTab::Transactions => Word::Transactions,
+        InsideTab::Records => Word::SharedRecords,
     }
 }
 
-fn body(ui: &Ui, body: &Body) -> Html {
+fn body(ui: &Ui, body: &InsideBody) -> Html {
     match body {
-        Body::Batches(view) => producer::inside(ui, view),
-        Body::Rebalance(view, crew, width) => rebalance::inside(ui, view, crew, *width),
-        Body::Members(view, crew, options) => members::inside(ui, view, crew, *options),
-        Body::Transactions(view) => transaction::inside(ui, view),
-        Body::Records(view) => share::inside(ui, view),
-        Body::Nothing => html! { <p class="dim">{ ui.say(Word::NotHereNow) }</p> },
+        InsideBody::Batches(view) => producer::inside(ui, view),
+        InsideBody::Rebalance(view, crew, width) => rebalance::inside(ui, view, crew, *width),
+        InsideBody::Members(view, crew, options) => members::inside(ui, view, crew, *options),
+        InsideBody::Transactions(view) => transaction::inside(ui, view),
+        InsideBody::Records(view) => share::inside(ui, view),
+        InsideBody::Nothing => html! { <p class="dim">{ ui.say(Word::NotHereNow) }</p> },
     }
 }
 
@@ -70,12 +70,12 @@ pub(super) fn Opened(ViewProps { ui, view }: &ViewProps<OpenedView>) -> Html {
 }
 
 fn tabs(ui: &Ui, view: &OpenedView, group: &str, label: String) -> Html {
-    let choice = |tab: &Inside| {
+    let choice = |tab: &InsideTab| {
         let is_on = view.tab == Some(*tab);
         html! {
             <label class={is_on.then_some("is-on")}>
                 <input type="radio" name={group.to_owned()} class="visually-hidden" checked={is_on} onchange={ui.act(Act::Inside(*tab))} />
-                { ui.say(word(*tab)) }
+                { ui.say(tab_label(*tab)) }
             </label>
         }
     };

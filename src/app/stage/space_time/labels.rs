@@ -1,14 +1,14 @@
 //! Places the diagram's labels (causal chain steps, ignored messages and leader bars) so that they do not overlap.
 
-use super::view::{DiagramProps, Plane, ends, spots};
-use kafka_playground::scene::measure::{Face, fitted, lines, width};
+use super::view::{DiagramProps, Plane, ends, number_positions};
+use kafka_playground::scene::measure::{FontFace, truncate_to_width, width, wrap_to_width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::space_time::Line;
+use kafka_playground::scene::space_time::MessageLine;
 use kafka_playground::text::space_time as say;
 use yew::prelude::*;
 
 /// On phones, a label is dropped if it would be farther than this from its event.
-const FARTHEST: f64 = 40.0;
+const MAX_LABEL_OFFSET_PX: f64 = 40.0;
 
 struct Label {
     /// The label's position on the timeline's axis.
@@ -20,7 +20,7 @@ struct Label {
 pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
     let DiagramProps { ui, shown, axis, .. } = props;
     let run = &shown.run;
-    let told = run.moments.iter().zip(&shown.beside).filter_map(|(place, words)| {
+    let told = run.moments.iter().zip(&shown.step_labels).filter_map(|(place, words)| {
         let (place, words) = (place.as_ref()?, words.as_ref()?);
         Some(Label { at: f64::from(axis.x(place.at)), lane: place.lane, text: words.text() })
     });
@@ -31,23 +31,23 @@ pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
     let labels = told.chain(ignored);
     if !plane.is_down {
         let mut taken = Vec::new();
-        return labels.filter_map(|label| below(&label, plane, plane.pixels(f64::from(props.end)), &mut taken)).collect();
+        return labels.filter_map(|label| place_below_lane(&label, plane, plane.pixels(f64::from(props.end)), &mut taken)).collect();
     }
     let number = |(at, lane, moved): (f64, f64, f64)| {
         let middle = plane.pixels(at) + moved;
         (column(lane as usize, plane), middle - 9.0, middle + 9.0)
     };
-    let mut taken: Vec<_> = spots(run, plane, axis).into_iter().flatten().map(number).collect();
-    labels.filter_map(|label| between(&label, plane, &mut taken)).collect()
+    let mut taken: Vec<_> = number_positions(run, plane, axis).into_iter().flatten().map(number).collect();
+    labels.filter_map(|label| place_beside_lane(&label, plane, &mut taken)).collect()
 }
 
 /// The space used by labels placed so far, as (row or column index, start, end) in CSS pixels.
-type Taken = Vec<(usize, f64, f64)>;
+type OccupiedRanges = Vec<(usize, f64, f64)>;
 
 /// Places a label in one of the two rows below its lane, ending before the diagram's edge at `right`. Returns `None` if neither row has
 /// space.
-fn below(label: &Label, plane: Plane, right: f64, taken: &mut Taken) -> Option<Html> {
-    let (moment, room) = (plane.pixels(label.at), width(&label.text, Face::Sans, 11.0) + 8.0);
+fn place_below_lane(label: &Label, plane: Plane, right: f64, taken: &mut OccupiedRanges) -> Option<Html> {
+    let (moment, room) = (plane.pixels(label.at), width(&label.text, FontFace::Sans, 11.0) + 8.0);
     let from = moment.min(right - room).max(0.0);
     let to = from + room;
     let is_free = |row: &usize| !taken.iter().any(|(other, start, end)| other == row && *start < to && from < *end);
@@ -63,24 +63,24 @@ fn column(lane: usize, plane: Plane) -> usize {
 }
 
 /// On phones, places a label in the column beside its lane, wrapped into several lines.
-fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
-    const LINE: f64 = 12.0;
+fn place_beside_lane(label: &Label, plane: Plane, taken: &mut OccupiedRanges) -> Option<Html> {
+    const LINE_HEIGHT_PX: f64 = 12.0;
     let column = column(label.lane, plane);
     let room = plane.column() - 16.0;
-    let lines = lines(&label.text, Face::Sans, 10.0, room);
-    let (moment, height) = (plane.pixels(label.at), LINE * lines.len() as f64 + 2.0);
+    let lines = wrap_to_width(&label.text, FontFace::Sans, 10.0, room);
+    let (moment, height) = (plane.pixels(label.at), LINE_HEIGHT_PX * lines.len() as f64 + 2.0);
     let mut from = moment;
     while let Some((.., end)) = taken.iter().find(|(other, start, end)| *other == column && *start < from + height && from < *end) {
         from = *end;
     }
-    if from - moment > FARTHEST {
+    if from - moment > MAX_LABEL_OFFSET_PX {
         return None;
     }
     taken.push((column, from, from + height));
     let (x, anchor) = if column < label.lane { ("-7", "end") } else { ("7", "start") };
     let line = |(at, line): (usize, String)| {
-        let y = n(from - moment + LINE * (at + 1) as f64 - 2.0);
-        html! { <text class="text-10" {x} {y} text-anchor={anchor}>{ fitted(&line, Face::Sans, 10.0, room) }</text> }
+        let y = n(from - moment + LINE_HEIGHT_PX * (at + 1) as f64 - 2.0);
+        html! { <text class="text-10" {x} {y} text-anchor={anchor}>{ truncate_to_width(&line, FontFace::Sans, 10.0, room) }</text> }
     };
     Some(plane.at(label.at, label.lane as f64, lines.into_iter().enumerate().map(line).collect()))
 }
@@ -89,7 +89,7 @@ fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
 pub(super) fn clear_of_lines(props: &DiagramProps, plane: Plane, lane: usize, from: f64, room: f64) -> f64 {
     // The label's height is a quarter of the distance between two lanes.
     let band = [lane as f64 - 0.25, lane as f64];
-    let crossing = |line: &Line| {
+    let crossing = |line: &MessageLine| {
         let [start, end] = ends(&props.axis, line);
         let [first, last] = band.map(|at| ((at - start.1) / (end.1 - start.1)).clamp(0.0, 1.0));
         let [first, last] = [first.min(last), first.max(last)].map(|share| plane.pixels(start.0 + (end.0 - start.0) * share));

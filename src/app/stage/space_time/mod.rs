@@ -5,16 +5,16 @@ mod labels;
 mod view;
 
 use crate::app::act::{Act, MainView, Selected};
-use crate::app::stage::why::Line;
+use crate::app::stage::why::ChainLine;
 use crate::app::ui::{Ui, aria, set_if_changed};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::messages::Way;
+use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::lab::why::CauseStep;
-use kafka_playground::scene::cursor::Cursor;
-use kafka_playground::scene::layout::Fold;
+use kafka_playground::scene::cursor::FactCursor;
+use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::scene::space_time::{self, DiagramInput, SpaceTime, may_move_leader, stretches};
-use kafka_playground::scene::timeline::{CloseUp, Timeline, WIDTH};
+use kafka_playground::scene::timeline::{CloseUp, TimelineLayout, WIDTH};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{self, Lang, Rich, Word};
@@ -23,18 +23,18 @@ use view::Diagram;
 use yew::{Html, classes, html};
 
 /// Where the timeline's track begins, except in the narrow (phone) layout.
-const LEFT: f64 = 92.0;
-const RIGHT: f64 = 24.0;
+const LEFT_MARGIN_PX: f64 = 92.0;
+const RIGHT_MARGIN_PX: f64 = 24.0;
 
 /// The diagram's view model, including its text.
 #[derive(Debug, Default, PartialEq)]
-struct Shown {
+struct DiagramView {
     run: SpaceTime,
     partition: Option<TopicPartition>,
     /// For each lane, the item that a click on its name selects.
-    things: Vec<Selected>,
+    lane_targets: Vec<Selected>,
     /// The label beside each step of the causal chain.
-    beside: Vec<Option<Rich>>,
+    step_labels: Vec<Option<Rich>>,
 }
 
 #[derive(Default)]
@@ -43,12 +43,12 @@ pub(crate) struct SpaceTimeState {
     /// The nodes whose lanes are kept when the diagram is rebuilt.
     nodes: Vec<NodeId>,
     partition: Option<TopicPartition>,
-    chain: Rc<Vec<Line>>,
+    chain: Rc<Vec<ChainLine>>,
     lang: Lang,
     /// The position up to which the facts have been read.
-    cursor: Cursor,
+    cursor: FactCursor,
     end_at: Micros,
-    shown: Rc<Shown>,
+    shown: Rc<DiagramView>,
 }
 
 impl SpaceTimeState {
@@ -59,7 +59,7 @@ impl SpaceTimeState {
         lang: Lang,
         lab: &Lab,
         cluster: &ClusterView,
-        (chain, selected): (&Rc<Vec<Line>>, Option<&Selected>),
+        (chain, selected): (&Rc<Vec<ChainLine>>, Option<&Selected>),
         end_at: Micros,
     ) {
         let moments: Vec<&CauseStep> = chain.iter().map(|line| &line.moment).collect();
@@ -81,11 +81,11 @@ impl SpaceTimeState {
             self.stretches = stretches(vec![end_at]);
         }
         // The diagram grows until its last time range has ended and the last message in flight has arrived.
-        let flying = self.shown.run.lines.iter().filter(|line| line.way == Way::Flying).map(|line| line.arrives_at);
+        let flying = self.shown.run.lines.iter().filter(|line| line.way == DeliveryStatus::Flying).map(|line| line.arrives_at);
         let grows_until = flying.chain(self.stretches.last().map(|(_, to)| *to)).max().unwrap_or(end_at);
         let is_grown = self.end_at.min(grows_until) == end_at.min(grows_until);
         let (facts, partition) = (lab.first_facts(usize::MAX), self.partition.as_ref());
-        let is_other = self.cursor.is_lost(facts);
+        let is_other = self.cursor.is_stale(facts);
         let is_moved = self.cursor.read(facts).any(|(_, entry)| partition.is_some_and(|partition| may_move_leader(entry, partition)));
         if is_same && !is_other && !is_moved && is_grown {
             return;
@@ -93,14 +93,18 @@ impl SpaceTimeState {
         (self.chain, self.lang, self.end_at) = (chain.clone(), lang, end_at);
         let run =
             SpaceTime::read(&DiagramInput { lab, chain: &moments, partition, stretches: &self.stretches, nodes: &self.nodes, end_at });
-        let things = run.lanes.iter().map(|lane| thing(cluster, lane.node)).collect();
-        let beside = moments.iter().map(|moment| text::space_time::beside(lang, lab.world(), moment)).collect();
-        set_if_changed(&mut self.shown, Shown { run, partition: self.partition.clone(), things, beside });
+        let things = run.lanes.iter().map(|lane| lane_target(cluster, lane.node)).collect();
+        let beside = moments.iter().map(|moment| text::space_time::step_label(lang, lab.world(), moment)).collect();
+        set_if_changed(&mut self.shown, DiagramView { run, partition: self.partition.clone(), lane_targets: things, step_labels: beside });
     }
 
     /// The time ranges that the timeline magnifies to match the diagram. `window` and `stage` are widths in CSS pixels.
     pub(crate) fn close_up(&self, window: f64, stage: f64) -> CloseUp {
-        let share = if Fold::of_window(window) == Fold::Narrow { 0.96 } else { (stage - LEFT - RIGHT) / (window - LEFT - 20.0) };
+        let share = if LayoutMode::of_window(window) == LayoutMode::Narrow {
+            0.96
+        } else {
+            (stage - LEFT_MARGIN_PX - RIGHT_MARGIN_PX) / (window - LEFT_MARGIN_PX - 20.0)
+        };
         CloseUp { stretches: self.stretches.clone(), width: (share.clamp(0.2, 0.96) * f64::from(WIDTH)) as u32 }
     }
 
@@ -118,7 +122,7 @@ impl SpaceTimeState {
     pub(crate) fn view(
         &self,
         ui: &Ui,
-        timeline: &Timeline,
+        timeline: &TimelineLayout,
         (track, head): (u32, Micros),
         selected: Option<&Selected>,
         is_down: bool,
@@ -142,7 +146,7 @@ impl SpaceTimeState {
 }
 
 /// The item that a click on a lane's name selects.
-fn thing(cluster: &ClusterView, node: NodeId) -> Selected {
+fn lane_target(cluster: &ClusterView, node: NodeId) -> Selected {
     if cluster.broker(node.0).is_some() {
         Selected::Broker(node.0)
     } else if cluster.producer(node).is_some() {
@@ -157,7 +161,7 @@ fn thing(cluster: &ClusterView, node: NodeId) -> Selected {
 }
 
 /// The toggle between the cluster view and the space-time diagram.
-pub(crate) fn switch(ui: &Ui, now: MainView) -> Html {
+pub(crate) fn view_toggle(ui: &Ui, now: MainView) -> Html {
     let choice = |word: Word, main: MainView| {
         let is_on = now == main;
         html! {

@@ -2,17 +2,17 @@
 //! and time runs downwards.
 
 use super::labels::{clear_of_lines, labels};
-use super::{LEFT, Shown};
-use crate::app::act::{Act, Selected, Time};
+use super::{DiagramView, LEFT_MARGIN_PX};
+use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::stage::pieces::cross;
-use crate::app::ui::arrow_keys::presses;
+use crate::app::ui::arrow_keys::is_activation_key;
 use crate::app::ui::{Ui, aria, badge, icon};
-use kafka_playground::lab::messages::Way;
-use kafka_playground::scene::compose::Kind;
-use kafka_playground::scene::measure::{Face, fitted, width};
+use kafka_playground::lab::messages::DeliveryStatus;
+use kafka_playground::scene::compose::MessageKind;
+use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::space_time::{Leadership, Line, Place, SpaceTime, Step};
-use kafka_playground::scene::timeline::{Axis, Interval, WIDTH};
+use kafka_playground::scene::space_time::{Leadership, MessageLine, NavigationDirection, SpaceTime, StepPosition};
+use kafka_playground::scene::timeline::{TimeAxis, TimelineSpan, WIDTH};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{Term, Word, clock_short, space_time as say, span};
 use std::rc::Rc;
@@ -26,10 +26,10 @@ type X = u32;
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct DiagramProps {
     pub(super) ui: Ui,
-    pub(super) shown: Rc<Shown>,
-    pub(super) axis: Axis,
+    pub(super) shown: Rc<DiagramView>,
+    pub(super) axis: TimeAxis,
     pub(super) ticks: Vec<(X, Micros)>,
-    pub(super) folds: Vec<Interval>,
+    pub(super) folds: Vec<TimelineSpan>,
     /// The timeline's width in CSS pixels.
     pub(super) track: u32,
     pub(super) head: X,
@@ -65,8 +65,8 @@ pub(super) fn Diagram(props: &DiagramProps) -> Html {
 }
 
 /// The minimum size of the diagram on phones, in CSS pixels.
-const NARROWEST: f64 = 360.0;
-const LOWEST: f64 = 400.0;
+const MIN_WIDTH_PX: f64 = 360.0;
+const MIN_HEIGHT_PX: f64 = 400.0;
 
 /// Maps axis positions and lanes to SVG coordinates, for either orientation.
 #[derive(Clone, Copy)]
@@ -84,13 +84,13 @@ impl Plane {
     /// Converts an axis position to CSS pixels, matching the timeline. On phones this assumes the minimum height; a taller diagram only has
     /// more space.
     pub(super) fn pixels(self, at: f64) -> f64 {
-        let (start, length) = if self.is_down { (0.0, 0.9 * LOWEST) } else { (LEFT, f64::from(self.track)) };
+        let (start, length) = if self.is_down { (0.0, 0.9 * MIN_HEIGHT_PX) } else { (LEFT_MARGIN_PX, f64::from(self.track)) };
         start + at * length / f64::from(WIDTH)
     }
 
     /// The distance between two lanes at the minimum width, in CSS pixels.
     pub(super) fn column(self) -> f64 {
-        NARROWEST / self.lanes as f64
+        MIN_WIDTH_PX / self.lanes as f64
     }
 
     fn along(self, at: f64) -> String {
@@ -153,9 +153,9 @@ enum LanesMsg {
 struct Lanes {
     place: NodeRef,
     /// The keyboard position as (lane, message index). Tab reaches this message, and arrow keys continue along this lane.
-    at: (usize, usize),
+    cursor: (usize, usize),
     /// Whether the message at `cursor` should be focused after the next render.
-    moves: bool,
+    needs_focus: bool,
 }
 
 impl Component for Lanes {
@@ -163,16 +163,16 @@ impl Component for Lanes {
     type Properties = DiagramProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        Lanes { place: NodeRef::default(), at: first(ctx.props()), moves: false }
+        Lanes { place: NodeRef::default(), cursor: initial_cursor(ctx.props()), needs_focus: false }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &Self::Properties) -> bool {
         if !Rc::ptr_eq(&old.shown, &ctx.props().shown) {
             // The same message may now have a different index.
-            let id = old.shown.run.lines.get(self.at.1).map(|line| line.id);
+            let id = old.shown.run.lines.get(self.cursor.1).map(|line| line.id);
             let lines = &ctx.props().shown.run.lines;
             let found = lines.iter().position(|line| Some(line.id) == id);
-            self.at = found.map_or_else(|| first(ctx.props()), |found| (lines[found].lanes.0, found));
+            self.cursor = found.map_or_else(|| initial_cursor(ctx.props()), |found| (lines[found].lanes.0, found));
         }
         true
     }
@@ -181,29 +181,30 @@ impl Component for Lanes {
         let run = &ctx.props().shown.run;
         match msg {
             LanesMsg::Focus(line) => {
-                let is_new = self.at.1 != line;
+                let is_new = self.cursor.1 != line;
                 if is_new {
-                    self.at = (run.lines.get(line).map_or(0, |line| line.lanes.0), line);
+                    self.cursor = (run.lines.get(line).map_or(0, |line| line.lanes.0), line);
                 }
                 is_new
             }
             LanesMsg::Key(event) => {
-                let (before, after, up, down) = (Step::Earlier, Step::Later, Step::Up, Step::Down);
+                let (before, after, up, down) =
+                    (NavigationDirection::Earlier, NavigationDirection::Later, NavigationDirection::Up, NavigationDirection::Down);
                 let steps = if ctx.props().is_down { [up, down, before, after] } else { [before, after, up, down] };
                 let key = ["ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown"].iter().position(|key| *key == event.key());
                 let Some(key) = key else { return false };
                 event.prevent_default();
                 event.stop_propagation();
-                if let Some(next) = run.step(self.at, steps[key]) {
-                    (self.at, self.moves) = (next, true);
+                if let Some(next) = run.navigate(self.cursor, steps[key]) {
+                    (self.cursor, self.needs_focus) = (next, true);
                 }
-                self.moves
+                self.needs_focus
             }
         }
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        if std::mem::take(&mut self.moves) {
+        if std::mem::take(&mut self.needs_focus) {
             let found = self.place.cast::<Element>().and_then(|place| place.query_selector("[data-line][tabindex='0']").ok().flatten());
             if let Some(found) = found {
                 let _ = found.unchecked_ref::<SvgElement>().focus();
@@ -219,7 +220,7 @@ impl Component for Lanes {
         html! {
             <g ref={&self.place} role="group" aria-label={ui.say(Word::Messages)} onkeydown={ctx.link().callback(LanesMsg::Key)}>
                 <defs>
-                    for kind in KINDS {
+                    for kind in MESSAGE_CLASSES {
                         <marker id={marker(kind)} viewBox="-8 -5 9 10" markerWidth="9" markerHeight="10" markerUnits="userSpaceOnUse" orient="auto">
                             <path class={classes!("space-time-arrow", kind)} d="M-6.500 -3.500L0 0L-6.500 3.500" />
                         </marker>
@@ -240,7 +241,7 @@ impl Component for Lanes {
                 </g>
                 for (at, lane) in run.lanes.iter().enumerate() {
                     { lane_line(plane, at) }
-                    { name(ui, plane, at, &lane.name, &shown.things[at]) }
+                    { name(ui, plane, at, &lane.name, &shown.lane_targets[at]) }
                     for term in &lane.leads {
                         { leader(props, plane, at, term) }
                     }
@@ -248,7 +249,7 @@ impl Component for Lanes {
                 { for lines().map(|(at, line)| self.line(ctx, plane, at, line)) }
                 // Highlighted messages are drawn again in a layer on top, so that each message's button keeps its DOM position and focus.
                 <g class="space-time-over" aria-hidden="true">
-                    { for lines().filter(|(_, line)| has_colour(props, line)).map(|(_, line)| way(props, plane, line)) }
+                    { for lines().filter(|(_, line)| is_highlighted(props, line)).map(|(_, line)| message_line(props, plane, line)) }
                     { labels(props, plane) }
                     { numbers(run, plane, axis) }
                 </g>
@@ -258,7 +259,7 @@ impl Component for Lanes {
 }
 
 impl Lanes {
-    fn line(&self, ctx: &Context<Self>, plane: Plane, at: usize, line: &Line) -> Html {
+    fn line(&self, ctx: &Context<Self>, plane: Plane, at: usize, line: &MessageLine) -> Html {
         let DiagramProps { ui, shown, message, .. } = ctx.props();
         let names = [line.lanes.0, line.lanes.1].map(|lane| &*shown.run.lanes[lane].name);
         let label = say::message(ui.lang, line, names);
@@ -267,12 +268,12 @@ impl Lanes {
         // Move the playhead to the middle of the flight, where all actions on the message are available.
         let (id, middle) = (line.id, (line.sent_at + line.seen_at) / 2);
         let select = move || {
-            on.emit(Act::Time(Time::At(middle)));
+            on.emit(Act::Time(TimeAct::At(middle)));
             on.emit(Act::Select(Some(Selected::Message(id))));
         };
         let by_key = select.clone();
         let onkeydown = Callback::from(move |event: KeyboardEvent| {
-            if presses(&event) {
+            if is_activation_key(&event) {
                 event.stop_propagation();
                 by_key();
             }
@@ -282,7 +283,7 @@ impl Lanes {
                 key={line.id}
                 class="space-time-line"
                 role="button"
-                tabindex={if self.at.1 == at { "0" } else { "-1" }}
+                tabindex={if self.cursor.1 == at { "0" } else { "-1" }}
                 aria-label={label.clone()}
                 aria-pressed={aria(is_selected)}
                 data-line={line.id.to_string()}
@@ -293,8 +294,8 @@ impl Lanes {
             >
                 <title>{ label }</title>
                 { for legs(ctx.props(), line).into_iter().map(|leg| plane.line("space-time-hit", leg, None)) }
-                if !has_colour(ctx.props(), line) {
-                    { way(ctx.props(), plane, line) }
+                if !is_highlighted(ctx.props(), line) {
+                    { message_line(ctx.props(), plane, line) }
                 }
             </g>
         }
@@ -302,44 +303,44 @@ impl Lanes {
 }
 
 /// Whether a message is part of the causal chain or is selected.
-fn has_colour(props: &DiagramProps, line: &Line) -> bool {
+fn is_highlighted(props: &DiagramProps, line: &MessageLine) -> bool {
     line.is_cause || props.message == Some(line.id)
 }
 
 /// The (axis position, lane) of a message at time `at`.
-fn spot(axis: &Axis, line: &Line, at: Micros) -> (f64, f64) {
-    (f64::from(axis.x(at)), line.place(at))
+fn position_at(axis: &TimeAxis, line: &MessageLine, at: Micros) -> (f64, f64) {
+    (f64::from(axis.x(at)), line.lane_position(at))
 }
 
 /// The time range over which a message is drawn. A message sent before the axis starts enters at the edge.
-fn times(axis: &Axis, line: &Line) -> [Micros; 2] {
+fn times(axis: &TimeAxis, line: &MessageLine) -> [Micros; 2] {
     [line.sent_at.max(axis.at(0)), line.seen_at]
 }
 
-pub(super) fn ends(axis: &Axis, line: &Line) -> [(f64, f64); 2] {
-    times(axis, line).map(|at| spot(axis, line, at))
+pub(super) fn ends(axis: &TimeAxis, line: &MessageLine) -> [(f64, f64); 2] {
+    times(axis, line).map(|at| position_at(axis, line, at))
 }
 
 /// The straight segments of a message's line. The time scale changes in a fold, so the line bends at each edge of a fold.
-fn legs(props: &DiagramProps, line: &Line) -> Vec<[(f64, f64); 2]> {
+fn legs(props: &DiagramProps, line: &MessageLine) -> Vec<[(f64, f64); 2]> {
     let [from, to] = times(&props.axis, line);
     let edges = props.folds.iter().flat_map(|fold| [fold.at.0, fold.at.1]).filter(|at| (from + 1..to).contains(at));
-    let points: Vec<_> = std::iter::once(from).chain(edges).chain([to]).map(|at| spot(&props.axis, line, at)).collect();
+    let points: Vec<_> = std::iter::once(from).chain(edges).chain([to]).map(|at| position_at(&props.axis, line, at)).collect();
     points.windows(2).map(|leg| [leg[0], leg[1]]).collect()
 }
 
 /// Draws a message's line, ending in an arrow if the receiver processed the message, or in a cross if it was lost or ignored.
-fn way(props: &DiagramProps, plane: Plane, line: &Line) -> Html {
-    let kind = if has_colour(props, line) { class(line.kind) } else { "pale" };
+fn message_line(props: &DiagramProps, plane: Plane, line: &MessageLine) -> Html {
+    let kind = if is_highlighted(props, line) { class(line.kind) } else { "pale" };
     let is_selected = props.message == Some(line.id);
     let legs = legs(props, line);
-    let end = spot(&props.axis, line, line.seen_at);
-    let is_taken = line.way == Way::Arrived && line.ignored.is_none();
+    let end = position_at(&props.axis, line, line.seen_at);
+    let is_taken = line.way == DeliveryStatus::Arrived && line.ignored.is_none();
     let arrow = |leg: usize| (is_taken && leg + 1 == legs.len()).then(|| format!("url(#{})", marker(kind)));
     html! {
         <g class={classes!("space-time-message", kind, is_selected.then_some("is-selected"))}>
             { for legs.iter().enumerate().map(|(at, leg)| plane.line("space-time-way", *leg, arrow(at))) }
-            if !is_taken && line.way != Way::Flying {
+            if !is_taken && line.way != DeliveryStatus::Flying {
                 { plane.at(end.0, end.1, cross(-4.0, -4.0, "space-time-lost")) }
             }
         </g>
@@ -347,21 +348,21 @@ fn way(props: &DiagramProps, plane: Plane, line: &Line) -> Html {
 }
 
 /// The initial keyboard position: the last message of the causal chain, or else the first message.
-fn first(props: &DiagramProps) -> (usize, usize) {
+fn initial_cursor(props: &DiagramProps) -> (usize, usize) {
     let lines = &props.shown.run.lines;
     let at = lines.iter().rposition(|line| line.is_cause).unwrap_or(0);
     (lines.get(at).map_or(0, |line| line.lanes.0), at)
 }
 
-const KINDS: [&str; 5] = ["is-record", "is-ack", "is-fetch", "is-control", "is-group"];
+const MESSAGE_CLASSES: [&str; 5] = ["is-record", "is-ack", "is-fetch", "is-control", "is-group"];
 
-fn class(kind: Kind) -> &'static str {
+fn class(kind: MessageKind) -> &'static str {
     match kind {
-        Kind::Record => "is-record",
-        Kind::Ack => "is-ack",
-        Kind::Fetch | Kind::FetchResponse => "is-fetch",
-        Kind::Metadata | Kind::Heartbeat => "is-control",
-        Kind::Group => "is-group",
+        MessageKind::Record => "is-record",
+        MessageKind::Ack => "is-ack",
+        MessageKind::Fetch | MessageKind::FetchResponse => "is-fetch",
+        MessageKind::Metadata | MessageKind::Heartbeat => "is-control",
+        MessageKind::Group => "is-group",
     }
 }
 
@@ -374,7 +375,7 @@ fn lane_line(plane: Plane, lane: usize) -> Html {
     if plane.is_down {
         html! { <line class="space-time-lane" x1={across.clone()} x2={across} y1="9%" y2="100%" /> }
     } else {
-        html! { <line class="space-time-lane" x1={n(LEFT)} x2="100%" y1={across.clone()} y2={across} /> }
+        html! { <line class="space-time-lane" x1={n(LEFT_MARGIN_PX)} x2="100%" y1={across.clone()} y2={across} /> }
     }
 }
 
@@ -383,11 +384,11 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
     let act = Act::Select(Some(thing.clone()));
     let by_key = act.clone();
     let across = plane.across(lane as f64);
-    let room = if plane.is_down { plane.column() - 6.0 } else { LEFT - 12.0 };
+    let room = if plane.is_down { plane.column() - 6.0 } else { LEFT_MARGIN_PX - 12.0 };
     let (x, y, anchor) = if plane.is_down { (across, "5%".to_owned(), "middle") } else { ("12".to_owned(), across, "start") };
     let left = if plane.is_down { -room / 2.0 } else { 0.0 };
     // Node names differ at the end, so split a long name at its last dash instead of truncating it.
-    let parts = if width(name, Face::Strong, 12.0) > room { name.rsplit_once('-') } else { None };
+    let parts = if width(name, FontFace::Strong, 12.0) > room { name.rsplit_once('-') } else { None };
     html! {
         <svg {x} {y} overflow="visible">
             <g
@@ -396,7 +397,7 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
                 tabindex="0"
                 aria-label={parts.map_or_else(|| name.to_owned(), |(kind, id)| format!("{kind} {id}"))}
                 onclick={ui.act(act)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| presses(&event).then(|| by_key.clone()))}
+                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
                 <title>{ name }</title>
                 <rect class="hit-area" x={n(left)} y="-12" width={n(room)} height="24" rx="4" />
@@ -404,7 +405,7 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
                     if let Some((kind, id)) = parts {
                         { kind }{ " " }<tspan class="text-11 dim" x="0" dy="14">{ id }</tspan>
                     } else {
-                        { fitted(name, Face::Strong, 12.0, room) }
+                        { truncate_to_width(name, FontFace::Strong, 12.0, room) }
                     }
                 </text>
             </g>
@@ -417,7 +418,7 @@ fn leader(props: &DiagramProps, plane: Plane, lane: usize, term: &Leadership) ->
     let (from, to) = (axis.x(term.from), axis.x(term.to).min(*end));
     let words = say::leads(ui.lang, term.epoch);
     let [start, stop] = [from, to].map(|at| plane.pixels(f64::from(at)));
-    let room = width(&words, Face::Sans, 11.0) + 4.0;
+    let room = width(&words, FontFace::Sans, 11.0) + 4.0;
     let clear = clear_of_lines(props, plane, lane, start, room);
     let begins = [clear, start].into_iter().find(|begins| !plane.is_down && begins + room < stop);
     html! {
@@ -438,7 +439,7 @@ fn time(plane: Plane, x: X, at: Micros) -> Html {
     html! { <svg {x} {y} overflow="visible"><text {class} y="-3">{ clock_short(at - EPOCH) }</text></svg> }
 }
 
-fn fold_length(ui: &Ui, plane: Plane, fold: &Interval) -> Html {
+fn fold_length(ui: &Ui, plane: Plane, fold: &TimelineSpan) -> Html {
     let (middle, words) = (f64::from(fold.x.0 + fold.x.1) / 2.0, span(ui.lang, fold.at.1 - fold.at.0));
     let (x, y, anchor) =
         if plane.is_down { ("2".to_owned(), plane.along(middle), "start") } else { (plane.along(middle), "99%".to_owned(), "middle") };
@@ -447,32 +448,32 @@ fn fold_length(ui: &Ui, plane: Plane, fold: &Interval) -> Html {
 
 /// The position of each step number of the causal chain, as (axis position, lane, offset in CSS pixels). A number is placed on the message
 /// that caused the step, or else where the step happened. The offset keeps simultaneous steps apart.
-pub(super) fn spots(run: &SpaceTime, plane: Plane, axis: &Axis) -> Vec<Option<(f64, f64, f64)>> {
-    const PITCH: f64 = 17.0;
+pub(super) fn number_positions(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -> Vec<Option<(f64, f64, f64)>> {
+    const NUMBER_SPACING_PX: f64 = 17.0;
     let mut taken = vec![f64::MIN; plane.lanes];
-    let number = |place: &Option<Place>| {
+    let number = |place: &Option<StepPosition>| {
         let place = place.as_ref()?;
         if let Some(line) = place.line.and_then(|line| run.lines.get(line)) {
             let [from, to] = times(axis, line);
-            let (at, lane) = spot(axis, line, (from + to) / 2);
+            let (at, lane) = position_at(axis, line, (from + to) / 2);
             return Some((at, lane, 0.0));
         }
         let x = f64::from(axis.x(place.at));
         let at = plane.pixels(x);
         let moved = (taken[place.lane] - at).max(0.0);
-        taken[place.lane] = at + moved + PITCH;
+        taken[place.lane] = at + moved + NUMBER_SPACING_PX;
         Some((x, place.lane as f64, moved))
     };
     run.moments.iter().map(number).collect()
 }
 
-fn numbers(run: &SpaceTime, plane: Plane, axis: &Axis) -> Html {
+fn numbers(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -> Html {
     let number = |(index, spot): (usize, Option<(f64, f64, f64)>)| {
         let (at, lane, moved) = spot?;
         let (dx, dy) = if plane.is_down { (0.0, moved) } else { (moved, 0.0) };
         Some(plane.at(at, lane, badge(index + 1, dx, dy, index + 1 == run.moments.len())))
     };
-    spots(run, plane, axis).into_iter().enumerate().filter_map(number).collect()
+    number_positions(run, plane, axis).into_iter().enumerate().filter_map(number).collect()
 }
 
 fn legend(ui: &Ui, leads: Option<String>) -> Html {

@@ -1,7 +1,7 @@
 //! Handlers for cluster administration: brokers, log directories, the controller quorum, leader elections and reassignments.
 
 use super::metadata::{CLUSTER_ID, controller_id};
-use crate::serve::plan::{Context, Outcome, Plan, by_topic};
+use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, by_topic};
 use kafka_playground::kafka::controller::Controller;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::log::Log;
@@ -18,10 +18,10 @@ use kafka_wire::elect_leaders_response::{PartitionResult, ReplicaElectionResult}
 use kafka_wire::list_partition_reassignments_response::{OngoingPartitionReassignment, OngoingTopicReassignment};
 
 /// Kafka's `EndpointType` for brokers.
-const BROKER: i8 = 1;
+const BROKER_ENDPOINT_TYPE: i8 = 1;
 
-pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> Plan {
-    Plan::ask(Request::Metadata { topics: Vec::new(), allow_auto_topic_creation: false }, move |response, at| {
+pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> RequestPlan {
+    RequestPlan::single(Request::Metadata { topics: Vec::new(), allow_auto_topic_creation: false }, move |response, at| {
         let controller_id = if let Response::Metadata(response) = response { controller_id(&response) } else { -1 };
         let image = at.image();
         let brokers = image.brokers.iter().filter(|(_, broker)| request.include_fenced_brokers || !broker.fenced);
@@ -29,7 +29,7 @@ pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> Plan {
             let (host, port) = at.endpoint(*id);
             DescribeClusterBroker { broker_id: *id, host, port, rack: broker.rack.as_deref().map(Into::into), is_fenced: broker.fenced }
         });
-        let error = if request.endpoint_type == BROKER { ErrorCode::None } else { ErrorCode::MismatchedEndpointType };
+        let error = if request.endpoint_type == BROKER_ENDPOINT_TYPE { ErrorCode::None } else { ErrorCode::MismatchedEndpointType };
         wire::DescribeClusterResponse {
             error_code: error.code(),
             cluster_id: CLUSTER_ID.into(),
@@ -40,8 +40,8 @@ pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> Plan {
     })
 }
 
-pub(super) fn describe_quorum(request: wire::DescribeQuorumRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeQuorum, move |at| {
+pub(super) fn describe_quorum(request: wire::DescribeQuorumRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeQuorum, move |at| {
         let Some(controller) = at.world.active_controller() else {
             return wire::DescribeQuorumResponse { error_code: ErrorCode::NotLeaderOrFollower.code(), ..Default::default() };
         };
@@ -59,8 +59,8 @@ pub(super) fn describe_quorum(request: wire::DescribeQuorumRequest) -> Plan {
     })
 }
 
-fn quorum(controller: &Controller, at: &Context) -> PartitionData {
-    let ms = |time: Micros| if time > 0 { time / MILLISECOND + at.world.ahead_ms() } else { -1 };
+fn quorum(controller: &Controller, at: &RequestContext) -> PartitionData {
+    let ms = |time: Micros| if time > 0 { time / MILLISECOND + at.world.outside_clock_offset_ms() } else { -1 };
     let now = ms(at.world.now);
     let state = |replica_id: i32, log_end_offset: i64, time: i64| ReplicaState {
         replica_id,
@@ -82,8 +82,8 @@ fn quorum(controller: &Controller, at: &Context) -> PartitionData {
     }
 }
 
-pub(super) fn describe_log_dirs(request: wire::DescribeLogDirsRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeLogDirs, move |at| {
+pub(super) fn describe_log_dirs(request: wire::DescribeLogDirsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeLogDirs, move |at| {
         let Some(broker) = at.broker() else { return wire::DescribeLogDirsResponse::default() };
         let is_asked = |partition: &TopicPartition| {
             let mut topics = request.topics.iter().flatten();
@@ -119,7 +119,7 @@ fn size(log: &Log) -> i64 {
 }
 
 /// Handles ElectLeaders. If the request lists no partitions, elects a leader for every partition that needs one.
-pub(super) fn elect_leaders(request: wire::ElectLeadersRequest, at: &Context) -> Plan {
+pub(super) fn elect_leaders(request: wire::ElectLeadersRequest, at: &RequestContext) -> RequestPlan {
     let all = request.topic_partitions.is_none();
     let partitions: Vec<TopicPartition> = match request.topic_partitions {
         Some(topics) => topics.iter().flat_map(|topic| partitions(&(*topic.topic).into(), &topic.partitions)).collect(),
@@ -132,9 +132,9 @@ pub(super) fn elect_leaders(request: wire::ElectLeadersRequest, at: &Context) ->
     };
     let elect =
         |partition: TopicPartition| (partition.clone(), election.map(|election| AdminRequest::ElectLeaders { election, partition }));
-    Plan::administer(partitions.into_iter().map(elect).collect(), move |outcomes, _| {
+    RequestPlan::admin(partitions.into_iter().map(elect).collect(), move |outcomes, _| {
         let outcomes = outcomes.into_iter().filter(|(_, outcome)| !all || outcome.error_code != ErrorCode::ElectionNotNeeded.code());
-        let results = outcomes.map(|(partition, Outcome { error_code, error_message })| {
+        let results = outcomes.map(|(partition, AdminOutcome { error_code, error_message })| {
             let result = PartitionResult { partition_id: partition.partition, error_code, error_message };
             (partition, result)
         });
@@ -148,7 +148,7 @@ fn partitions(topic: &Topic, indexes: &[i32]) -> Vec<TopicPartition> {
     indexes.iter().map(|partition| TopicPartition::new(topic, *partition)).collect()
 }
 
-pub(super) fn alter_partition_reassignments(request: wire::AlterPartitionReassignmentsRequest, at: &Context) -> Plan {
+pub(super) fn alter_partition_reassignments(request: wire::AlterPartitionReassignmentsRequest, at: &RequestContext) -> RequestPlan {
     let image = at.image();
     let may_change = request.allow_replication_factor_change;
     let mut requests = Vec::new();
@@ -161,8 +161,8 @@ pub(super) fn alter_partition_reassignments(request: wire::AlterPartitionReassig
             requests.push((partition, if changes && !may_change { Err(ErrorCode::InvalidReplicationFactor) } else { Ok(reassign) }));
         }
     }
-    Plan::administer(requests, move |outcomes, _| {
-        let results = outcomes.into_iter().map(|(partition, Outcome { error_code, error_message })| {
+    RequestPlan::admin(requests, move |outcomes, _| {
+        let results = outcomes.into_iter().map(|(partition, AdminOutcome { error_code, error_message })| {
             let partition_index = partition.partition;
             (partition, ReassignablePartitionResponse { partition_index, error_code, error_message })
         });
@@ -172,8 +172,8 @@ pub(super) fn alter_partition_reassignments(request: wire::AlterPartitionReassig
     })
 }
 
-pub(super) fn list_partition_reassignments(request: wire::ListPartitionReassignmentsRequest) -> Plan {
-    Plan::inquire(Inquiry::ListPartitionReassignments, move |at| {
+pub(super) fn list_partition_reassignments(request: wire::ListPartitionReassignmentsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::ListPartitionReassignments, move |at| {
         let image = at.world.metadata().cloned().unwrap_or_default();
         let asked: Vec<TopicPartition> = match &request.topics {
             Some(topics) => topics.iter().flat_map(|topic| partitions(&(*topic.name).into(), &topic.partition_indexes)).collect(),
@@ -196,10 +196,10 @@ fn reassignment(image: &MetadataImage, partition: &TopicPartition) -> Option<Ong
     })
 }
 
-pub(super) fn unregister_broker(request: wire::UnregisterBrokerRequest) -> Plan {
+pub(super) fn unregister_broker(request: wire::UnregisterBrokerRequest) -> RequestPlan {
     let unregister = AdminRequest::UnregisterBroker { broker: request.broker_id };
-    Plan::administer(vec![((), Ok(unregister))], |outcomes, _| {
-        let outcome = outcomes.into_iter().next().map(|(_, Outcome { error_code, error_message })| (error_code, error_message));
+    RequestPlan::admin(vec![((), Ok(unregister))], |outcomes, _| {
+        let outcome = outcomes.into_iter().next().map(|(_, AdminOutcome { error_code, error_message })| (error_code, error_message));
         let (error_code, error_message) = outcome.unwrap_or_default();
         wire::UnregisterBrokerResponse { error_code, error_message, ..Default::default() }
     })

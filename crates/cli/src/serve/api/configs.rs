@@ -1,8 +1,8 @@
 //! Handlers that describe and alter the configurations of topics, brokers and groups.
 
-use crate::serve::plan::{Context, Outcome, Plan};
+use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan};
 use kafka_playground::kafka::broker::Broker;
-use kafka_playground::kafka::config::{self, Config, ConfigKey, ConfigType, Scope, Update};
+use kafka_playground::kafka::config::{self, Config, ConfigKey, ConfigType, Scope, UpdateMode};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::{ConfigResource, MetadataImage};
 use kafka_playground::kafka::protocol::{AdminRequest, AlterConfigOp, Inquiry};
@@ -27,7 +27,7 @@ const DEFAULT_CONFIG: i8 = 5;
 const GROUP_CONFIG: i8 = 8;
 
 /// Parses the resource that a request refers to. A broker accepts only its own id, or the empty name for the cluster-wide defaults.
-fn resource(kind: i8, name: &str, at: &Context) -> Result<ConfigResource, ErrorCode> {
+fn resource(kind: i8, name: &str, at: &RequestContext) -> Result<ConfigResource, ErrorCode> {
     match kind {
         TOPIC => Ok(ConfigResource::Topic(name.into())),
         BROKER if name.is_empty() => Ok(ConfigResource::Broker(None)),
@@ -39,8 +39,8 @@ fn resource(kind: i8, name: &str, at: &Context) -> Result<ConfigResource, ErrorC
 
 // ---- describing
 
-pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeConfigs, move |at| {
+pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeConfigs, move |at| {
         let describe = |asked: wire::describe_configs_request::DescribeConfigsResource| {
             let found = resource(asked.resource_type, &asked.resource_name, at).and_then(|resource| describe(&resource, at));
             let (error, mut configs) = found.map_or_else(|error| (error, Vec::new()), |configs| (ErrorCode::None, configs));
@@ -62,7 +62,7 @@ pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> Plan {
     })
 }
 
-fn describe(resource: &ConfigResource, at: &Context) -> Result<Vec<DescribeConfigsResourceResult>, ErrorCode> {
+fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<DescribeConfigsResourceResult>, ErrorCode> {
     let broker = at.broker().ok_or(ErrorCode::BrokerNotAvailable)?;
     let own = broker.image.configs.get(resource).cloned().unwrap_or_default();
     let sources = sources(broker);
@@ -102,7 +102,7 @@ fn describe(resource: &ConfigResource, at: &Context) -> Result<Vec<DescribeConfi
 
 /// The configuration keys of a scope that Kafka 4.4 lists.
 fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
-    config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::Versions::All | config::Versions::Since42))
+    config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::KafkaVersions::All | config::KafkaVersions::Since42))
 }
 
 /// Builds one DescribeConfigs entry. `source` is given if the resource sets the value itself; otherwise the first synonym determines the
@@ -121,7 +121,7 @@ fn entry(
     DescribeConfigsResourceResult {
         name: key.name.into(),
         value,
-        read_only: key.update == Update::ReadOnly && config::lookup(Scope::Broker, key.name) == Some(key),
+        read_only: key.update == UpdateMode::ReadOnly && config::lookup(Scope::Broker, key.name) == Some(key),
         config_source: synonyms.first().map_or(DEFAULT_CONFIG, |synonym| synonym.source),
         is_sensitive,
         synonyms,
@@ -185,7 +185,7 @@ fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym>
 }
 
 /// Returns a new topic's configuration for the CreateTopics response.
-pub(super) fn of_new_topic(topic: &Topic, at: &Context) -> Vec<CreatableTopicConfigs> {
+pub(super) fn of_new_topic(topic: &Topic, at: &RequestContext) -> Vec<CreatableTopicConfigs> {
     let Some(sources) = at.broker().map(sources) else { return Vec::new() };
     // Read the controller's metadata, because the broker does not know the topic yet.
     let own = at.world.metadata().and_then(|image| image.configs.get(&ConfigResource::Topic(topic.clone()))).cloned().unwrap_or_default();
@@ -202,8 +202,8 @@ pub(super) fn of_new_topic(topic: &Topic, at: &Context) -> Vec<CreatableTopicCon
     keys(Scope::Topic).map(config).collect()
 }
 
-pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeConfigs, move |at| {
+pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeConfigs, move |at| {
         // Version 0 lists only client metrics subscriptions, and the simulation has none.
         let is_asked = |kind: i8| at.version > 0 && (request.resource_types.is_empty() || request.resource_types.contains(&kind));
         let image: Rc<MetadataImage> = at.image();
@@ -230,7 +230,7 @@ pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -
 
 // ---- altering
 
-pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRequest, at: &Context) -> Plan {
+pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRequest, at: &RequestContext) -> RequestPlan {
     let alter = |asked: wire::incremental_alter_configs_request::AlterConfigsResource| {
         let op = |config: &wire::incremental_alter_configs_request::AlterableConfig| {
             let value = || config.value.as_deref().map(Rc::from).ok_or(ErrorCode::InvalidRequest);
@@ -245,12 +245,12 @@ pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRe
         };
         let ops = asked.configs.iter().map(op).collect::<Result<Vec<_>, ErrorCode>>();
         let resource = resource(asked.resource_type, &asked.resource_name, at);
-        let alter =
-            resource.and_then(|resource| Ok(AdminRequest::AlterConfigs { resource, configs: ops? }.validated(request.validate_only)));
+        let alter = resource
+            .and_then(|resource| Ok(AdminRequest::AlterConfigs { resource, configs: ops? }.with_validate_only(request.validate_only)));
         ((asked.resource_type, asked.resource_name), alter)
     };
-    Plan::administer(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
-        let responses = outcomes.into_iter().map(|((resource_type, resource_name), Outcome { error_code, error_message })| {
+    RequestPlan::admin(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
+        let responses = outcomes.into_iter().map(|((resource_type, resource_name), AdminOutcome { error_code, error_message })| {
             wire::incremental_alter_configs_response::AlterConfigsResourceResponse {
                 error_code,
                 error_message,
@@ -263,7 +263,7 @@ pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRe
 }
 
 /// Handles the legacy AlterConfigs, which resets every configuration that the request omits to its default.
-pub(super) fn alter_configs(request: wire::AlterConfigsRequest, at: &Context) -> Plan {
+pub(super) fn alter_configs(request: wire::AlterConfigsRequest, at: &RequestContext) -> RequestPlan {
     let alter = |asked: wire::alter_configs_request::AlterConfigsResource| {
         let resource = resource(asked.resource_type, &asked.resource_name, at);
         let alter = resource.and_then(|resource| {
@@ -276,12 +276,12 @@ pub(super) fn alter_configs(request: wire::AlterConfigsRequest, at: &Context) ->
             let present = image.configs.get(&resource).into_iter().flat_map(|configs| configs.keys());
             let others: Vec<Rc<str>> = present.filter(|name| asked.configs.iter().all(|config| *config.name != ***name)).cloned().collect();
             configs.extend(others.into_iter().map(|name| (name, AlterConfigOp::Delete)));
-            Ok(AdminRequest::AlterConfigs { resource, configs }.validated(request.validate_only))
+            Ok(AdminRequest::AlterConfigs { resource, configs }.with_validate_only(request.validate_only))
         });
         ((asked.resource_type, asked.resource_name), alter)
     };
-    Plan::administer(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
-        let responses = outcomes.into_iter().map(|((resource_type, resource_name), Outcome { error_code, error_message })| {
+    RequestPlan::admin(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
+        let responses = outcomes.into_iter().map(|((resource_type, resource_name), AdminOutcome { error_code, error_message })| {
             wire::alter_configs_response::AlterConfigsResourceResponse { error_code, error_message, resource_type, resource_name }
         });
         wire::AlterConfigsResponse { responses: responses.collect(), ..Default::default() }

@@ -1,6 +1,6 @@
 //! Handlers for consumers: Fetch, ListOffsets and OffsetForLeaderEpoch.
 
-use crate::serve::plan::{Context, Plan, by_topic};
+use crate::serve::plan::{RequestContext, RequestPlan, by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{
     FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
@@ -27,7 +27,7 @@ fn isolation(level: i8) -> Isolation {
 }
 
 /// Handles Fetch. No fetch session is created, so each request lists all its partitions.
-pub(super) fn fetch(request: wire::FetchRequest, at: &Context) -> Plan {
+pub(super) fn fetch(request: wire::FetchRequest, at: &RequestContext) -> RequestPlan {
     let image = at.image();
     let (mut partitions, mut unknown, mut uuids) = (Vec::new(), Vec::new(), BTreeMap::new());
     let partition_max_bytes = request.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_max_bytes).max();
@@ -64,7 +64,7 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &Context) -> Plan {
         forgotten: Vec::new(),
     };
     let lists_aborted = request.isolation_level == READ_COMMITTED;
-    Plan::ask(Request::Fetch(fetch), move |response, at| {
+    RequestPlan::single(Request::Fetch(fetch), move |response, at| {
         let fetched = match response {
             Response::Fetch(fetched) => fetched,
             Response::Error(error) => return wire::FetchResponse { error_code: error.code(), ..Default::default() },
@@ -87,7 +87,7 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &Context) -> Plan {
     })
 }
 
-fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &Context) -> PartitionData {
+fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &RequestContext) -> PartitionData {
     let aborted = fetched
         .aborted
         .iter()
@@ -104,7 +104,7 @@ fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &Context) 
         current_leader: leader.map(|(leader_id, leader_epoch)| LeaderIdAndEpoch { leader_id, leader_epoch }).unwrap_or_default(),
         aborted_transactions: lists_aborted.then(|| aborted.collect()),
         preferred_read_replica: fetched.preferred_read_replica.unwrap_or(-1),
-        records: Some(records(&fetched.batches, at.world.ahead_ms())),
+        records: Some(records(&fetched.batches, at.world.outside_clock_offset_ms())),
         ..Default::default()
     }
 }
@@ -118,8 +118,8 @@ pub(super) fn records(batches: &[Rc<RecordBatch>], ahead_ms: i64) -> Bytes {
     bytes.into()
 }
 
-pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &Context) -> Plan {
-    let ahead_ms = at.world.ahead_ms();
+pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &RequestContext) -> RequestPlan {
+    let ahead_ms = at.world.outside_clock_offset_ms();
     let mut times = BTreeMap::new();
     let mut partitions = Vec::new();
     for topic in &request.topics {
@@ -135,7 +135,7 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &Context) -> P
         }
     }
     let request = Request::ListOffsets { isolation: isolation(request.isolation_level), partitions };
-    Plan::ask(request, move |response, at| {
+    RequestPlan::single(request, move |response, at| {
         let offsets = if let Response::ListOffsets(offsets) = response { offsets } else { Vec::new() };
         let partitions = offsets.into_iter().map(|ListedOffset { partition, error, offset, leader_epoch }| {
             let partition_index = partition.partition;
@@ -143,14 +143,14 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &Context) -> P
             let (offset, timestamp, leader_epoch) = match times.get(&partition).copied().unwrap_or(LATEST) {
                 LATEST | EARLIEST | EARLIEST_LOCAL => (offset, -1, leader_epoch),
                 MAX_TIMESTAMP => {
-                    let record = log.and_then(|log| log.youngest(offset));
+                    let record = log.and_then(|log| log.find_max_timestamp(offset));
                     record.map_or((-1, -1, -1), |(offset, time, epoch)| (offset, time + ahead_ms, epoch))
                 }
                 // There is no tiered storage.
                 ..0 => (-1, -1, -1),
                 // The simulation finds only the batch, so look up the exact record here.
                 time => {
-                    let record = log.and_then(|log| log.first_since(offset, time - ahead_ms));
+                    let record = log.and_then(|log| log.find_by_timestamp(offset, time - ahead_ms));
                     record.map_or((offset, -1, leader_epoch), |(offset, time)| (offset, time + ahead_ms, leader_epoch))
                 }
             };
@@ -163,13 +163,13 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &Context) -> P
     })
 }
 
-pub(super) fn offset_for_leader_epoch(request: wire::OffsetForLeaderEpochRequest) -> Plan {
+pub(super) fn offset_for_leader_epoch(request: wire::OffsetForLeaderEpochRequest) -> RequestPlan {
     let partitions = request.topics.iter().flat_map(|topic| {
         let name = (&*topic.topic).into();
         let asked = topic.partitions.iter();
         asked.map(move |p| (TopicPartition::new(&name, p.partition), p.current_leader_epoch, p.leader_epoch))
     });
-    Plan::ask(Request::OffsetForLeaderEpoch { partitions: partitions.collect() }, |response, _| {
+    RequestPlan::single(Request::OffsetForLeaderEpoch { partitions: partitions.collect() }, |response, _| {
         let ends = if let Response::OffsetForLeaderEpoch(ends) = response { ends } else { Vec::new() };
         let partitions = ends.into_iter().map(|(partition, error, leader_epoch, end_offset)| {
             let end = EpochEndOffset { error_code: error.code(), partition: partition.partition, leader_epoch, end_offset };

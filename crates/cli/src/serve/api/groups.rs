@@ -1,6 +1,6 @@
 //! Handlers for consumer groups: coordinator lookup, membership under both group protocols, and committed offsets.
 
-use crate::serve::plan::{Context, Plan, by_topic, text, uuid};
+use crate::serve::plan::{RequestContext, RequestPlan, by_topic, text, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::group::Group;
 use kafka_playground::kafka::protocol::group::{
@@ -26,14 +26,17 @@ use kafka_wire::{self as wire, ByteString, consumer_group_heartbeat_response as 
 use regex::Regex;
 use std::rc::Rc;
 
-const TRANSACTION: i8 = 1;
+const TRANSACTION_KEY_TYPE: i8 = 1;
 
 /// Sends a request to the group coordinator, and builds the client's response with `answer`.
-pub(super) fn ask<A: Into<wire::Response>>(request: GroupRequest, answer: impl FnOnce(GroupResponse, &Context) -> A + 'static) -> Plan {
-    Plan::ask(Request::Group(request), |response, at| answer(coordinated(response), at))
+pub(super) fn coordinator_plan<A: Into<wire::Response>>(
+    request: GroupRequest,
+    answer: impl FnOnce(GroupResponse, &RequestContext) -> A + 'static,
+) -> RequestPlan {
+    RequestPlan::single(Request::Group(request), |response, at| answer(into_group_response(response), at))
 }
 
-fn coordinated(response: Response) -> GroupResponse {
+fn into_group_response(response: Response) -> GroupResponse {
     match response {
         Response::Group(response) => *response,
         Response::Error(error) => GroupResponse::Heartbeat { error },
@@ -58,22 +61,22 @@ fn error_of(response: &GroupResponse) -> ErrorCode {
 }
 
 /// Handles FindCoordinator. Versions before 4 use top-level fields for a single key and its result instead of lists (KIP-699).
-pub(super) fn find_coordinator(request: wire::FindCoordinatorRequest, at: &Context) -> Plan {
+pub(super) fn find_coordinator(request: wire::FindCoordinatorRequest, at: &RequestContext) -> RequestPlan {
     let keys = if at.version < 4 { vec![request.key] } else { request.coordinator_keys };
     let ask = |key: ByteString| {
         let name = (*key).into();
-        let request = if request.key_type == TRANSACTION {
+        let request = if request.key_type == TRANSACTION_KEY_TYPE {
             Request::Transaction(TransactionRequest::FindCoordinator { id: name })
         } else {
             Request::Group(GroupRequest::FindCoordinator { group: name })
         };
         (key, request)
     };
-    Plan::ask_each(keys.into_iter().map(ask).collect(), |responses, at| {
+    RequestPlan::multiple(keys.into_iter().map(ask).collect(), |responses, at| {
         let coordinators = responses.into_iter().map(|(key, response)| {
             let (error, broker) = match response {
                 Response::Transaction(TransactionResponse::FindCoordinator { error, broker }) => (error, broker),
-                response => match coordinated(response) {
+                response => match into_group_response(response) {
                     GroupResponse::FindCoordinator { error, broker } => (error, broker),
                     other => (error_of(&other), -1),
                 },
@@ -89,7 +92,7 @@ pub(super) fn find_coordinator(request: wire::FindCoordinatorRequest, at: &Conte
 
 // ---- the classic protocol
 
-pub(super) fn join_group(request: wire::JoinGroupRequest, at: &Context) -> Plan {
+pub(super) fn join_group(request: wire::JoinGroupRequest, at: &RequestContext) -> RequestPlan {
     let join = JoinGroup {
         group: (*request.group_id).into(),
         member_id: (*request.member_id).into(),
@@ -101,7 +104,7 @@ pub(super) fn join_group(request: wire::JoinGroupRequest, at: &Context) -> Plan 
         protocols: request.protocols.into_iter().map(|protocol| ((*protocol.name).into(), protocol.metadata)).collect(),
         version: at.version,
     };
-    ask(GroupRequest::JoinGroup(join), |response, _| {
+    coordinator_plan(GroupRequest::JoinGroup(join), |response, _| {
         let GroupResponse::JoinGroup { error, generation, protocol, leader, member_id, skip_assignment, members } = response else {
             return wire::JoinGroupResponse { error_code: error_of(&response).code(), generation_id: -1, ..Default::default() };
         };
@@ -125,7 +128,7 @@ pub(super) fn join_group(request: wire::JoinGroupRequest, at: &Context) -> Plan 
     })
 }
 
-pub(super) fn sync_group(request: wire::SyncGroupRequest) -> Plan {
+pub(super) fn sync_group(request: wire::SyncGroupRequest) -> RequestPlan {
     let sync = GroupRequest::SyncGroup {
         group: (*request.group_id).into(),
         generation: request.generation_id,
@@ -137,7 +140,7 @@ pub(super) fn sync_group(request: wire::SyncGroupRequest) -> Plan {
     };
     // The coordinator validates the protocol type and name, so a successful response can echo them.
     let (protocol_type, protocol_name) = (request.protocol_type, request.protocol_name);
-    ask(sync, |response, _| match response {
+    coordinator_plan(sync, |response, _| match response {
         GroupResponse::SyncGroup { error: ErrorCode::None, assignment } => {
             wire::SyncGroupResponse { protocol_type, protocol_name, assignment, ..Default::default() }
         }
@@ -145,18 +148,18 @@ pub(super) fn sync_group(request: wire::SyncGroupRequest) -> Plan {
     })
 }
 
-pub(super) fn heartbeat(request: wire::HeartbeatRequest) -> Plan {
+pub(super) fn heartbeat(request: wire::HeartbeatRequest) -> RequestPlan {
     let heartbeat = GroupRequest::Heartbeat {
         group: (*request.group_id).into(),
         generation: request.generation_id,
         member_id: (*request.member_id).into(),
         instance_id: text(&request.group_instance_id),
     };
-    ask(heartbeat, |response, _| wire::HeartbeatResponse { error_code: error_of(&response).code(), ..Default::default() })
+    coordinator_plan(heartbeat, |response, _| wire::HeartbeatResponse { error_code: error_of(&response).code(), ..Default::default() })
 }
 
 /// Handles LeaveGroup. Before version 3, a request has only one member.
-pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &Context) -> Plan {
+pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &RequestContext) -> RequestPlan {
     let is_single = at.version < 3;
     let members = match is_single {
         true => vec![MemberIdentity { member_id: request.member_id, ..Default::default() }],
@@ -165,7 +168,7 @@ pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &Context) -> Pla
     let leaving =
         |member: &MemberIdentity| LeavingMember { member_id: (*member.member_id).into(), instance_id: text(&member.group_instance_id) };
     let leave = GroupRequest::LeaveGroup { group: (*request.group_id).into(), members: members.iter().map(leaving).collect() };
-    ask(leave, move |response, _| {
+    coordinator_plan(leave, move |response, _| {
         let GroupResponse::LeaveGroup { error, members } = response else {
             return wire::LeaveGroupResponse { error_code: error_of(&response).code(), ..Default::default() };
         };
@@ -183,14 +186,14 @@ pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &Context) -> Pla
 // ---- the consumer protocol
 
 /// Compiles a regular expression that must match the entire name.
-pub(super) fn whole(regex: &str) -> Result<Regex, regex::Error> {
+pub(super) fn anchored_regex(regex: &str) -> Result<Regex, regex::Error> {
     Regex::new(&format!("^(?:{regex})$"))
 }
 
 /// Returns the topics that a member subscribes to by name and by regular expression, or `None` if this heartbeat does not change them.
 /// Kafka resolves the expression periodically (`group.consumer.regex.refresh.interval.ms`); this server does so on every heartbeat.
-fn subscribed(
-    at: &Context,
+fn subscribed_topics(
+    at: &RequestContext,
     group: &str,
     member: &str,
     names: Option<Vec<Topic>>,
@@ -202,7 +205,7 @@ fn subscribed(
     if names.is_none() && regex.is_none() && former.is_none() {
         return Ok(None);
     }
-    let compile = |regex: Option<&str>| regex.filter(|regex| !regex.is_empty()).map(whole).transpose();
+    let compile = |regex: Option<&str>| regex.filter(|regex| !regex.is_empty()).map(anchored_regex).transpose();
     let (present, former) = (compile(regex.or(former))?, compile(former)?);
     let matches = |regex: &Option<Regex>, topic: &Topic| regex.as_ref().is_some_and(|regex| regex.is_match(topic));
     let by_name = |known: &MemberMetadata| known.topics.iter().filter(|topic| !matches(&former, topic)).cloned().collect();
@@ -213,7 +216,7 @@ fn subscribed(
     Ok(Some(topics))
 }
 
-pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequest, at: &Context) -> Plan {
+pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequest, at: &RequestContext) -> RequestPlan {
     // From version 1 on, members generate their own ids. Older members get an id here.
     let member_id: Rc<str> = match request.member_id.is_empty() {
         true => format!("{}-{}", at.client_id, at.world.now).into(),
@@ -224,10 +227,10 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
         named.flat_map(|(topic, partitions)| partitions.iter().map(move |p| TopicPartition::new(&topic, *p))).collect()
     });
     let names = request.subscribed_topic_names.map(|names| names.iter().map(|name| (**name).into()).collect());
-    let topics = match subscribed(at, &request.group_id, &member_id, names, request.subscribed_topic_regex.as_deref()) {
+    let topics = match subscribed_topics(at, &request.group_id, &member_id, names, request.subscribed_topic_regex.as_deref()) {
         Ok(topics) => topics,
         Err(error) => {
-            return Plan::inquire(Inquiry::Other, move |_| wire::ConsumerGroupHeartbeatResponse {
+            return RequestPlan::from_state(Inquiry::Other, move |_| wire::ConsumerGroupHeartbeatResponse {
                 error_code: ErrorCode::InvalidRegularExpression.code(),
                 error_message: Some(error.to_string().into()),
                 ..Default::default()
@@ -246,7 +249,7 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
         assignor: text(&request.server_assignor),
         owned,
     };
-    ask(GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), move |response, at| {
+    coordinator_plan(GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), move |response, at| {
         let GroupResponse::ConsumerGroupHeartbeat { error, epoch, heartbeat_interval_ms, assignment } = response else {
             return wire::ConsumerGroupHeartbeatResponse { error_code: error_of(&response).code(), ..Default::default() };
         };
@@ -271,11 +274,11 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
 // ---- offsets
 
 /// Converts the fields that a client commits for one partition.
-pub(super) fn committed(offset: i64, leader_epoch: i32, metadata: &Option<ByteString>) -> OffsetAndMetadata {
+pub(super) fn offset_and_metadata(offset: i64, leader_epoch: i32, metadata: &Option<ByteString>) -> OffsetAndMetadata {
     OffsetAndMetadata { offset, leader_epoch, metadata: text(metadata) }
 }
 
-pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &Context) -> Plan {
+pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &RequestContext) -> RequestPlan {
     let (mut offsets, mut unknown) = (Vec::new(), Vec::new());
     let mut uuids = Vec::new();
     for topic in request.topics {
@@ -286,7 +289,10 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &Context) ->
             continue;
         };
         offsets.extend(topic.partitions.into_iter().map(|p| {
-            (TopicPartition::new(&name, p.partition_index), committed(p.committed_offset, p.committed_leader_epoch, &p.committed_metadata))
+            (
+                TopicPartition::new(&name, p.partition_index),
+                offset_and_metadata(p.committed_offset, p.committed_leader_epoch, &p.committed_metadata),
+            )
         }));
         uuids.push((name, topic.topic_id));
     }
@@ -298,7 +304,7 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &Context) ->
         retention_ms: Some(request.retention_time_ms).filter(|retention| *retention >= 0),
         offsets,
     };
-    ask(commit, move |response, _| {
+    coordinator_plan(commit, move |response, _| {
         let results = if let GroupResponse::OffsetCommit(results) = response { results } else { Vec::new() };
         let result = |(of, error): (TopicPartition, ErrorCode)| {
             (of.clone(), OffsetCommitResponsePartition { partition_index: of.partition, error_code: error.code() })
@@ -313,7 +319,7 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &Context) ->
 }
 
 /// Handles OffsetFetch. Before version 8, a request has only one group.
-pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &Context) -> Plan {
+pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &RequestContext) -> RequestPlan {
     let groups = if at.version >= 8 {
         request.groups
     } else {
@@ -337,8 +343,9 @@ pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &Context) -> P
         let request = GroupRequest::OffsetFetch { group: (*group.group_id).into(), member, require_stable, partitions };
         (group, Request::Group(request))
     };
-    Plan::ask_each(groups.into_iter().map(fetch).collect(), |responses, at| {
-        let groups: Vec<_> = responses.into_iter().map(|(asked, response)| fetched_offsets(asked, coordinated(response), at)).collect();
+    RequestPlan::multiple(groups.into_iter().map(fetch).collect(), |responses, at| {
+        let groups: Vec<_> =
+            responses.into_iter().map(|(asked, response)| fetched_offsets(asked, into_group_response(response), at)).collect();
         let first = groups.first().cloned().unwrap_or_default();
         let topics = first.topics.into_iter().map(|topic| {
             let partition = |p: OffsetFetchResponsePartitions| OffsetFetchResponsePartition {
@@ -354,7 +361,7 @@ pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &Context) -> P
     })
 }
 
-fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: &Context) -> OffsetFetchResponseGroup {
+fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: &RequestContext) -> OffsetFetchResponseGroup {
     let partition = |partition_index, committed: Result<Option<CommittedOffset>, ErrorCode>| {
         let error_code = committed.as_ref().err().copied().unwrap_or(ErrorCode::None).code();
         let committed = committed.ok().flatten();
@@ -395,13 +402,13 @@ fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: 
     OffsetFetchResponseGroup { group_id, topics, error_code: 0 }
 }
 
-pub(super) fn offset_delete(request: wire::OffsetDeleteRequest) -> Plan {
+pub(super) fn offset_delete(request: wire::OffsetDeleteRequest) -> RequestPlan {
     let partitions = request.topics.iter().flat_map(|topic| {
         let name = (&*topic.name).into();
         topic.partitions.iter().map(move |partition| TopicPartition::new(&name, partition.partition_index))
     });
     let delete = GroupRequest::OffsetDelete { group: (*request.group_id).into(), partitions: partitions.collect() };
-    ask(delete, |response, _| {
+    coordinator_plan(delete, |response, _| {
         let GroupResponse::OffsetDelete { error, partitions } = response else {
             return wire::OffsetDeleteResponse { error_code: error_of(&response).code(), ..Default::default() };
         };
@@ -417,17 +424,17 @@ pub(super) fn offset_delete(request: wire::OffsetDeleteRequest) -> Plan {
 // ---- admin APIs
 
 /// Handles DeleteGroups, for share groups as well as consumer groups.
-pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &Context) -> Plan {
+pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &RequestContext) -> RequestPlan {
     let delete = |name: ByteString| {
         let group: Rc<str> = (*name).into();
         let is_shared = at.broker().is_some_and(|broker| broker.share.groups.get(&group).is_some());
         (name, if is_shared { super::share::delete_group(group) } else { Request::Group(GroupRequest::DeleteGroup { group }) })
     };
-    Plan::ask_each(request.groups_names.into_iter().map(delete).collect(), |responses, _| {
+    RequestPlan::multiple(request.groups_names.into_iter().map(delete).collect(), |responses, _| {
         let results = responses.into_iter().map(|(group_id, response)| {
             let error = match response {
                 Response::Share(_) => ErrorCode::None,
-                response => error_of(&coordinated(response)),
+                response => error_of(&into_group_response(response)),
             };
             DeletableGroupResult { group_id, error_code: error.code(), ..Default::default() }
         });
@@ -435,8 +442,8 @@ pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &Context) ->
     })
 }
 
-pub(super) fn list_groups(request: wire::ListGroupsRequest) -> Plan {
-    Plan::inquire(Inquiry::ListGroups, move |at| {
+pub(super) fn list_groups(request: wire::ListGroupsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::ListGroups, move |at| {
         let Some(broker) = at.broker() else { return wire::ListGroupsResponse::default() };
         let listed = |id: &str, protocol_type: &str, state: &str, kind: &str| wire::list_groups_response::ListedGroup {
             group_id: id.into(),
@@ -459,18 +466,18 @@ pub(super) fn list_groups(request: wire::ListGroupsRequest) -> Plan {
 }
 
 /// Returns the group, or an error code if this broker is not its coordinator or the group does not exist.
-fn described<'a>(at: &'a Context, id: &str) -> Result<&'a Group, ErrorCode> {
+fn find_group<'a>(at: &'a RequestContext, id: &str) -> Result<&'a Group, ErrorCode> {
     let groups = &at.broker().ok_or(ErrorCode::CoordinatorNotAvailable)?.groups;
     groups.coordinates(id)?;
     groups.group(id).ok_or(ErrorCode::GroupIdNotFound)
 }
 
 /// Handles DescribeGroups, which covers only groups that use the classic protocol.
-pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
+pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> RequestPlan {
     use wire::describe_groups_response::{DescribedGroup, DescribedGroupMember};
-    Plan::inquire(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
         let describe = |group_id: ByteString| {
-            let found = described(at, &group_id).and_then(|group| Ok((group, group.classic().ok_or(ErrorCode::GroupIdNotFound)?)));
+            let found = find_group(at, &group_id).and_then(|group| Ok((group, group.classic().ok_or(ErrorCode::GroupIdNotFound)?)));
             let (group, classic) = match found {
                 Ok(found) => found,
                 // Before version 6, an unknown group is reported as dead, without an error.
@@ -487,7 +494,7 @@ pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
                 member_id: (&**id).into(),
                 group_instance_id: member.instance_id.as_deref().map(Into::into),
                 client_id: (&*member.client_id).into(),
-                client_host: HOST.into(),
+                client_host: MEMBER_HOST.into(),
                 member_metadata: protocol.and_then(|protocol| member.subscription(protocol)).cloned().unwrap_or_default(),
                 member_assignment: member.assignment.clone(),
             });
@@ -505,12 +512,12 @@ pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
 }
 
 /// The client host reported for every group member. The simulated coordinator does not store the members' addresses.
-pub(super) const HOST: &str = "/127.0.0.1";
+pub(super) const MEMBER_HOST: &str = "/127.0.0.1";
 
 /// Handles ConsumerGroupDescribe, which covers only groups that use the consumer protocol.
-pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeRequest) -> Plan {
+pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeRequest) -> RequestPlan {
     use wire::consumer_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
-    Plan::inquire(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
         let image = at.image();
         let assignment = |assigned: &mut dyn Iterator<Item = &TopicPartition>| {
             let topics = by_topic(assigned.map(|of| (of.clone(), of.partition))).into_iter();
@@ -520,7 +527,7 @@ pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeReques
             Assignment { topic_partitions: known.collect() }
         };
         let describe = |group_id: ByteString| {
-            let found = described(at, &group_id).and_then(|group| Ok((group, group.consumer().ok_or(ErrorCode::GroupIdNotFound)?)));
+            let found = find_group(at, &group_id).and_then(|group| Ok((group, group.consumer().ok_or(ErrorCode::GroupIdNotFound)?)));
             let (group, consumers) = match found {
                 Ok(found) => found,
                 Err(error) => return DescribedGroup { group_id, error_code: error.code(), ..Default::default() },
@@ -532,7 +539,7 @@ pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeReques
                     instance_id: metadata.instance_id.as_deref().map(Into::into),
                     member_epoch: current.epoch,
                     client_id: (&*metadata.client_id).into(),
-                    client_host: HOST.into(),
+                    client_host: MEMBER_HOST.into(),
                     subscribed_topic_names: metadata.topics.iter().map(|topic| (&**topic).into()).collect(),
                     subscribed_topic_regex: metadata.regex.as_deref().map(Into::into),
                     assignment: assignment(&mut current.assigned.keys()),

@@ -1,6 +1,6 @@
 //! Handlers for the requests that clients send first: ApiVersions and Metadata.
 
-use crate::serve::plan::{Context, Plan, uuid};
+use crate::serve::plan::{RequestContext, RequestPlan, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{Inquiry, MetadataResponse, Request, Response, TopicMetadata};
 use kafka_playground::kafka::record::{Topic, is_internal};
@@ -15,8 +15,8 @@ pub(super) const CLUSTER_ID: &str = "kafka-playground-AAAAA";
 /// partitions to a transaction without a separate request (KIP-890).
 const FEATURES: [(&str, i16); 3] = [("transaction.version", 2), ("group.version", 1), ("share.version", 1)];
 
-pub(super) fn api_versions() -> Plan {
-    Plan::inquire(Inquiry::ApiVersions, |at| {
+pub(super) fn api_versions() -> RequestPlan {
+    RequestPlan::from_state(Inquiry::ApiVersions, |at| {
         let is_known = ApiKey::ApiVersions.versions().contains(&at.version);
         let versions = |api: &ApiKey| {
             let versions = api.versions();
@@ -39,7 +39,7 @@ pub(super) fn api_versions() -> Plan {
     })
 }
 
-pub(super) fn metadata(request: wire::MetadataRequest, at: &Context) -> Plan {
+pub(super) fn metadata(request: wire::MetadataRequest, at: &RequestContext) -> RequestPlan {
     let mut unknown = Vec::new();
     let topics: Vec<Topic> = match request.topics {
         // In version 0, an empty list means all topics.
@@ -57,7 +57,7 @@ pub(super) fn metadata(request: wire::MetadataRequest, at: &Context) -> Plan {
         _ => at.image().topics.keys().cloned().collect(),
     };
     let request = Request::Metadata { topics, allow_auto_topic_creation: request.allow_auto_topic_creation };
-    Plan::ask(request, move |response, at| {
+    RequestPlan::single(request, move |response, at| {
         let Response::Metadata(response) = response else { return wire::MetadataResponse::default() };
         let controller_id = controller_id(&response);
         let MetadataResponse { brokers, topics, .. } = *response;

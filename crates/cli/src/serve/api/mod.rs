@@ -11,11 +11,11 @@ mod share;
 mod topics;
 mod transactions;
 
-use super::plan::{Context, Plan};
+use super::plan::{RequestContext, RequestPlan};
 use kafka_wire::Request;
 
 /// Dispatches a request to the handler of its API.
-pub(super) fn plan(request: Request, at: &Context) -> Plan {
+pub(super) fn plan(request: Request, at: &RequestContext) -> RequestPlan {
     match request {
         Request::ApiVersions(_) => metadata::api_versions(),
         Request::Metadata(request) => metadata::metadata(request, at),
@@ -60,7 +60,7 @@ pub(super) fn plan(request: Request, at: &Context) -> Plan {
         Request::InitProducerId(request) => transactions::init_producer_id(request),
         Request::AddPartitionsToTxn(request) => transactions::add_partitions(request, at),
         Request::AddOffsetsToTxn(request) => transactions::add_offsets(request, at),
-        Request::EndTxn(request) => transactions::end(request, at),
+        Request::EndTxn(request) => transactions::end_txn(request, at),
         Request::TxnOffsetCommit(request) => transactions::offset_commit(request, at),
         Request::DescribeTransactions(request) => transactions::describe_transactions(request),
         Request::ListTransactions(request) => transactions::list_transactions(request),

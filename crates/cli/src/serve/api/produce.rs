@@ -1,6 +1,6 @@
 //! The handler for Produce.
 
-use crate::serve::plan::{Context, Plan, by_topic};
+use crate::serve::plan::{RequestContext, RequestPlan, by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
 use kafka_playground::kafka::record::{RecordBatch, TopicPartition};
@@ -9,7 +9,7 @@ use kafka_wire::produce_response::{LeaderIdAndEpoch, NodeEndpoint, PartitionProd
 use kafka_wire::{self as wire};
 use std::collections::BTreeMap;
 
-pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
+pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> RequestPlan {
     let (mut batches, mut refused, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
     let mut uuids = BTreeMap::new();
     for topic in request.topic_data {
@@ -21,7 +21,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
         };
         for data in topic.partition_data {
             let partition = TopicPartition::new(&name, data.index);
-            match RecordBatch::sent(data.records.unwrap_or_default(), at.world.ahead_ms()) {
+            match RecordBatch::from_bytes(data.records.unwrap_or_default(), at.world.outside_clock_offset_ms()) {
                 Ok(batch) => batches.push((partition, batch)),
                 Err(error) => refused.push(ProducedPartition::failed(partition, error)),
             }
@@ -40,9 +40,9 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
         batches,
     };
     if request.acks == 0 {
-        return Plan::tell(asked);
+        return RequestPlan::without_response(asked);
     }
-    Plan::ask(asked, move |response, at| {
+    RequestPlan::single(asked, move |response, at| {
         let mut produced = if let Response::Produce(produced) = response { produced } else { Vec::new() };
         produced.extend(refused);
         let leaders = produced.iter().filter_map(|produced| Some(produced.current_leader?.leader_id));
@@ -61,7 +61,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
     })
 }
 
-fn partition_response(produced: ProducedPartition, at: &Context) -> PartitionProduceResponse {
+fn partition_response(produced: ProducedPartition, at: &RequestContext) -> PartitionProduceResponse {
     let ProducedPartition { partition, error, base_offset, current_leader } = produced;
     // Older producers do not know TRANSACTION_ABORTABLE (`TransactionSupportedOperation`).
     let error = if error == ErrorCode::TransactionAbortable && at.version < 11 { ErrorCode::InvalidTxnState } else { error };

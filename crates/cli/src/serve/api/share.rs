@@ -1,8 +1,8 @@
 //! Handlers for share groups (KIP-932): membership, fetching and acknowledging records, and the admin APIs.
 
 use super::fetch::records;
-use super::groups::HOST;
-use crate::serve::plan::{Context, Plan, by_topic, uuid};
+use super::groups::MEMBER_HOST;
+use crate::serve::plan::{RequestContext, RequestPlan, by_topic, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::share::{
     Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords,
@@ -27,7 +27,7 @@ pub(super) fn delete_group(group: Rc<str>) -> Request {
     Request::Share(ShareRequest::DeleteOffsets { group, topic: None })
 }
 
-fn shared(response: Response) -> Result<ShareResponse, ErrorCode> {
+fn into_share_response(response: Response) -> Result<ShareResponse, ErrorCode> {
     match response {
         Response::Share(response) => Ok(*response),
         Response::Error(error) => Err(error),
@@ -37,7 +37,7 @@ fn shared(response: Response) -> Result<ShareResponse, ErrorCode> {
 
 // ---- members
 
-pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &Context) -> Plan {
+pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &RequestContext) -> RequestPlan {
     use wire::share_group_heartbeat_response::{Assignment, TopicPartitions};
     let topics = request.subscribed_topic_names.map(|names| {
         let mut topics: Vec<Topic> = names.iter().map(|name| (&**name).into()).collect();
@@ -52,8 +52,8 @@ pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &Context)
         epoch: request.member_epoch,
         topics,
     };
-    Plan::ask(Request::Share(heartbeat), move |response, at| {
-        let (epoch, interval, assignment) = match shared(response) {
+    RequestPlan::single(Request::Share(heartbeat), move |response, at| {
+        let (epoch, interval, assignment) = match into_share_response(response) {
             Ok(ShareResponse::Heartbeat { epoch, interval, assignment }) => (epoch, interval, assignment),
             other => {
                 let error = other.err().unwrap_or(ErrorCode::UnknownServerError);
@@ -78,7 +78,7 @@ pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &Context)
 
 /// Converts and validates a partition's acknowledgement batches. Each batch has either one type for all its offsets or one type per offset.
 /// Returns `None` if the batches are invalid (`KafkaApis.validateAcknowledgementBatches`).
-fn answers<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<AcknowledgementBatch>> {
+fn parse_acknowledgements<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<AcknowledgementBatch>> {
     let answer = |kind: i8| match kind {
         0 => Some(None),
         1 => Some(Some(Acknowledgement::Accept)),
@@ -94,14 +94,14 @@ fn answers<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<A
             return None;
         }
         if let [only] = kinds {
-            batches.push(AcknowledgementBatch { first, last, answer: answer(*only)? });
+            batches.push(AcknowledgementBatch { first, last, acknowledge_type: answer(*only)? });
             continue;
         }
         for (offset, kind) in (first..).zip(kinds) {
             let answer = answer(*kind)?;
-            match batches.last_mut().filter(|before| before.last + 1 == offset && before.answer == answer) {
+            match batches.last_mut().filter(|before| before.last + 1 == offset && before.acknowledge_type == answer) {
                 Some(before) => before.last = offset,
-                None => batches.push(AcknowledgementBatch { first: offset, last: offset, answer }),
+                None => batches.push(AcknowledgementBatch { first: offset, last: offset, acknowledge_type: answer }),
             }
         }
     }
@@ -109,13 +109,13 @@ fn answers<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<A
 }
 
 /// Resolves a topic id and a partition index. Returns `None` if the topic id is unknown.
-fn partition(at: &Context, topic_id: u128, index: i32) -> Option<(TopicPartition, TopicId)> {
+fn partition(at: &RequestContext, topic_id: u128, index: i32) -> Option<(TopicPartition, TopicId)> {
     let topic = at.topic("", topic_id)?;
     let id = at.image().topics.get(&topic)?.id;
     Some((TopicPartition::new(&topic, index), id))
 }
 
-pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &Context) -> Plan {
+pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &RequestContext) -> RequestPlan {
     let (mut partitions, mut acknowledgements, mut unknown) = (Vec::new(), Acknowledgements::new(), Vec::new());
     let mut refused = Vec::new();
     for topic in &request.topics {
@@ -125,7 +125,7 @@ pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &Context) -> Pla
                 continue;
             };
             let said = asked.acknowledgement_batches.iter();
-            match answers(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
+            match parse_acknowledgements(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
                 Some(answers) if answers.is_empty() => {}
                 Some(answers) => acknowledgements.push((partition.clone(), answers)),
                 None => refused.push((partition.clone(), ErrorCode::InvalidRequest)),
@@ -153,8 +153,8 @@ pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &Context) -> Pla
             acknowledgements,
         })),
     };
-    Plan::ask(Request::Share(asked), move |response, at| {
-        let (records, acknowledged) = match shared(response) {
+    RequestPlan::single(Request::Share(asked), move |response, at| {
+        let (records, acknowledged) = match into_share_response(response) {
             Ok(ShareResponse::Fetch { records, acknowledged }) => (records, acknowledged),
             Ok(ShareResponse::Acknowledge(acknowledged)) => (Vec::new(), acknowledged),
             Ok(_) => (Vec::new(), Vec::new()),
@@ -200,17 +200,17 @@ fn text(text: &Option<ByteString>) -> Rc<str> {
     text.as_deref().unwrap_or_default().into()
 }
 
-fn lock_timeout_ms(group: &Rc<str>, at: &Context) -> i32 {
-    at.broker().map_or(0, |broker| i32::try_from(broker.share_limits(group).lock / MILLISECOND).unwrap_or(i32::MAX))
+fn lock_timeout_ms(group: &Rc<str>, at: &RequestContext) -> i32 {
+    at.broker().map_or(0, |broker| i32::try_from(broker.share_limits(group).lock_duration / MILLISECOND).unwrap_or(i32::MAX))
 }
 
 /// Returns the current leader and its epoch if the client asked the wrong broker (KIP-951), and (-1, -1) otherwise.
-fn leader(partition: &TopicPartition, error: ErrorCode, at: &Context) -> (i32, i32) {
+fn leader(partition: &TopicPartition, error: ErrorCode, at: &RequestContext) -> (i32, i32) {
     let is_elsewhere = matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch);
     at.image().partition(partition).filter(|_| is_elsewhere).map_or((-1, -1), |known| (known.leader, known.leader_epoch))
 }
 
-fn fetched(got: SharedRecords, at: &Context) -> (TopicPartition, fetch::PartitionData) {
+fn fetched(got: SharedRecords, at: &RequestContext) -> (TopicPartition, fetch::PartitionData) {
     let acquired = got.acquired.iter().map(|acquired| fetch::AcquiredRecords {
         first_offset: acquired.first,
         last_offset: acquired.last,
@@ -221,20 +221,20 @@ fn fetched(got: SharedRecords, at: &Context) -> (TopicPartition, fetch::Partitio
         partition_index: got.partition.partition,
         error_code: got.error.code(),
         current_leader: fetch::LeaderIdAndEpoch { leader_id, leader_epoch },
-        records: records(&got.batches, at.world.ahead_ms()),
+        records: records(&got.batches, at.world.outside_clock_offset_ms()),
         acquired_records: acquired.collect(),
         ..Default::default()
     };
     (got.partition, data)
 }
 
-pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Context) -> Plan {
+pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &RequestContext) -> RequestPlan {
     let (mut acknowledgements, mut refused) = (Acknowledgements::new(), Vec::new());
     for topic in &request.topics {
         for asked in &topic.partitions {
             let Some((partition, _)) = partition(at, topic.topic_id, asked.partition_index) else { continue };
             let said = asked.acknowledgement_batches.iter();
-            match answers(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
+            match parse_acknowledgements(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
                 Some(answers) => acknowledgements.push((partition, answers)),
                 None => refused.push((partition, ErrorCode::InvalidRequest)),
             }
@@ -242,8 +242,8 @@ pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Con
     }
     let (group, member_id, session_epoch) = (text(&request.group_id), text(&request.member_id), request.share_session_epoch);
     let asked = ShareRequest::Acknowledge { group: group.clone(), member_id, session_epoch, acknowledgements };
-    Plan::ask(Request::Share(asked), move |response, at| {
-        let results = match shared(response) {
+    RequestPlan::single(Request::Share(asked), move |response, at| {
+        let results = match into_share_response(response) {
             Ok(ShareResponse::Acknowledge(results)) => results,
             Ok(_) => Vec::new(),
             Err(error) => return wire::ShareAcknowledgeResponse { error_code: error.code(), ..Default::default() },
@@ -272,9 +272,9 @@ pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Con
 
 // ---- admin APIs
 
-pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> Plan {
+pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan {
     use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
-    Plan::inquire(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
         let image = at.image();
         let describe = |group_id: ByteString| {
             let found = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| {
@@ -294,7 +294,7 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> Plan {
                     member_id: (&**id).into(),
                     member_epoch: member.epoch,
                     client_id: (&*member.client_id).into(),
-                    client_host: HOST.into(),
+                    client_host: MEMBER_HOST.into(),
                     subscribed_topic_names: member.topics.iter().map(|topic| (&**topic).into()).collect(),
                     assignment: Assignment { topic_partitions: known.collect() },
                     ..Default::default()
@@ -316,8 +316,8 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> Plan {
 
 /// Handles DescribeShareGroupOffsets. Start offsets come from the share coordinators, and the lag from each partition leader's high
 /// watermark.
-pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeGroups, move |at| {
+pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
         let describe = |group: wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup| {
             let brokers = || at.world.brokers.values();
             let states: Vec<(&ShareKey, &ShareState)> =
@@ -361,7 +361,7 @@ pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) 
     })
 }
 
-pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> Plan {
+pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> RequestPlan {
     let group: Rc<str> = (&*request.group_id).into();
     let alter = request.topics.iter().flat_map(|topic| {
         let name: Topic = (&*topic.topic_name).into();
@@ -372,9 +372,11 @@ pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> Pla
             (partition, Request::Share(request))
         })
     });
-    Plan::ask_each(alter.collect(), |responses, at| {
-        let errors: Vec<_> =
-            responses.into_iter().map(|(partition, response)| (partition, shared(response).err().unwrap_or(ErrorCode::None))).collect();
+    RequestPlan::multiple(alter.collect(), |responses, at| {
+        let errors: Vec<_> = responses
+            .into_iter()
+            .map(|(partition, response)| (partition, into_share_response(response).err().unwrap_or(ErrorCode::None)))
+            .collect();
         // A group-level error becomes the response's top-level error.
         let of_group =
             errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
@@ -397,16 +399,18 @@ pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> Pla
     })
 }
 
-pub(super) fn delete_offsets(request: wire::DeleteShareGroupOffsetsRequest) -> Plan {
+pub(super) fn delete_offsets(request: wire::DeleteShareGroupOffsetsRequest) -> RequestPlan {
     let group: Rc<str> = (&*request.group_id).into();
     let delete = request.topics.into_iter().map(|topic| {
         let request = ShareRequest::DeleteOffsets { group: group.clone(), topic: Some((&*topic.topic_name).into()) };
         (topic.topic_name, Request::Share(request))
     });
-    Plan::ask_each(delete.collect(), |responses, at| {
+    RequestPlan::multiple(delete.collect(), |responses, at| {
         let image = at.image();
-        let errors: Vec<_> =
-            responses.into_iter().map(|(topic, response)| (topic, shared(response).err().unwrap_or(ErrorCode::None))).collect();
+        let errors: Vec<_> = responses
+            .into_iter()
+            .map(|(topic, response)| (topic, into_share_response(response).err().unwrap_or(ErrorCode::None)))
+            .collect();
         let of_group =
             errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
         let topics = errors.into_iter().map(|(topic_name, error)| DeleteShareGroupOffsetsResponseTopic {

@@ -1,7 +1,7 @@
 //! Handlers that create, describe and delete topics, add partitions, and delete records.
 
 use super::configs;
-use crate::serve::plan::{Context, Outcome, Plan, by_topic, uuid};
+use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, by_topic, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::TopicImage;
 use kafka_playground::kafka::protocol::{AdminRequest, CreatableTopic, Inquiry, Placement};
@@ -17,9 +17,9 @@ use kafka_wire::describe_topic_partitions_response::{
 use std::collections::BTreeSet;
 
 /// Kafka's default for `max.request.partition.size.limit`.
-const MOST_PARTITIONS: i32 = 2000;
+const MAX_PARTITIONS_PER_RESPONSE: i32 = 2000;
 
-pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
+pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> RequestPlan {
     let create = |topic: wire::create_topics_request::CreatableTopic| {
         let placement = if topic.assignments.is_empty() {
             Placement::Automatic { partitions: topic.num_partitions, replication_factor: topic.replication_factor }
@@ -30,10 +30,10 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
         };
         let configs = topic.configs.iter().map(|config| ((*config.name).into(), config.value.as_deref().unwrap_or_default().into()));
         let created = CreatableTopic { topic: (*topic.name).into(), placement, configs: configs.collect() };
-        (topic.name, Ok(AdminRequest::CreateTopics(vec![created]).validated(request.validate_only)))
+        (topic.name, Ok(AdminRequest::CreateTopics(vec![created]).with_validate_only(request.validate_only)))
     };
-    Plan::administer(request.topics.into_iter().map(create).collect(), |outcomes, at| {
-        let topics = outcomes.into_iter().map(|(name, Outcome { error_code, error_message })| {
+    RequestPlan::admin(request.topics.into_iter().map(create).collect(), |outcomes, at| {
+        let topics = outcomes.into_iter().map(|(name, AdminOutcome { error_code, error_message })| {
             let result = CreatableTopicResult { name, error_code, error_message, ..Default::default() };
             // With `validate_only`, no topic was created, so there are no details to return.
             let created = at.world.metadata().and_then(|image| image.topics.get(&*result.name)).filter(|_| error_code == 0);
@@ -51,7 +51,7 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
 }
 
 /// Handles DeleteTopics. Newer versions can identify topics by id.
-pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &Context) -> Plan {
+pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &RequestContext) -> RequestPlan {
     let by_name = request.topic_names.into_iter().map(|name| (Some(name), 0));
     let by_either = request.topics.into_iter().map(|topic| (topic.name, topic.topic_id));
     let delete = |(name, id): (Option<wire::ByteString>, u128)| {
@@ -59,8 +59,8 @@ pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &Context) ->
         let name = name.or_else(|| topic.as_ref().ok().map(|topic| (&**topic).into()));
         ((name, id), topic.map(|topic| AdminRequest::DeleteTopics(vec![topic])))
     };
-    Plan::administer(by_name.chain(by_either).map(delete).collect(), |outcomes, _| {
-        let responses = outcomes.into_iter().map(|((name, topic_id), Outcome { error_code, error_message })| DeletableTopicResult {
+    RequestPlan::admin(by_name.chain(by_either).map(delete).collect(), |outcomes, _| {
+        let responses = outcomes.into_iter().map(|((name, topic_id), AdminOutcome { error_code, error_message })| DeletableTopicResult {
             name,
             topic_id,
             error_code,
@@ -70,14 +70,14 @@ pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &Context) ->
     })
 }
 
-pub(super) fn create_partitions(request: wire::CreatePartitionsRequest) -> Plan {
+pub(super) fn create_partitions(request: wire::CreatePartitionsRequest) -> RequestPlan {
     let create = |topic: wire::create_partitions_request::CreatePartitionsTopic| {
         let replicas = topic.assignments.map(|partitions| partitions.into_iter().map(|replicas| replicas.broker_ids).collect());
         let create = AdminRequest::CreatePartitions { topic: (*topic.name).into(), count: topic.count, replicas };
-        (topic.name, Ok(create.validated(request.validate_only)))
+        (topic.name, Ok(create.with_validate_only(request.validate_only)))
     };
-    Plan::administer(request.topics.into_iter().map(create).collect(), |outcomes, _| {
-        let results = outcomes.into_iter().map(|(name, Outcome { error_code, error_message })| CreatePartitionsTopicResult {
+    RequestPlan::admin(request.topics.into_iter().map(create).collect(), |outcomes, _| {
+        let results = outcomes.into_iter().map(|(name, AdminOutcome { error_code, error_message })| CreatePartitionsTopicResult {
             name,
             error_code,
             error_message,
@@ -86,14 +86,14 @@ pub(super) fn create_partitions(request: wire::CreatePartitionsRequest) -> Plan 
     })
 }
 
-pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> Plan {
+pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> RequestPlan {
     let partitions = request.topics.iter().flat_map(|topic| {
         let name: Topic = (*topic.name).into();
         topic.partitions.iter().map(move |partition| (TopicPartition::new(&name, partition.partition_index), partition.offset))
     });
     let delete = |(partition, offset): (TopicPartition, i64)| (partition.clone(), Ok(AdminRequest::DeleteRecords { partition, offset }));
-    Plan::administer(partitions.map(delete).collect(), |outcomes, at| {
-        let partitions = outcomes.into_iter().map(|(partition, Outcome { error_code, .. })| {
+    RequestPlan::admin(partitions.map(delete).collect(), |outcomes, at| {
+        let partitions = outcomes.into_iter().map(|(partition, AdminOutcome { error_code, .. })| {
             let log = at.broker().and_then(|broker| broker.log(&partition)).filter(|_| error_code == 0);
             let low_watermark = log.map_or(-1, |log| log.start_offset());
             let result = DeleteRecordsPartitionResult { partition_index: partition.partition, low_watermark, error_code };
@@ -106,13 +106,13 @@ pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> Plan {
 }
 
 /// Handles DescribeTopicPartitions. The response is paginated: the client continues from the returned cursor.
-pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeTopicPartitions, move |at| {
+pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeTopicPartitions, move |at| {
         let image = at.image();
         let named: BTreeSet<Topic> = request.topics.iter().map(|topic| (*topic.name).into()).collect();
         let all = if named.is_empty() { image.topics.keys().cloned().collect() } else { named };
         let (start, first) = request.cursor.as_ref().map_or(("", 0), |cursor| (&*cursor.topic_name, cursor.partition_index.max(0)));
-        let mut left = request.response_partition_limit.clamp(1, MOST_PARTITIONS) as usize;
+        let mut left = request.response_partition_limit.clamp(1, MAX_PARTITIONS_PER_RESPONSE) as usize;
         let mut response = wire::DescribeTopicPartitionsResponse::default();
         for name in all.iter().filter(|name| &***name >= start) {
             let Some(topic) = image.topics.get(name) else {
@@ -144,7 +144,7 @@ pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRe
     })
 }
 
-fn describe_partitions(topic: &TopicImage, at: &Context) -> impl Iterator<Item = DescribeTopicPartitionsResponsePartition> {
+fn describe_partitions(topic: &TopicImage, at: &RequestContext) -> impl Iterator<Item = DescribeTopicPartitionsResponsePartition> {
     let image = at.image();
     (0..).zip(&topic.partitions).map(move |(partition_index, partition)| {
         let is_live = |id: i32| image.brokers.get(&id).is_some_and(|broker| !broker.fenced);

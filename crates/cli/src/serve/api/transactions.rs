@@ -1,7 +1,7 @@
 //! Handlers for transactions: the APIs of transactional producers, and the admin APIs that inspect transactions.
 
-use super::groups::{self, whole};
-use crate::serve::plan::{Context, Plan, by_topic, text};
+use super::groups::{self, anchored_regex};
+use crate::serve::plan::{RequestContext, RequestPlan, by_topic, text};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::group::{GroupRequest, GroupResponse};
 use kafka_playground::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
@@ -25,7 +25,7 @@ const NO_PRODUCER: ProducerIdAndEpoch = ProducerIdAndEpoch { id: -1, epoch: -1 }
 
 /// Extracts the error code and the producer id and epoch from a response. With `is_old`, PRODUCER_FENCED becomes INVALID_PRODUCER_EPOCH,
 /// because older clients do not know it.
-fn outcome(response: Response, is_old: bool) -> (ErrorCode, Option<ProducerIdAndEpoch>) {
+fn error_and_producer(response: Response, is_old: bool) -> (ErrorCode, Option<ProducerIdAndEpoch>) {
     let (error, producer) = match response {
         Response::Transaction(TransactionResponse::Producer { error, producer }) => (error, producer),
         Response::Transaction(TransactionResponse::AddPartitions { error, .. }) | Response::Error(error) => (error, None),
@@ -34,7 +34,7 @@ fn outcome(response: Response, is_old: bool) -> (ErrorCode, Option<ProducerIdAnd
     (if is_old && error == ErrorCode::ProducerFenced { ErrorCode::InvalidProducerEpoch } else { error }, producer)
 }
 
-pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> Plan {
+pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> RequestPlan {
     let timeout_ms = request.transaction_timeout_ms;
     let known = ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch };
     let known = Some(known).filter(|known| known.id >= 0);
@@ -42,10 +42,10 @@ pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> Plan {
         Some(id) => Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known }),
         None => Request::InitProducerId,
     };
-    Plan::ask(request, |response, at| {
+    RequestPlan::single(request, |response, at| {
         let (error, producer) = match response {
             Response::InitProducerId { error, producer_id, epoch } => (error, Some(ProducerIdAndEpoch { id: producer_id, epoch })),
-            response => outcome(response, at.version < 4),
+            response => error_and_producer(response, at.version < 4),
         };
         let ProducerIdAndEpoch { id: producer_id, epoch: producer_epoch } = producer.unwrap_or(NO_PRODUCER);
         wire::InitProducerIdResponse { error_code: error.code(), producer_id, producer_epoch, ..Default::default() }
@@ -53,7 +53,7 @@ pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> Plan {
 }
 
 /// Handles AddPartitionsToTxn. Clients use versions up to 3, which have a single transaction.
-pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Context) -> Plan {
+pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &RequestContext) -> RequestPlan {
     let transactions = match at.version {
         ..4 => vec![AddPartitionsToTxnTransaction {
             transactional_id: request.v3_and_below_transactional_id,
@@ -82,14 +82,14 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Cont
         let request = if is_known { Request::Transaction(request) } else { Request::Inquiry(Inquiry::Other) };
         ((transaction.transactional_id, partitions), request)
     };
-    Plan::ask_each(transactions.into_iter().map(add).collect(), |responses, at| {
+    RequestPlan::multiple(transactions.into_iter().map(add).collect(), |responses, at| {
         let image = at.image();
         let results = responses.into_iter().map(|((transactional_id, partitions), response)| {
             let missing = match &response {
                 Response::Transaction(TransactionResponse::AddPartitions { missing, .. }) => missing.clone(),
                 _ => Vec::new(),
             };
-            let asked = if let Response::Inquiry = response { None } else { Some(outcome(response, at.version < 2).0) };
+            let asked = if let Response::Inquiry = response { None } else { Some(error_and_producer(response, at.version < 2).0) };
             let result = |partition: TopicPartition| {
                 let error = match asked {
                     Some(ErrorCode::None) if missing.contains(&partition) => ErrorCode::TransactionAbortable,
@@ -112,7 +112,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Cont
 }
 
 /// Handles AddOffsetsToTxn: adds the group's partition of `__consumer_offsets` to the transaction.
-pub(super) fn add_offsets(request: wire::AddOffsetsToTxnRequest, at: &Context) -> Plan {
+pub(super) fn add_offsets(request: wire::AddOffsetsToTxnRequest, at: &RequestContext) -> RequestPlan {
     let partition = at.broker().map_or(0, |broker| broker.groups.partition_for(&request.group_id));
     let add = TransactionRequest::AddPartitions {
         id: (&*request.transactional_id).into(),
@@ -120,27 +120,27 @@ pub(super) fn add_offsets(request: wire::AddOffsetsToTxnRequest, at: &Context) -
         verify_only: false,
         partitions: vec![TopicPartition::new(&OFFSETS_TOPIC.into(), partition)],
     };
-    Plan::ask(Request::Transaction(add), |response, at| wire::AddOffsetsToTxnResponse {
-        error_code: outcome(response, at.version < 2).0.code(),
+    RequestPlan::single(Request::Transaction(add), |response, at| wire::AddOffsetsToTxnResponse {
+        error_code: error_and_producer(response, at.version < 2).0.code(),
         ..Default::default()
     })
 }
 
-pub(super) fn end(request: wire::EndTxnRequest, at: &Context) -> Plan {
+pub(super) fn end_txn(request: wire::EndTxnRequest, at: &RequestContext) -> RequestPlan {
     let end = TransactionRequest::EndTxn {
         id: (&*request.transactional_id).into(),
         producer: ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch },
         commit: request.committed,
         bumps_epoch: at.version >= 5,
     };
-    Plan::ask(Request::Transaction(end), |response, at| {
-        let (error, producer) = outcome(response, at.version < 2);
+    RequestPlan::single(Request::Transaction(end), |response, at| {
+        let (error, producer) = error_and_producer(response, at.version < 2);
         let ProducerIdAndEpoch { id: producer_id, epoch: producer_epoch } = producer.unwrap_or(NO_PRODUCER);
         wire::EndTxnResponse { error_code: error.code(), producer_id, producer_epoch, ..Default::default() }
     })
 }
 
-pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context) -> Plan {
+pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &RequestContext) -> RequestPlan {
     let (mut offsets, mut unknown, mut uuids) = (Vec::new(), Vec::new(), Vec::new());
     for topic in request.topics {
         let Some(name) = at.topic(&topic.name, topic.topic_id) else {
@@ -153,7 +153,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context)
         offsets.extend(topic.partitions.into_iter().map(|p| {
             (
                 TopicPartition::new(&name, p.partition_index),
-                groups::committed(p.committed_offset, p.committed_leader_epoch, &p.committed_metadata),
+                groups::offset_and_metadata(p.committed_offset, p.committed_leader_epoch, &p.committed_metadata),
             )
         }));
         uuids.push((name, topic.topic_id));
@@ -168,7 +168,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context)
         adds_partition: at.version >= 5,
         offsets,
     };
-    groups::ask(commit, move |response, at| {
+    groups::coordinator_plan(commit, move |response, at| {
         let results = if let GroupResponse::OffsetCommit(results) = response { results } else { Vec::new() };
         let result = |(of, error): (TopicPartition, ErrorCode)| {
             let error = match error {
@@ -190,9 +190,9 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context)
 
 // ---- admin APIs
 
-pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) -> Plan {
+pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) -> RequestPlan {
     use wire::describe_transactions_response::TransactionState;
-    Plan::inquire(Inquiry::DescribeTransactions, move |at| {
+    RequestPlan::from_state(Inquiry::DescribeTransactions, move |at| {
         let describe = |transactional_id: ByteString| {
             let known = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| broker.transactions.get(&transactional_id));
             let known = match known.and_then(|known| known.ok_or(ErrorCode::TransactionalIdNotFound)) {
@@ -205,7 +205,11 @@ pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) 
                 transactional_id,
                 transaction_state: known.state.name().into(),
                 transaction_timeout_ms: known.timeout_ms,
-                transaction_start_time_ms: if known.started_at_ms < 0 { -1 } else { known.started_at_ms + at.world.ahead_ms() },
+                transaction_start_time_ms: if known.started_at_ms < 0 {
+                    -1
+                } else {
+                    known.started_at_ms + at.world.outside_clock_offset_ms()
+                },
                 producer_id: known.producer.id,
                 producer_epoch: known.producer.epoch,
                 topics: topics.map(|(topic, partitions)| TopicData { topic: (&*topic).into(), partitions }).collect(),
@@ -218,10 +222,11 @@ pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) 
     })
 }
 
-pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Plan {
+pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> RequestPlan {
     use wire::list_transactions_response::TransactionState as Listed;
-    Plan::inquire(Inquiry::ListTransactions, move |at| {
-        let Ok(pattern) = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty()).map(whole).transpose() else {
+    RequestPlan::from_state(Inquiry::ListTransactions, move |at| {
+        let Ok(pattern) = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty()).map(anchored_regex).transpose()
+        else {
             return wire::ListTransactionsResponse { error_code: ErrorCode::InvalidRegularExpression.code(), ..Default::default() };
         };
         let is_state = |name: &&ByteString| TransactionState::ALL.iter().any(|state| *state.name() == ***name);
@@ -245,8 +250,8 @@ pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Plan 
 }
 
 /// Handles DescribeProducers. Only a partition's leader returns its producers (`ReplicaManager.activeProducerState`).
-pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> Plan {
-    Plan::inquire(Inquiry::DescribeProducers, move |at| {
+pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> RequestPlan {
+    RequestPlan::from_state(Inquiry::DescribeProducers, move |at| {
         let describe = |partition: TopicPartition| {
             let replica = at.broker().and_then(|broker| broker.replicas.get(&partition));
             let error = match replica {
@@ -259,7 +264,7 @@ pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> Pla
                 producer_id,
                 producer_epoch: known.epoch.into(),
                 last_sequence: known.batches.back().map_or(-1, |batch| batch.last_sequence),
-                last_timestamp: known.last_timestamp_ms + at.world.ahead_ms(),
+                last_timestamp: known.last_timestamp_ms + at.world.outside_clock_offset_ms(),
                 coordinator_epoch: known.coordinator_epoch,
                 current_txn_start_offset: known.current_transaction_first_offset.unwrap_or(-1),
             });

@@ -10,19 +10,19 @@ use axum::response::{IntoResponse, Response};
 use std::net::IpAddr;
 
 pub(super) async fn check(request: Request, next: Next) -> Response {
-    match refusal(request.headers()) {
+    match rejection_reason(request.headers()) {
         Some(why) => (StatusCode::FORBIDDEN, format!("{why}\n")).into_response(),
         None => next.run(request).await,
     }
 }
 
 /// Returns the reason for rejecting a request, or `None` if it is allowed.
-fn refusal(headers: &HeaderMap) -> Option<String> {
+fn rejection_reason(headers: &HeaderMap) -> Option<String> {
     let header = |name: &str| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
     let host = header(HOST.as_str()).unwrap_or_default();
     // Prevent DNS rebinding: an attacker can point a domain at this machine to make their page same-origin. That is not possible with an IP
     // address.
-    if !host.parse::<Authority>().is_ok_and(|host| is_address(host.host())) {
+    if !host.parse::<Authority>().is_ok_and(|host| is_localhost_or_ip(host.host())) {
         return Some(format!("found the host {host:?}, expected localhost or an IP address"));
     }
     let origin = header(ORIGIN.as_str());
@@ -36,6 +36,6 @@ fn refusal(headers: &HeaderMap) -> Option<String> {
     (is_from_elsewhere && !is_link).then(|| format!("found a cross-site request, expected one from http://{host}"))
 }
 
-fn is_address(host: &str) -> bool {
+fn is_localhost_or_ip(host: &str) -> bool {
     host == "localhost" || host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>().is_ok()
 }

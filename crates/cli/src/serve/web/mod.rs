@@ -4,7 +4,7 @@ mod guard;
 pub(super) mod page;
 mod run;
 
-use super::live::Input;
+use super::live::ServerInput;
 use axum::Router;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -20,16 +20,16 @@ use tokio::sync::oneshot;
 
 /// The shared state of the HTTP handlers: a channel to the simulation thread.
 #[derive(Clone)]
-struct Cluster {
-    inputs: Sender<Input>,
+struct ClusterHandle {
+    inputs: Sender<ServerInput>,
 }
 
 /// Starts the HTTP server on `port`, or on the next free port. Returns the bound address.
-pub(super) fn serve(runtime: &Handle, host: IpAddr, port: u16, inputs: Sender<Input>) -> io::Result<SocketAddr> {
+pub(super) fn serve(runtime: &Handle, host: IpAddr, port: u16, inputs: Sender<ServerInput>) -> io::Result<SocketAddr> {
     let listener = runtime.block_on(bind(host, port)).map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
     let address = listener.local_addr()?;
-    let routes = Router::new().route("/run", get(run::follow)).route("/command", post(command)).fallback(get(page::file));
-    let routes = routes.layer(middleware::from_fn(guard::check)).with_state(Cluster { inputs });
+    let routes = Router::new().route("/run", get(run::stream_run)).route("/command", post(command)).fallback(get(page::file));
+    let routes = routes.layer(middleware::from_fn(guard::check)).with_state(ClusterHandle { inputs });
     // Disable Nagle's algorithm: events are small and should be sent immediately.
     let listener = listener.tap_io(|socket| _ = socket.set_nodelay(true));
     runtime.spawn(async move { axum::serve(listener, routes).await });
@@ -46,14 +46,14 @@ async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
 }
 
 /// Handles `POST /command`: runs one command and responds with its answer when it has finished.
-async fn command(State(cluster): State<Cluster>, line: String) -> (StatusCode, String) {
+async fn command(State(cluster): State<ClusterHandle>, line: String) -> (StatusCode, String) {
     let line = line.trim_end();
     if line.contains('\n') {
         return (StatusCode::BAD_REQUEST, format!("found {} lines, expected one command\n", line.lines().count()));
     }
     let (answer, answered) = oneshot::channel();
     // If the cluster is shutting down, the send fails and drops `answer`, which results in a 503 below.
-    _ = cluster.inputs.send(Input::Command { line: line.to_owned(), answer });
+    _ = cluster.inputs.send(ServerInput::Command { line: line.to_owned(), answer });
     match answered.await {
         Ok(Ok(lines)) => (StatusCode::OK, lines.iter().map(|line| format!("{line}\n")).collect()),
         Ok(Err(why)) => (StatusCode::BAD_REQUEST, format!("{why}\n")),

@@ -6,19 +6,19 @@ use axum::response::{IntoResponse, Response};
 use std::borrow::Cow;
 
 /// Whether this binary contains the page's files.
-pub(crate) const IS_INSIDE: bool = cfg!(feature = "page") && option_env!("PAGE").is_some();
+pub(crate) const IS_EMBEDDED: bool = cfg!(feature = "page") && option_env!("PAGE").is_some();
 /// The message shown when the binary does not contain the page.
-pub(crate) const MISSING: &str =
+pub(crate) const NOT_EMBEDDED_MESSAGE: &str =
     "This binary does not include the web page. Use a release binary, or build one with `cargo xtask serve --kafka`.";
 
 /// Replaces `<head>` in `lab.html`. The meta tag gives the page the URL from which it streams the live cluster's run.
-const CLUSTER: &str = r#"<head><meta name="cluster" content="run">"#;
+const HEAD_WITH_CLUSTER_META: &str = r#"<head><meta name="cluster" content="run">"#;
 
 pub(super) async fn file(uri: Uri) -> Response {
     let path = uri.path().trim_start_matches('/');
     let path = if path.is_empty() { "lab.html" } else { path };
     let Some((kind, content)) = read(path) else {
-        let why = if IS_INSIDE { "There is no such file." } else { MISSING };
+        let why = if IS_EMBEDDED { "There is no such file." } else { NOT_EMBEDDED_MESSAGE };
         return (StatusCode::NOT_FOUND, format!("{why}\n")).into_response();
     };
     // Prevent clickjacking: other sites must not show the page in a frame.
@@ -26,7 +26,7 @@ pub(super) async fn file(uri: Uri) -> Response {
     if path != "lab.html" {
         return (headers, content.into_owned()).into_response();
     }
-    (headers, String::from_utf8_lossy(&content).replacen("<head>", CLUSTER, 1)).into_response()
+    (headers, String::from_utf8_lossy(&content).replacen("<head>", HEAD_WITH_CLUSTER_META, 1)).into_response()
 }
 
 /// Returns the media type and the contents of an embedded file.

@@ -1,9 +1,9 @@
 //! `GET /run`: streams the run as server-sent events. The next part is fetched only after the previous one is sent, so a slow subscriber
 //! uses no extra memory.
 
-use super::Cluster;
-use crate::serve::live::{Input, News};
-use crate::serve::recording::{Bookmark, Unread};
+use super::ClusterHandle;
+use crate::serve::live::{RunUpdate, ServerInput};
+use crate::serve::recording::{Bookmark, RecordingChunk};
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Sse;
@@ -18,22 +18,22 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 /// How often each subscriber polls the simulation thread for updates.
-const PACE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// New commands are sent on every poll. If only the time has advanced, it is sent on every fifth poll.
-const TIME: u64 = 5;
+const POLLS_PER_TIME_UPDATE: u64 = 5;
 /// The minimum interval between state hashes, which the subscriber compares with its own.
-const STATE: Duration = Duration::from_secs(5);
+const MIN_STATE_HASH_INTERVAL: Duration = Duration::from_secs(5);
 /// The next state hash waits this many times as long as the last one took, so that hashing a large state uses at most 1% of the time.
-const SHARE: u32 = 100;
+const STATE_HASH_BACKOFF_FACTOR: u32 = 100;
 /// How long a browser waits before it reconnects.
-const RETRY: Duration = Duration::from_millis(500);
+const RECONNECT_DELAY: Duration = Duration::from_millis(500);
 
 /// The state of one `GET /run` stream.
-struct Reader {
-    inputs: Sender<Input>,
+struct RunSubscriber {
+    inputs: Sender<ServerInput>,
     bookmark: Option<Bookmark>,
     pace: Interval,
-    asked: u64,
+    poll_count: u64,
     state_due: Instant,
     /// The broker addresses that were last sent to the subscriber.
     brokers: String,
@@ -41,28 +41,39 @@ struct Reader {
     begins_at: Micros,
 }
 
-pub(super) async fn follow(State(cluster): State<Cluster>, headers: HeaderMap) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
+pub(super) async fn stream_run(
+    State(cluster): State<ClusterHandle>,
+    headers: HeaderMap,
+) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let bookmark = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
-    let mut pace = interval(PACE);
+    let mut pace = interval(POLL_INTERVAL);
     pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let reader =
-        Reader { inputs: cluster.inputs, bookmark, pace, asked: 0, state_due: Instant::now(), brokers: String::new(), begins_at: EPOCH };
-    Sse::new(stream::unfold(reader, Reader::next).flat_map(stream::iter).map(Ok))
+    let reader = RunSubscriber {
+        inputs: cluster.inputs,
+        bookmark,
+        pace,
+        poll_count: 0,
+        state_due: Instant::now(),
+        brokers: String::new(),
+        begins_at: EPOCH,
+    };
+    Sse::new(stream::unfold(reader, RunSubscriber::next).flat_map(stream::iter).map(Ok))
 }
 
-impl Reader {
+impl RunSubscriber {
     /// Waits for the next events to send. Returns `None` after the cluster has shut down.
-    async fn next(mut self) -> Option<(Vec<Event>, Reader)> {
+    async fn next(mut self) -> Option<(Vec<Event>, RunSubscriber)> {
         loop {
             self.pace.tick().await;
             let begun = Instant::now();
-            let (tells_time, with_state) = (self.asked.is_multiple_of(TIME), begun >= self.state_due);
-            self.asked += 1;
+            let (tells_time, with_state) = (self.poll_count.is_multiple_of(POLLS_PER_TIME_UPDATE), begun >= self.state_due);
+            self.poll_count += 1;
             let (answer, answered) = oneshot::channel();
-            self.inputs.send(Input::Look { bookmark: self.bookmark, with_state, answer }).ok()?;
-            let News { unread: Unread { is_whole, text, bookmark }, reached, state, brokers, begins_at } = answered.await.ok()?;
+            self.inputs.send(ServerInput::Poll { bookmark: self.bookmark, with_state, answer }).ok()?;
+            let RunUpdate { unread: RecordingChunk { is_whole, text, bookmark }, reached, state, brokers, begins_at } =
+                answered.await.ok()?;
             if with_state {
-                self.state_due = Instant::now() + STATE.max(begun.elapsed() * SHARE);
+                self.state_due = Instant::now() + MIN_STATE_HASH_INTERVAL.max(begun.elapsed() * STATE_HASH_BACKOFF_FACTOR);
             }
             let are_new = brokers != self.brokers;
             if text.is_empty() && !tells_time && !are_new && state.is_none() {
@@ -70,7 +81,7 @@ impl Reader {
             }
             self.bookmark = Some(bookmark);
             let kind = if is_whole { "begin" } else { "more" };
-            let run = Event::default().event(kind).id(bookmark.to_string()).retry(RETRY).data(format!("{text}{reached}"));
+            let run = Event::default().event(kind).id(bookmark.to_string()).retry(RECONNECT_DELAY).data(format!("{text}{reached}"));
             let state = state.map(|state| Event::default().event("state").data(format!("{reached} {state:016x}")));
             let ports = are_new.then(|| Event::default().event("brokers").data(&brokers));
             // When the server discards old history, notify the subscriber so that it can discard that history too.

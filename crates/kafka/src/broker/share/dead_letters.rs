@@ -14,11 +14,11 @@ use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-const TIMEOUT: Micros = 30 * SECOND;
+const PRODUCE_TIMEOUT: Micros = 30 * SECOND;
 
 /// A range of records being written to the dead-letter topic.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Letter {
+pub(super) struct DeadLetter {
     key: ShareKey,
     batch: StateBatch,
     attempts: u32,
@@ -26,15 +26,15 @@ pub(super) struct Letter {
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct DeadLetters {
-    sent: SortedMap<CallId, Letter>,
-    pub(super) retries: Retries<Letter>,
+    sent: SortedMap<CallId, DeadLetter>,
+    pub(super) retries: Retries<DeadLetter>,
 }
 
 impl Broker {
     /// Writes records to the group's dead-letter topic. If that is not possible, they are archived without being written.
     pub(super) fn send_dead_letter(&mut self, now: Micros, key: &ShareKey, batch: StateBatch, attempts: u32, out: &mut Effects) {
-        let letter = Letter { key: key.clone(), batch, attempts };
-        let Some(topic) = self.dead_letter_topic(&key.group) else { return self.bury(now, &letter, out) };
+        let letter = DeadLetter { key: key.clone(), batch, attempts };
+        let Some(topic) = self.dead_letter_topic(&key.group) else { return self.archive_dead_letter(now, &letter, out) };
         let Some(image) = self.image.topics.get(&topic) else {
             let configs = vec![("errors.deadletterqueue.group.enable".into(), "true".into())];
             let (partitions, factor) = (self.settings.num_partitions, self.settings.default_replication_factor);
@@ -46,17 +46,17 @@ impl Broker {
         if leader == NO_LEADER {
             return self.send_dead_letter_later(now, letter, out);
         }
-        let batch = RecordBatch::new(self.dead_records(now, &letter));
+        let batch = RecordBatch::new(self.dead_letter_records(now, &letter));
         let batches = vec![(TopicPartition::new(&topic, partition), batch)];
         let request = Request::Produce {
             transactional_id: None,
             adds_partitions: false,
             acks: -1,
-            timeout: TIMEOUT,
+            timeout: PRODUCE_TIMEOUT,
             topic_ids: SortedMap::new(),
             batches,
         };
-        let call = out.call(NodeId(leader), Channel::Control, request, TIMEOUT);
+        let call = out.call(NodeId(leader), Channel::Control, request, PRODUCE_TIMEOUT);
         self.share.dead_letters.sent.insert(call, letter);
     }
 
@@ -77,7 +77,7 @@ impl Broker {
 
     /// Builds the records for the dead-letter topic. They have no key or value unless the group enables copying; in Kafka, headers identify
     /// the originals.
-    fn dead_records(&self, now: Micros, letter: &Letter) -> Vec<Record> {
+    fn dead_letter_records(&self, now: Micros, letter: &DeadLetter) -> Vec<Record> {
         let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
         let copies = copies.is_some_and(|value| value.eq_ignore_ascii_case("true"));
         let log = self.replicas.get(&letter.key.partition).map(|replica| &replica.log).filter(|_| copies);
@@ -89,9 +89,9 @@ impl Broker {
         (letter.batch.first..=letter.batch.last).map(copy).collect()
     }
 
-    fn send_dead_letter_later(&mut self, now: Micros, letter: Letter, out: &mut Effects) {
+    fn send_dead_letter_later(&mut self, now: Micros, letter: DeadLetter, out: &mut Effects) {
         if let Err(letter) = self.share.dead_letters.retries.add(now, letter.attempts, letter) {
-            self.bury(now, &letter, out);
+            self.archive_dead_letter(now, &letter, out);
         }
     }
 
@@ -111,17 +111,17 @@ impl Broker {
         match error {
             ErrorCode::None => {
                 let (key, batch) = (&letter.key, letter.batch);
-                self.tell_shared(key, None, batch.first, batch.last, ShareChange::DeadLettered, out);
-                self.bury(now, &letter, out);
+                self.report_share_change(key, None, batch.first, batch.last, ShareChange::DeadLettered, out);
+                self.archive_dead_letter(now, &letter, out);
             }
             ErrorCode::NotLeaderOrFollower => self.send_dead_letter_later(now, letter, out),
-            _ => self.bury(now, &letter, out),
+            _ => self.archive_dead_letter(now, &letter, out),
         }
-        self.arm_share(out);
+        self.set_share_timer(out);
     }
 
     /// Archives the records and writes the new state to the share coordinator.
-    fn bury(&mut self, now: Micros, letter: &Letter, out: &mut Effects) {
+    fn archive_dead_letter(&mut self, now: Micros, letter: &DeadLetter, out: &mut Effects) {
         let Some(shared) = self.share.partitions.get_mut(&letter.key) else { return };
         let changes = shared.archive(letter.batch.first, letter.batch.last);
         if !changes.is_empty() {

@@ -1,7 +1,7 @@
 //! Share sessions, and the ShareFetch and ShareAcknowledge requests that acquire and acknowledge records (`SharePartitionManager`,
 //! `DelayedShareFetch`).
 
-use super::states::Write;
+use super::states::StateWrite;
 use super::{Broker, respond};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
@@ -10,7 +10,7 @@ use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchReques
 use crate::protocol::{Isolation, OffsetQuery, PartitionError};
 use crate::record::share::{IdPartition, RecordState, ShareKey, ShareState, StateBatch};
 use crate::record::{TopicId, TopicPartition};
-use crate::share::partition::{Demand, SharePartition};
+use crate::share::partition::{AcquireRequest, SharePartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ pub(super) type SessionKey = (Rc<str>, Rc<str>);
 
 /// A member's share session (`ShareSession`). When its connection closes, the member's acquired records are released.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Session {
+pub(super) struct ShareSession {
     connection: u64,
     /// The epoch of the next request.
     epoch: i32,
@@ -32,18 +32,18 @@ pub(super) struct Session {
 
 /// A share request that waits for records, or for its acknowledgements to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Open {
+pub(super) struct PendingShareRequest {
     member: SessionKey,
     /// The number of state writes in flight.
-    writing: usize,
+    pending_writes: usize,
     acknowledged: Vec<PartitionError>,
-    fetch: Option<Fetching>,
+    fetch: Option<PendingShareFetch>,
     /// Whether this request closes the session.
-    closes: bool,
+    closes_session: bool,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Fetching {
+struct PendingShareFetch {
     request: Rc<ShareFetchRequest>,
     deadline: Micros,
     /// Partitions whose state couldn't be read.
@@ -52,7 +52,7 @@ struct Fetching {
     records: Option<Vec<SharedRecords>>,
 }
 
-impl Open {
+impl PendingShareRequest {
     pub(super) fn deadline(&self) -> Option<Micros> {
         self.fetch.as_ref().filter(|fetch| fetch.records.is_none()).map(|fetch| fetch.deadline)
     }
@@ -68,7 +68,9 @@ impl Broker {
     pub(super) fn on_share_fetch(&mut self, now: Micros, ticket: Ticket, request: &ShareFetchRequest, out: &mut Effects) {
         let member = (request.group.clone(), request.member_id.clone());
         if request.session_epoch == 0 {
-            self.share.sessions.insert(member.clone(), Session { connection: ticket.connection, epoch: 1, partitions: BTreeSet::new() });
+            self.share
+                .sessions
+                .insert(member.clone(), ShareSession { connection: ticket.connection, epoch: 1, partitions: BTreeSet::new() });
         } else if let Err(error) = self.continue_session(&member, request.session_epoch) {
             return respond(ticket, Err(error), out);
         }
@@ -77,10 +79,16 @@ impl Broker {
         session.partitions.retain(|partition| !request.forgotten.contains(partition));
         let request = Rc::new(ShareFetchRequest { partitions: session.partitions.iter().cloned().collect(), ..request.clone() });
         let deadline = now + request.max_wait;
-        let fetch = Fetching { request: request.clone(), deadline, failed: Vec::new(), records: None };
-        let open = Open { member: member.clone(), writing: 0, acknowledged: Vec::new(), fetch: Some(fetch), closes: false };
-        self.share.open.insert(ticket, open);
-        self.take_answers(now, ticket, &member, &request.acknowledgements, out);
+        let fetch = PendingShareFetch { request: request.clone(), deadline, failed: Vec::new(), records: None };
+        let open = PendingShareRequest {
+            member: member.clone(),
+            pending_writes: 0,
+            acknowledged: Vec::new(),
+            fetch: Some(fetch),
+            closes_session: false,
+        };
+        self.share.pending.insert(ticket, open);
+        self.apply_acknowledgements(now, ticket, &member, &request.acknowledgements, out);
         for (partition, topic_id) in &request.partitions {
             let key = ShareKey { group: request.group.clone(), partition: partition.clone(), topic_id: *topic_id };
             self.open_share_partition(now, key, out);
@@ -106,9 +114,18 @@ impl Broker {
         if let Err(error) = known {
             return respond(ticket, Err(error), out);
         }
-        self.share.open.insert(ticket, Open { member: member.clone(), writing: 0, acknowledged: Vec::new(), fetch: None, closes });
-        self.take_answers(now, ticket, &member, answers, out);
-        self.try_answer_member(now, ticket, out);
+        self.share.pending.insert(
+            ticket,
+            PendingShareRequest {
+                member: member.clone(),
+                pending_writes: 0,
+                acknowledged: Vec::new(),
+                fetch: None,
+                closes_session: closes,
+            },
+        );
+        self.apply_acknowledgements(now, ticket, &member, answers, out);
+        self.try_complete_share_request(now, ticket, out);
     }
 
     fn continue_session(&mut self, member: &SessionKey, epoch: i32) -> Result<(), ErrorCode> {
@@ -122,7 +139,7 @@ impl Broker {
 
     // ---- acknowledgements
 
-    fn take_answers(&mut self, now: Micros, ticket: Ticket, member: &SessionKey, answers: &Acknowledgements, out: &mut Effects) {
+    fn apply_acknowledgements(&mut self, now: Micros, ticket: Ticket, member: &SessionKey, answers: &Acknowledgements, out: &mut Effects) {
         let limits = self.share_limits(&member.0);
         for (partition, batches) in answers {
             let topic_id = self.image.topics.get(&partition.topic).map(|topic| topic.id).unwrap_or_default();
@@ -131,16 +148,16 @@ impl Broker {
             let changes = shared.and_then(|shared| shared.acknowledge(now, &member.1, batches, &limits));
             if let Ok(changes) = &changes {
                 for batch in batches {
-                    let change = match batch.answer {
+                    let change = match batch.acknowledge_type {
                         Some(Acknowledgement::Accept) => ShareChange::Accepted,
                         Some(Acknowledgement::Reject) => ShareChange::Rejected,
                         Some(Acknowledgement::Renew) => ShareChange::Renewed,
                         Some(Acknowledgement::Release) => ShareChange::Released,
                         None => continue,
                     };
-                    self.tell_shared(&key, Some(&member.1), batch.first, batch.last, change, out);
+                    self.report_share_change(&key, Some(&member.1), batch.first, batch.last, change, out);
                 }
-                self.tell_given_up(&key, changes, limits.deliveries, out);
+                self.report_archived(&key, changes, limits.max_deliveries, out);
             }
             let result = match changes {
                 Ok(changes) if !changes.is_empty() => {
@@ -150,35 +167,35 @@ impl Broker {
                 Ok(_) => Some(ErrorCode::None),
                 Err(error) => Some(error),
             };
-            let Some(open) = self.share.open.get_mut(&ticket) else { return };
+            let Some(open) = self.share.pending.get_mut(&ticket) else { return };
             match result {
                 Some(error) => open.acknowledged.push((partition.clone(), error)),
-                None => open.writing += 1,
+                None => open.pending_writes += 1,
             }
         }
     }
 
     /// Reports the records that reached the delivery count limit.
-    fn tell_given_up(&self, key: &ShareKey, changes: &[StateBatch], limit: i32, out: &mut Effects) {
+    fn report_archived(&self, key: &ShareKey, changes: &[StateBatch], limit: i32, out: &mut Effects) {
         let is_given_up =
             |batch: &&StateBatch| matches!(batch.state, RecordState::Archiving | RecordState::Archived) && batch.delivery_count >= limit;
         for batch in changes.iter().filter(is_given_up) {
-            self.tell_shared(key, None, batch.first, batch.last, ShareChange::Archived { deliveries: batch.delivery_count }, out);
+            self.report_share_change(key, None, batch.first, batch.last, ShareChange::Archived { deliveries: batch.delivery_count }, out);
         }
     }
 
     /// Handles the result of writing state changes to the share coordinator.
-    pub(super) fn shares_written(
+    pub(super) fn on_share_state_written(
         &mut self,
         now: Micros,
-        Write { key, changes, changing, ticket }: &Write,
+        StateWrite { key, changes, applies_after_write: changing, ticket }: &StateWrite,
         result: Result<(), ErrorCode>,
         out: &mut Effects,
     ) {
         let limits = self.share_limits(&key.group);
         if let Some(shared) = self.share.partitions.get_mut(key) {
             if *changing {
-                shared.written(now, changes, result.is_ok(), &limits);
+                shared.complete_write(now, changes, result.is_ok(), &limits);
             } else {
                 shared.advance_start();
             }
@@ -189,21 +206,25 @@ impl Broker {
             }
         }
         if let Some(ticket) = *ticket
-            && let Some(open) = self.share.open.get_mut(&ticket)
+            && let Some(open) = self.share.pending.get_mut(&ticket)
         {
-            open.writing = open.writing.saturating_sub(1);
+            open.pending_writes = open.pending_writes.saturating_sub(1);
             open.acknowledged.push((key.partition.clone(), result.err().unwrap_or(ErrorCode::None)));
-            self.try_answer_member(now, ticket, out);
+            self.try_complete_share_request(now, ticket, out);
         }
         self.complete_share_fetches(now, &key.partition, out);
     }
 
-    fn try_answer_member(&mut self, now: Micros, ticket: Ticket, out: &mut Effects) {
-        let is_done = |open: &Open| open.writing == 0 && open.fetch.as_ref().is_none_or(|fetch| fetch.records.is_some());
-        if !self.share.open.get(&ticket).is_some_and(is_done) {
+    fn try_complete_share_request(&mut self, now: Micros, ticket: Ticket, out: &mut Effects) {
+        let is_done =
+            |open: &PendingShareRequest| open.pending_writes == 0 && open.fetch.as_ref().is_none_or(|fetch| fetch.records.is_some());
+        if !self.share.pending.get(&ticket).is_some_and(is_done) {
             return;
         }
-        let Some(Open { member, acknowledged, fetch, closes, .. }) = self.share.open.remove(&ticket) else { return };
+        let Some(PendingShareRequest { member, acknowledged, fetch, closes_session: closes, .. }) = self.share.pending.remove(&ticket)
+        else {
+            return;
+        };
         let response = match fetch {
             Some(fetch) => ShareResponse::Fetch { records: fetch.records.unwrap_or_default(), acknowledged },
             None => ShareResponse::Acknowledge(acknowledged),
@@ -220,7 +241,7 @@ impl Broker {
     pub(in crate::broker) fn end_share_sessions(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         let ended = self.share.sessions.iter().filter(|(_, session)| session.connection == connection).map(|(member, _)| member.clone());
         for member in ended.collect::<Vec<_>>() {
-            self.share.open.retain(|ticket, _| ticket.connection != connection);
+            self.share.pending.retain(|ticket, _| ticket.connection != connection);
             self.end_session(now, &member, out);
         }
     }
@@ -242,9 +263,9 @@ impl Broker {
             let changes = self.share.partitions.get_mut(key).map(|shared| shared.release(&member.1, &limits)).unwrap_or_default();
             if !changes.is_empty() {
                 for batch in &changes {
-                    self.tell_shared(key, Some(&member.1), batch.first, batch.last, ShareChange::MemberGone, out);
+                    self.report_share_change(key, Some(&member.1), batch.first, batch.last, ShareChange::MemberGone, out);
                 }
-                self.tell_given_up(key, &changes, limits.deliveries, out);
+                self.report_archived(key, &changes, limits.max_deliveries, out);
                 self.write_state(now, key, changes, true, None, out);
             }
         }
@@ -254,7 +275,7 @@ impl Broker {
                 let Some(shared) = self.share.partitions.remove(key) else { continue };
                 // Members whose session ended unnoticed also lose their acquired records.
                 for (offset, member, _) in shared.held() {
-                    self.tell_shared(key, Some(member), offset, offset, ShareChange::MemberGone, out);
+                    self.report_share_change(key, Some(member), offset, offset, ShareChange::MemberGone, out);
                 }
             }
         }
@@ -262,7 +283,7 @@ impl Broker {
 
     /// Releases the records whose acquisition lock has expired.
     pub(super) fn expire_locks(&mut self, now: Micros, out: &mut Effects) {
-        let due = self.share.partitions.iter().filter(|(_, shared)| shared.next_lock().is_some_and(|at| at <= now));
+        let due = self.share.partitions.iter().filter(|(_, shared)| shared.next_lock_expiry().is_some_and(|at| at <= now));
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             let limits = self.share_limits(&key.group);
             let changes = self.share.partitions.get_mut(&key).map(|shared| shared.expire(now, &limits)).unwrap_or_default();
@@ -270,9 +291,9 @@ impl Broker {
                 continue;
             }
             for batch in &changes {
-                self.tell_shared(&key, None, batch.first, batch.last, ShareChange::LockExpired, out);
+                self.report_share_change(&key, None, batch.first, batch.last, ShareChange::LockExpired, out);
             }
-            self.tell_given_up(&key, &changes, limits.deliveries, out);
+            self.report_archived(&key, &changes, limits.max_deliveries, out);
             self.write_state(now, &key, changes, false, None, out);
             self.complete_share_fetches(now, &key.partition, out);
         }
@@ -288,7 +309,7 @@ impl Broker {
         let leader_epoch = replica.leader_epoch;
         if !self.share.partitions.contains_key(&key) {
             self.share.partitions.insert(key.clone(), SharePartition::new(key.clone(), leader_epoch));
-            self.ask_state(now, ShareRequest::ReadState { key, leader_epoch }, 0, out);
+            self.send_state_request(now, ShareRequest::ReadState { key, leader_epoch }, 0, out);
         }
     }
 
@@ -316,7 +337,7 @@ impl Broker {
             }
             (Err(error), ..) | (_, Err(error), _) => {
                 self.share.partitions.remove(key);
-                for (_, open) in &mut self.share.open {
+                for (_, open) in &mut self.share.pending {
                     if open.member.0 == key.group
                         && let Some(fetch) = &mut open.fetch
                     {
@@ -331,13 +352,13 @@ impl Broker {
 
     /// The start offset for a group that has never read the partition (`share.auto.offset.reset`).
     fn first_share_offset(&self, now: Micros, key: &ShareKey) -> Result<i64, ErrorCode> {
-        let latest = || self.offset_of(&key.partition, -1, OffsetQuery::Latest, Isolation::HighWatermark);
+        let latest = || self.lookup_offset(&key.partition, -1, OffsetQuery::Latest, Isolation::HighWatermark);
         let offset = match self.group_config(&key.group, "share.auto.offset.reset") {
-            Some("earliest") => self.offset_of(&key.partition, -1, OffsetQuery::Earliest, Isolation::HighWatermark)?.0,
+            Some("earliest") => self.lookup_offset(&key.partition, -1, OffsetQuery::Earliest, Isolation::HighWatermark)?.0,
             Some(reset) if reset.starts_with("by_duration:") => {
-                let span = crate::config::duration(reset.trim_start_matches("by_duration:"));
+                let span = crate::config::parse_duration(reset.trim_start_matches("by_duration:"));
                 let query = OffsetQuery::At((now - span).div_euclid(MILLISECOND));
-                match self.offset_of(&key.partition, -1, query, Isolation::HighWatermark)?.0 {
+                match self.lookup_offset(&key.partition, -1, query, Isolation::HighWatermark)?.0 {
                     -1 => latest()?.0,
                     offset => offset,
                 }
@@ -349,14 +370,14 @@ impl Broker {
 
     /// Tries to complete the share fetches that wait for a partition.
     pub(in crate::broker) fn complete_share_fetches(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
-        let waiting = self.share.open.iter().filter(|(_, open)| open.waits_for(partition)).map(|(ticket, _)| *ticket);
+        let waiting = self.share.pending.iter().filter(|(_, open)| open.waits_for(partition)).map(|(ticket, _)| *ticket);
         for ticket in waiting.collect::<Vec<_>>() {
             self.try_share_fetch(now, ticket, false, out);
         }
     }
 
     pub(super) fn expire_share_fetches(&mut self, now: Micros, out: &mut Effects) {
-        let due = self.share.open.iter().filter(|(_, open)| open.deadline().is_some_and(|at| at <= now)).map(|(ticket, _)| *ticket);
+        let due = self.share.pending.iter().filter(|(_, open)| open.deadline().is_some_and(|at| at <= now)).map(|(ticket, _)| *ticket);
         for ticket in due.collect::<Vec<_>>() {
             self.try_share_fetch(now, ticket, true, out);
         }
@@ -365,7 +386,7 @@ impl Broker {
     /// The error that prevents this broker from serving a partition, if any.
     fn share_error(&self, partition: &TopicPartition, topic_id: TopicId) -> Option<ErrorCode> {
         match self.replicas.get(partition) {
-            None => Some(self.missing_error(partition)),
+            None => Some(self.missing_replica_error(partition)),
             Some(replica) if replica.topic_id != topic_id => Some(ErrorCode::UnknownTopicId),
             Some(replica) if replica.leader().is_none() => Some(ErrorCode::NotLeaderOrFollower),
             Some(_) => None,
@@ -374,7 +395,8 @@ impl Broker {
 
     /// Completes a share fetch if enough records are available. With `must`, completes it with whatever is available.
     fn try_share_fetch(&mut self, now: Micros, ticket: Ticket, must: bool, out: &mut Effects) {
-        let Some(fetch) = self.share.open.get(&ticket).and_then(|open| open.fetch.as_ref()).filter(|fetch| fetch.records.is_none()) else {
+        let Some(fetch) = self.share.pending.get(&ticket).and_then(|open| open.fetch.as_ref()).filter(|fetch| fetch.records.is_none())
+        else {
             return;
         };
         let (request, failed) = (fetch.request.clone(), fetch.failed.clone());
@@ -423,21 +445,26 @@ impl Broker {
         let mut remaining = i64::from(request.max_records);
         for (key, from, batches, aborted) in found {
             let Some(shared) = self.share.partitions.get_mut(&key) else { continue };
-            let demand = Demand { member: &request.member_id, records: request.max_records, remaining, is_limit: request.record_limit };
+            let demand = AcquireRequest {
+                member: &request.member_id,
+                max_records: request.max_records,
+                remaining,
+                is_strict_limit: request.record_limit,
+            };
             let acquired = shared.acquire(now, &demand, from, &batches, &limits);
             let acquired = shared.without_aborted(acquired, &batches, aborted);
             for got in &acquired {
                 remaining -= got.last - got.first + 1;
                 let change = ShareChange::Acquired { deliveries: got.delivery_count };
-                self.tell_shared(&key, Some(&request.member_id), got.first, got.last, change, out);
+                self.report_share_change(&key, Some(&request.member_id), got.first, got.last, change, out);
             }
             if !acquired.is_empty() {
                 records.push(SharedRecords { partition: key.partition.clone(), error: ErrorCode::None, acquired, batches });
             }
         }
-        if let Some(fetch) = self.share.open.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {
+        if let Some(fetch) = self.share.pending.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {
             fetch.records = Some(records);
         }
-        self.try_answer_member(now, ticket, out);
+        self.try_complete_share_request(now, ticket, out);
     }
 }

@@ -1,11 +1,11 @@
 //! Share group heartbeats, and admin requests that alter or delete start offsets. Responses are sent once the resulting state is written.
 
-use super::{Answer, Broker, group_config, respond};
-use crate::broker::coordinator::{OFFSETS_TOPIC, WrittenFor};
+use super::{Broker, PendingShareResponse, group_config, respond};
+use crate::broker::coordinator::{AppendCallback, OFFSETS_TOPIC};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::group;
-use crate::group::share::{Beaten, ShareHeartbeat};
+use crate::group::share::{ShareHeartbeat, ShareHeartbeatResult};
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::record::coordinator::CoordinatorRecord;
 use crate::record::share::{IdPartition, ShareKey};
@@ -17,7 +17,7 @@ use std::rc::Rc;
 
 /// A response that waits for share coordinators to initialize or delete partition state, and then for the group to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Initializing {
+pub(super) struct PendingGroupResponse {
     pub(super) ticket: Ticket,
     pub(super) group: Rc<str>,
     pub(super) waits_for: Vec<IdPartition>,
@@ -28,7 +28,7 @@ pub(super) struct Initializing {
 
 impl Broker {
     /// The partition of `__consumer_offsets` that holds a group, if this broker leads it.
-    fn coordinated(&self, group: &str) -> Result<i32, ErrorCode> {
+    fn coordinator_partition(&self, group: &str) -> Result<i32, ErrorCode> {
         let topic = self.image.topics.get(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
         let partition = group::partition_for(group, topic.partitions.len() as u32) as i32;
         let held = TopicPartition::new(&OFFSETS_TOPIC.into(), partition);
@@ -44,7 +44,7 @@ impl Broker {
             0 => topics.as_ref().is_some_and(|topics| !topics.is_empty()),
             epoch => *epoch >= -1,
         };
-        let beaten = match self.coordinated(group) {
+        let beaten = match self.coordinator_partition(group) {
             // GroupCoordinatorService.throwIfShareGroupHeartbeatRequestIsInvalid
             _ if !is_complete || group.is_empty() || member_id.is_empty() => Err(ErrorCode::InvalidRequest),
             // A group keeps its type even when it is empty.
@@ -52,7 +52,7 @@ impl Broker {
             Ok(partition) => self.share.groups.heartbeat(now, partition, &beat, &self.image, &config),
             Err(error) => Err(error),
         };
-        let Beaten { epoch, assignment, changed, initialize, facts } = match beaten {
+        let ShareHeartbeatResult { epoch, assignment, changed, initialize, facts } = match beaten {
             Ok(beaten) => beaten,
             Err(error) => return respond(ticket, Err(error), out),
         };
@@ -71,10 +71,16 @@ impl Broker {
         }
         let state_epoch = self.share.groups.get(group).map_or(0, |group| group.epoch());
         let waits_for = initialize.iter().map(|(partition, _)| partition.clone()).collect();
-        self.share.states.initializing.push(Initializing { ticket, group: group.clone(), waits_for, response, deletes_group: false });
+        self.share.states.pending_responses.push(PendingGroupResponse {
+            ticket,
+            group: group.clone(),
+            waits_for,
+            response,
+            deletes_group: false,
+        });
         for ((partition, topic_id), start_offset) in initialize {
             let key = ShareKey { group: group.clone(), partition, topic_id };
-            self.ask_state(now, ShareRequest::InitializeState { key, state_epoch, start_offset }, 0, out);
+            self.send_state_request(now, ShareRequest::InitializeState { key, state_epoch, start_offset }, 0, out);
         }
     }
 
@@ -88,7 +94,7 @@ impl Broker {
         out: &mut Effects,
     ) {
         let topic = self.image.topics.get(&partition.topic).filter(|_| self.image.partition(partition).is_some()).map(|topic| topic.id);
-        let altered = self.coordinated(group).and_then(|held_by| {
+        let altered = self.coordinator_partition(group).and_then(|held_by| {
             let topic_id = topic.ok_or(ErrorCode::UnknownTopicOrPartition)?;
             if self.groups.group(group).is_some() {
                 return Err(ErrorCode::GroupIdNotFound);
@@ -101,9 +107,15 @@ impl Broker {
         };
         let waits_for = vec![(partition.clone(), topic_id)];
         let response = Ok(ShareResponse::AlterOffsets);
-        self.share.states.initializing.push(Initializing { ticket, group: group.clone(), waits_for, response, deletes_group: false });
+        self.share.states.pending_responses.push(PendingGroupResponse {
+            ticket,
+            group: group.clone(),
+            waits_for,
+            response,
+            deletes_group: false,
+        });
         let key = ShareKey { group: group.clone(), partition: partition.clone(), topic_id };
-        self.ask_state(now, ShareRequest::InitializeState { key, state_epoch, start_offset: offset }, 0, out);
+        self.send_state_request(now, ShareRequest::InitializeState { key, state_epoch, start_offset: offset }, 0, out);
     }
 
     /// Deletes the group's state for `topic`. If `topic` is `None`, deletes all of its state and the group itself.
@@ -115,7 +127,7 @@ impl Broker {
         topic: Option<&Topic>,
         out: &mut Effects,
     ) {
-        let partitions = match self.coordinated(group).and_then(|_| self.share.groups.to_delete(group, topic)) {
+        let partitions = match self.coordinator_partition(group).and_then(|_| self.share.groups.partitions_to_delete(group, topic)) {
             Ok(partitions) => partitions,
             Err(error) => return respond(ticket, Err(error), out),
         };
@@ -124,14 +136,14 @@ impl Broker {
             return self.delete_share_group(now, group, (ticket, response), out);
         }
         let (group, waits_for, deletes_group) = (group.clone(), partitions.clone(), topic.is_none());
-        self.share.states.initializing.push(Initializing { ticket, group: group.clone(), waits_for, response, deletes_group });
+        self.share.states.pending_responses.push(PendingGroupResponse { ticket, group: group.clone(), waits_for, response, deletes_group });
         for (partition, topic_id) in partitions {
             let key = ShareKey { group: group.clone(), partition, topic_id };
-            self.ask_state(now, ShareRequest::DeleteState { key }, 0, out);
+            self.send_state_request(now, ShareRequest::DeleteState { key }, 0, out);
         }
     }
 
-    fn delete_share_group(&mut self, now: Micros, group: &Rc<str>, answer: Answer, out: &mut Effects) {
+    fn delete_share_group(&mut self, now: Micros, group: &Rc<str>, answer: PendingShareResponse, out: &mut Effects) {
         let Some(partition) = self.share.groups.remove(group) else {
             return respond(answer.0, Err(ErrorCode::NotCoordinator), out);
         };
@@ -139,11 +151,11 @@ impl Broker {
         let timestamp_ms = now.div_euclid(MILLISECOND);
         let tombstone = Record { id: None, key: Some(group.clone()), value: None, timestamp_ms, coordinator: Some(Rc::new(typed)) };
         let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), partition);
-        self.write(now, &partition, &RecordBatch::new([tombstone]), WrittenFor::Share(Some(answer)), out);
+        self.write_coordinator_batch(now, &partition, &RecordBatch::new([tombstone]), AppendCallback::Share(Some(answer)), out);
     }
 
     /// Handles the result of initializing a partition's state at the share coordinator, or of deleting it if `is_deleted`.
-    pub(super) fn state_settled(
+    pub(super) fn on_state_initialized_or_deleted(
         &mut self,
         now: Micros,
         key: &ShareKey,
@@ -155,10 +167,10 @@ impl Broker {
         match is_deleted {
             true if result.is_ok() => self.share.groups.forget_partition(&key.group, &partition),
             true => {}
-            false => self.share.groups.initialized(&key.group, &partition, result.is_ok()),
+            false => self.share.groups.on_initialize_result(&key.group, &partition, result.is_ok()),
         }
         let mut ready = Vec::new();
-        for waiting in self.share.states.initializing.iter_mut().filter(|waiting| waiting.group == key.group) {
+        for waiting in self.share.states.pending_responses.iter_mut().filter(|waiting| waiting.group == key.group) {
             let before = waiting.waits_for.len();
             waiting.waits_for.retain(|other| *other != partition);
             if let Err(error) = result
@@ -167,7 +179,7 @@ impl Broker {
                 waiting.response = Err(error);
             }
         }
-        self.share.states.initializing.retain(|waiting| {
+        self.share.states.pending_responses.retain(|waiting| {
             if waiting.waits_for.is_empty() {
                 ready.push((waiting.deletes_group && waiting.response.is_ok(), (waiting.ticket, waiting.response.clone())));
             }
@@ -209,6 +221,6 @@ impl Broker {
         };
         let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), known.partition());
         let record = known.record(group, now);
-        self.write(now, &partition, &RecordBatch::new([record]), WrittenFor::Share(answer), out);
+        self.write_coordinator_batch(now, &partition, &RecordBatch::new([record]), AppendCallback::Share(answer), out);
     }
 }

@@ -23,7 +23,7 @@ use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
 use crate::timer::{Alarm, BrokerTimer};
 use serde::{Deserialize, Serialize};
-pub(super) use states::{Answer, written};
+pub(super) use states::{PendingShareResponse, respond_after_write};
 use std::rc::Rc;
 
 /// The broker-level configuration of share groups. A group's own configuration overrides it.
@@ -50,16 +50,16 @@ pub struct ShareSettings {
 
 /// A broker's state for share groups.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub struct Share {
+pub struct BrokerShareState {
     /// The share groups that this broker coordinates.
     pub groups: ShareGroups,
     /// The delivery state, per group, of the partitions that this broker leads.
     pub partitions: SortedMap<ShareKey, SharePartition>,
     /// The share partition state that this broker stores as a share coordinator.
     pub coordinator: ShareCoordinator,
-    sessions: SortedMap<fetch::SessionKey, fetch::Session>,
-    open: SortedMap<Ticket, fetch::Open>,
-    states: states::States,
+    sessions: SortedMap<fetch::SessionKey, fetch::ShareSession>,
+    pending: SortedMap<Ticket, fetch::PendingShareRequest>,
+    states: states::StatePersister,
     dead_letters: dead_letters::DeadLetters,
     alarm: Alarm,
 }
@@ -82,35 +82,35 @@ impl Broker {
             | ShareRequest::ReadState { key, .. }
             | ShareRequest::WriteState { key, .. } => self.on_state_request(now, ticket, key, request, out),
         }
-        self.arm_share(out);
+        self.set_share_timer(out);
     }
 
     /// Handles the reply of a share coordinator.
     pub(super) fn on_share_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         self.on_state_reply(now, reply, out);
-        self.arm_share(out);
+        self.set_share_timer(out);
     }
 
     pub(super) fn on_share_timer(&mut self, now: Micros, out: &mut Effects) {
-        self.share.alarm.fired(now);
+        self.share.alarm.on_fired(now);
         self.expire_share_members(now, out);
         self.expire_locks(now, out);
         self.expire_share_fetches(now, out);
         self.retry_states(now, out);
         self.retry_dead_letters(now, out);
-        self.arm_share(out);
+        self.set_share_timer(out);
     }
 
     /// Sets the single share group timer to the earliest pending deadline.
-    fn arm_share(&mut self, out: &mut Effects) {
+    fn set_share_timer(&mut self, out: &mut Effects) {
         let share = &mut self.share;
-        let locks = share.partitions.values().filter_map(SharePartition::next_lock).min();
-        let fetches = share.open.values().filter_map(fetch::Open::deadline).min();
+        let locks = share.partitions.values().filter_map(SharePartition::next_lock_expiry).min();
+        let fetches = share.pending.values().filter_map(fetch::PendingShareRequest::deadline).min();
         let next = [share.groups.next_expiry(), locks, fetches, share.states.retries.next(), share.dead_letters.retries.next()];
         if let Some(at) = next.into_iter().flatten().min()
             && share.alarm.set(at)
         {
-            out.wake(at, crate::timer::Timer::Broker(BrokerTimer::Share));
+            out.set_timer(at, crate::timer::Timer::Broker(BrokerTimer::Share));
         }
     }
 
@@ -130,7 +130,7 @@ impl Broker {
     }
 
     /// Loads share groups or share state when this broker becomes the leader of an internal partition that stores them.
-    pub(super) fn share_leadership_won(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+    pub(super) fn share_leadership_gained(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
         if !is_offsets && *partition.topic != *states::STATE_TOPIC {
             return;
@@ -141,18 +141,18 @@ impl Broker {
         if is_offsets {
             let (image, settings) = (&self.image, &self.settings.share.group);
             self.share.groups.load(now, partition.partition, records, &|group| group_config(image, settings, group));
-            self.arm_share(out);
+            self.set_share_timer(out);
         } else {
             self.share.coordinator.load(partition.partition, records);
         }
     }
 
     /// Deletes the share group state of a deleted topic.
-    pub(super) fn forget_shared(&mut self, now: Micros, topic: &str, out: &mut Effects) {
+    pub(super) fn delete_topic_share_state(&mut self, now: Micros, topic: &str, out: &mut Effects) {
         for group in self.share.groups.forget_topic(topic) {
             self.store_share_group(now, &group, None, out);
         }
-        for (partition, key) in self.share.coordinator.of_topic(topic) {
+        for (partition, key) in self.share.coordinator.keys_of_topic(topic) {
             self.store_state(now, partition, &key, None, None, out);
         }
     }
@@ -163,9 +163,9 @@ impl Broker {
         let own = |name: &str| self.group_config(group, name);
         let number = |name: &str| own(name).and_then(|value| value.parse::<i64>().ok());
         ShareLimits {
-            lock: number("share.record.lock.duration.ms").map_or(settings.record_lock_duration, |ms| ms * MILLISECOND),
-            deliveries: number("share.delivery.count.limit").map_or(settings.delivery_count_limit, |count| count as i32),
-            records: number("share.partition.max.record.locks").unwrap_or(settings.partition_max_record_locks),
+            lock_duration: number("share.record.lock.duration.ms").map_or(settings.record_lock_duration, |ms| ms * MILLISECOND),
+            max_deliveries: number("share.delivery.count.limit").map_or(settings.delivery_count_limit, |count| count as i32),
+            max_record_locks: number("share.partition.max.record.locks").unwrap_or(settings.partition_max_record_locks),
             renewable: own("share.renew.acknowledge.enable").is_none_or(|value| !value.eq_ignore_ascii_case("false")),
             dead_letters: own("errors.deadletterqueue.topic.name").is_some_and(|name| !name.is_empty()),
         }
@@ -183,7 +183,7 @@ impl Broker {
     }
 
     /// Reports a state change of the records at offsets `first..=last`.
-    fn tell_shared(&self, key: &ShareKey, member: Option<&Rc<str>>, first: i64, last: i64, change: ShareChange, out: &mut Effects) {
+    fn report_share_change(&self, key: &ShareKey, member: Option<&Rc<str>>, first: i64, last: i64, change: ShareChange, out: &mut Effects) {
         let (group, partition) = (key.group.clone(), key.partition.clone());
         out.fact(Fact::RecordsShared { group, partition, first_offset: first, last_offset: last, member: member.cloned(), change });
     }
@@ -204,5 +204,5 @@ fn group_config(image: &crate::metadata::MetadataImage, settings: &ShareGroupCon
 }
 
 fn respond(ticket: Ticket, response: Result<ShareResponse, ErrorCode>, out: &mut Effects) {
-    out.answer(ticket, response.map_or_else(Response::Error, |response| Response::Share(Box::new(response))));
+    out.respond(ticket, response.map_or_else(Response::Error, |response| Response::Share(Box::new(response))));
 }

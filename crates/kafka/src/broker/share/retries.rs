@@ -3,7 +3,7 @@
 use crate::sim::{Micros, SECOND};
 use serde::{Deserialize, Serialize};
 
-const FIRST_PAUSE: Micros = SECOND;
+const INITIAL_BACKOFF: Micros = SECOND;
 const MAX_ATTEMPTS: u32 = 5;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -13,7 +13,7 @@ pub(super) struct Retries<T>(Vec<Retry<T>>);
 struct Retry<T> {
     at: Micros,
     attempts: u32,
-    what: T,
+    item: T,
 }
 
 impl<T> Default for Retries<T> {
@@ -28,7 +28,7 @@ impl<T> Retries<T> {
         if attempts >= MAX_ATTEMPTS {
             return Err(what);
         }
-        self.0.push(Retry { at: now + (FIRST_PAUSE << attempts), attempts: attempts + 1, what });
+        self.0.push(Retry { at: now + (INITIAL_BACKOFF << attempts), attempts: attempts + 1, item: what });
         Ok(())
     }
 
@@ -37,7 +37,7 @@ impl<T> Retries<T> {
         let (due, later) = std::mem::take(&mut self.0).into_iter().partition(|retry| retry.at <= now);
         self.0 = later;
         let due: Vec<Retry<T>> = due;
-        due.into_iter().map(|retry| (retry.what, retry.attempts)).collect()
+        due.into_iter().map(|retry| (retry.item, retry.attempts)).collect()
     }
 
     pub(super) fn next(&self) -> Option<Micros> {

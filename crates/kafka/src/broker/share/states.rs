@@ -1,10 +1,10 @@
 //! Share partition state: a leader's requests to share coordinators (`PersisterStateManager`), and this broker's own role as a share
 //! coordinator (`ShareCoordinatorService`).
 
-use super::groups::Initializing;
+use super::groups::PendingGroupResponse;
 use super::retries::Retries;
 use super::{Broker, respond};
-use crate::broker::coordinator::WrittenFor;
+use crate::broker::coordinator::AppendCallback;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::NO_LEADER;
@@ -20,34 +20,34 @@ use serde::{Deserialize, Serialize};
 pub(super) const STATE_TOPIC: &str = "__share_group_state";
 
 /// A response that waits until a coordinator's record is committed.
-pub(in crate::broker) type Answer = (Ticket, Result<ShareResponse, ErrorCode>);
+pub(in crate::broker) type PendingShareResponse = (Ticket, Result<ShareResponse, ErrorCode>);
 
 /// State changes that are being written to a share coordinator.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Write {
+pub(super) struct StateWrite {
     pub(super) key: ShareKey,
     pub(super) changes: Vec<StateBatch>,
     /// Whether the changes take effect only after they are written.
-    pub(super) changing: bool,
+    pub(super) applies_after_write: bool,
     /// The member's request that waits for this write, if any.
     pub(super) ticket: Option<Ticket>,
 }
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct States {
+pub(super) struct StatePersister {
     /// The attempt count of each in-flight request.
-    asked: SortedMap<CallId, u32>,
+    in_flight: SortedMap<CallId, u32>,
     pub(super) retries: Retries<ShareRequest>,
     next_write: u64,
-    writes: SortedMap<u64, Write>,
-    pub(super) initializing: Vec<Initializing>,
+    writes: SortedMap<u64, StateWrite>,
+    pub(super) pending_responses: Vec<PendingGroupResponse>,
 }
 
 impl Broker {
     // ---- as a leader
 
     /// Sends a request to the share coordinator that owns the key. If the state topic is missing, requests its creation and retries.
-    pub(super) fn ask_state(&mut self, now: Micros, request: ShareRequest, attempts: u32, out: &mut Effects) {
+    pub(super) fn send_state_request(&mut self, now: Micros, request: ShareRequest, attempts: u32, out: &mut Effects) {
         let (ShareRequest::InitializeState { key, .. }
         | ShareRequest::DeleteState { key }
         | ShareRequest::ReadState { key, .. }
@@ -65,47 +65,47 @@ impl Broker {
                 ("min.insync.replicas".into(), min_isr),
             ];
             self.auto_create(now, &STATE_TOPIC.into(), partitions, factor, configs, out);
-            return self.ask_state_later(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
+            return self.retry_state_request(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
         };
         let partition = coordinator::partition_for(key, topic.partitions.len());
         let leader = topic.partitions.get(partition as usize).map_or(NO_LEADER, |partition| partition.leader);
         if leader == NO_LEADER {
-            return self.ask_state_later(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
+            return self.retry_state_request(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
         }
         let call = out.call(NodeId(leader), Channel::Control, Request::Share(request), self.settings.request_timeout);
-        self.share.states.asked.insert(call, attempts);
+        self.share.states.in_flight.insert(call, attempts);
     }
 
-    fn ask_state_later(&mut self, now: Micros, request: ShareRequest, attempts: u32, error: ErrorCode, out: &mut Effects) {
+    fn retry_state_request(&mut self, now: Micros, request: ShareRequest, attempts: u32, error: ErrorCode, out: &mut Effects) {
         if let Err(request) = self.share.states.retries.add(now, attempts, request) {
-            self.state_answered(now, &request, Err(error), out);
+            self.on_state_result(now, &request, Err(error), out);
         }
     }
 
     pub(super) fn retry_states(&mut self, now: Micros, out: &mut Effects) {
         for (request, attempts) in self.share.states.retries.take_due(now) {
-            self.ask_state(now, request, attempts, out);
+            self.send_state_request(now, request, attempts, out);
         }
     }
 
     pub(super) fn on_state_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         use ErrorCode as E;
-        let Some(attempts) = self.share.states.asked.remove(&reply.call) else { return };
+        let Some(attempts) = self.share.states.in_flight.remove(&reply.call) else { return };
         let Request::Share(request) = &*reply.request else { return };
         match &reply.result {
-            Ok(Response::Share(response)) => self.state_answered(now, request, Ok(response), out),
+            Ok(Response::Share(response)) => self.on_state_result(now, request, Ok(response), out),
             Ok(Response::Error(error @ (E::NotCoordinator | E::CoordinatorNotAvailable | E::CoordinatorLoadInProgress))) => {
-                self.ask_state_later(now, request.clone(), attempts, *error, out);
+                self.retry_state_request(now, request.clone(), attempts, *error, out);
             }
-            Ok(Response::Error(error)) => self.state_answered(now, request, Err(*error), out),
-            _ => self.ask_state_later(now, request.clone(), attempts, E::CoordinatorNotAvailable, out),
+            Ok(Response::Error(error)) => self.on_state_result(now, request, Err(*error), out),
+            _ => self.retry_state_request(now, request.clone(), attempts, E::CoordinatorNotAvailable, out),
         }
     }
 
-    fn state_answered(&mut self, now: Micros, request: &ShareRequest, result: Result<&ShareResponse, ErrorCode>, out: &mut Effects) {
+    fn on_state_result(&mut self, now: Micros, request: &ShareRequest, result: Result<&ShareResponse, ErrorCode>, out: &mut Effects) {
         match request {
-            ShareRequest::InitializeState { key, .. } => self.state_settled(now, key, false, result.map(|_| ()), out),
-            ShareRequest::DeleteState { key } => self.state_settled(now, key, true, result.map(|_| ()), out),
+            ShareRequest::InitializeState { key, .. } => self.on_state_initialized_or_deleted(now, key, false, result.map(|_| ()), out),
+            ShareRequest::DeleteState { key } => self.on_state_initialized_or_deleted(now, key, true, result.map(|_| ()), out),
             ShareRequest::ReadState { key, leader_epoch } => {
                 let state = match result {
                     Ok(ShareResponse::State(state)) => Ok(state),
@@ -116,7 +116,7 @@ impl Broker {
             }
             ShareRequest::WriteState { write, .. } => {
                 if let Some(write) = self.share.states.writes.remove(write) {
-                    self.shares_written(now, &write, result.map(|_| ()), out);
+                    self.on_share_state_written(now, &write, result.map(|_| ()), out);
                 }
             }
             _ => {}
@@ -139,9 +139,9 @@ impl Broker {
         let states = &mut self.share.states;
         states.next_write += 1;
         let write = states.next_write;
-        states.writes.insert(write, Write { key: key.clone(), changes: batches.clone(), changing, ticket });
+        states.writes.insert(write, StateWrite { key: key.clone(), changes: batches.clone(), applies_after_write: changing, ticket });
         let request = ShareRequest::WriteState { key: key.clone(), state_epoch, leader_epoch, start_offset, batches, write };
-        self.ask_state(now, request, 0, out);
+        self.send_state_request(now, request, 0, out);
     }
 
     // ---- as a share coordinator
@@ -155,7 +155,7 @@ impl Broker {
                 false => respond(ticket, Err(ErrorCode::NotCoordinator), out),
             };
         }
-        let state = match self.share.coordinator.next(partition, request) {
+        let state = match self.share.coordinator.next_state(partition, request) {
             Ok(_) if self.image.topics.get(&key.partition.topic).is_none_or(|topic| topic.id != key.topic_id) => {
                 return respond(ticket, Err(ErrorCode::UnknownTopicOrPartition), out);
             }
@@ -179,19 +179,19 @@ impl Broker {
         partition: i32,
         key: &ShareKey,
         state: Option<ShareState>,
-        answer: Option<Answer>,
+        answer: Option<PendingShareResponse>,
         out: &mut Effects,
     ) {
         let record = coordinator::record(key, state.as_ref(), now.div_euclid(MILLISECOND));
         let held = TopicPartition::new(&STATE_TOPIC.into(), partition);
-        if self.write(now, &held, &RecordBatch::new([record]), WrittenFor::Share(answer), out) {
+        if self.write_coordinator_batch(now, &held, &RecordBatch::new([record]), AppendCallback::Share(answer), out) {
             self.share.coordinator.put(partition, key, state);
         }
     }
 }
 
 /// Sends the response that waited for a coordinator's record, once the record is committed or the write has failed.
-pub(in crate::broker) fn written(result: Result<(), ErrorCode>, answer: Option<Answer>, out: &mut Effects) {
+pub(in crate::broker) fn respond_after_write(result: Result<(), ErrorCode>, answer: Option<PendingShareResponse>, out: &mut Effects) {
     if let Some((ticket, response)) = answer {
         respond(ticket, result.map_err(coordinator_error).and(response), out);
     }

@@ -1,9 +1,9 @@
 //! Admin requests to the controller in ZooKeeper mode (`ZkAdminManager`, `AdminZkClient`).
 
 use super::controller::ZkController;
-use super::partitions::Strategy;
+use super::partitions::ElectionStrategy;
 use crate::config;
-use crate::controller::configs::{check_configs, name_of, new_values, say_not_simulated};
+use crate::controller::configs::{check_configs, name_of, new_values, report_not_simulated};
 use crate::controller::placement::{self, LegacyStart};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
@@ -11,12 +11,12 @@ use crate::fact::Fact;
 use crate::metadata::ConfigResource;
 use crate::metadata::registration::NO_LEADER;
 use crate::metadata::znodes::ZkWrite;
-use crate::protocol::{AdminRequest, AlterConfigOp, CreatableTopic, ElectionType, Placement, Refused};
+use crate::protocol::{AdminError, AdminRequest, AlterConfigOp, CreatableTopic, ElectionType, Placement};
 use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
 use std::rc::Rc;
 
 impl ZkController {
-    pub(super) fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), Refused> {
+    pub(super) fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), AdminError> {
         let done = match request {
             AdminRequest::CreateTopics(topics) => return topics.iter().try_for_each(|t| self.create_topic(t, out)),
             AdminRequest::AlterConfigs { resource, configs } => return self.alter_configs(resource, configs, out),
@@ -27,10 +27,10 @@ impl ZkController {
             // Requests that only KRaft has.
             _ => Err(ErrorCode::UnsupportedVersion),
         };
-        done.map_err(Refused::from)
+        done.map_err(AdminError::from)
     }
 
-    fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), Refused> {
+    fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), AdminError> {
         if self.image.topics.contains_key(&topic.topic) {
             return Err(ErrorCode::TopicAlreadyExists.into());
         }
@@ -60,7 +60,7 @@ impl ZkController {
         check_configs(&ConfigResource::Topic(topic.topic.clone()), None, &topic.configs, &self.settings.server)?;
         // The user did not choose an internal topic's configuration, so don't warn about it.
         if !is_internal(&topic.topic) {
-            say_not_simulated(config::Scope::Topic, &topic.configs, out);
+            report_not_simulated(config::Scope::Topic, &topic.configs, out);
         }
         let replication_factor = assignments.first().map_or(0, |a| a.len() as i32);
         let id = TopicId(self.image.end_offset as u32);
@@ -69,7 +69,7 @@ impl ZkController {
             self.write(ZkWrite::Config { resource, name: name.clone(), value: Some(value.clone()) });
         }
         let name = topic.topic.clone();
-        self.plan.facts.push(Fact::TopicCreated { topic: name.clone(), partitions: assignments.len() as i32, replication_factor });
+        self.effects.facts.push(Fact::TopicCreated { topic: name.clone(), partitions: assignments.len() as i32, replication_factor });
         self.write(ZkWrite::Topic { topic: name.clone(), id, assignments });
         Ok(self.initialize_all(&name, 0)?)
     }
@@ -104,7 +104,7 @@ impl ZkController {
         let index = self.image.brokers.keys().position(|broker| Some(broker) >= first.first()).unwrap_or(0) as u32;
         let start = LegacyStart { index, shift: index, partition: from as u32 };
         assignments.extend(self.place(count - from, first.len() as i32, start)?);
-        self.plan.facts.push(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
+        self.effects.facts.push(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
         self.write(ZkWrite::Topic { topic: topic.clone(), id, assignments });
         self.initialize_all(topic, from)
     }
@@ -121,10 +121,10 @@ impl ZkController {
         Ok(())
     }
 
-    fn alter_configs(&mut self, resource: &ConfigResource, ops: &[(Rc<str>, AlterConfigOp)], out: &mut Effects) -> Result<(), Refused> {
+    fn alter_configs(&mut self, resource: &ConfigResource, ops: &[(Rc<str>, AlterConfigOp)], out: &mut Effects) -> Result<(), AdminError> {
         for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
             self.write(ZkWrite::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
-            self.plan.facts.push(Fact::ConfigChanged { resource: name_of(resource), name: name.clone(), value: value.clone() });
+            self.effects.facts.push(Fact::ConfigChanged { resource: name_of(resource), name: name.clone(), value: value.clone() });
             if &*name == "unclean.leader.election.enable" && value.as_deref() == Some("true") {
                 let topic = match resource {
                     ConfigResource::Topic(topic) => Some(topic),
@@ -144,11 +144,11 @@ impl ZkController {
         let (needed, strategy, otherwise) = match election {
             ElectionType::Preferred => {
                 let needed = r.replicas.first() != Some(&r.leader);
-                (needed, Strategy::Preferred, ErrorCode::PreferredLeaderNotAvailable)
+                (needed, ElectionStrategy::Preferred, ErrorCode::PreferredLeaderNotAvailable)
             }
             ElectionType::Unclean => {
                 let needed = r.leader == NO_LEADER || !self.is_live(r.leader);
-                (needed, Strategy::Offline { unclean: true }, ErrorCode::EligibleLeadersNotAvailable)
+                (needed, ElectionStrategy::Offline { unclean: true }, ErrorCode::EligibleLeadersNotAvailable)
             }
         };
         if !needed {

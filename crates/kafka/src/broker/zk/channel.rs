@@ -1,11 +1,11 @@
 //! The controller's requests to each broker, sent one at a time and retried until the broker responds or is gone
 //! (`ControllerChannelManager.RequestSendThread`).
 
-use super::controller::Event;
+use super::controller::ControllerEvent;
 use crate::broker::Broker;
 use crate::effect::{self, CallId, Effects, Reply};
 use crate::errors::ErrorCode;
-use crate::protocol::zk::{Control, ControlRequest};
+use crate::protocol::zk::{ControlRequest, ControlRequestBody};
 use crate::protocol::{Request, Response};
 use crate::sim::{MILLISECOND, Micros, NodeId};
 use crate::timer::{BrokerTimer, ZkTimer};
@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// The delay before a request without a response is retried.
-const RETRY_PAUSE: Micros = 100 * MILLISECOND;
+const RETRY_BACKOFF: Micros = 100 * MILLISECOND;
 
 /// The queue of controller requests for one broker.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Channel {
+pub(super) struct BrokerChannel {
     queue: VecDeque<ControlRequest>,
     in_flight: Option<CallId>,
 }
@@ -47,7 +47,7 @@ impl Broker {
         let Some(channel) = active.channels.get_mut(&broker).filter(|c| c.in_flight == Some(reply.call)) else { return };
         channel.in_flight = None;
         let Ok(Response::Control { error, partitions }) = &reply.result else {
-            self.wake(now + RETRY_PAUSE, BrokerTimer::Zk(ZkTimer::Send(broker)), out);
+            self.set_timer(now + RETRY_BACKOFF, BrokerTimer::Zk(ZkTimer::Send(broker)), out);
             return;
         };
         channel.queue.pop_front();
@@ -55,21 +55,21 @@ impl Broker {
             && error.is_none()
         {
             match &request.control {
-                Control::StopReplica(stops) => {
+                ControlRequestBody::StopReplica(stops) => {
                     let partitions: Vec<_> = stops.iter().filter(|(_, delete)| *delete).map(|(p, _)| p.clone()).collect();
                     if !partitions.is_empty() {
-                        self.put_event(now, Event::Deleted { broker, partitions }, out);
+                        self.put_event(now, ControllerEvent::Deleted { broker, partitions }, out);
                     }
                 }
-                Control::LeaderAndIsr(_) => {
+                ControlRequestBody::LeaderAndIsr(_) => {
                     let of = |wanted| partitions.iter().filter(|(_, e)| *e == wanted).map(|(p, _)| p.clone()).collect::<Vec<_>>();
                     let failed = of(ErrorCode::KafkaStorageError);
                     let known = self.zk.as_ref().and_then(|zk| zk.active.as_ref()).is_some_and(|a| !a.failed_dirs.is_empty());
                     if known || !failed.is_empty() {
-                        self.put_event(now, Event::Replicas { broker, failed, well: of(ErrorCode::None) }, out);
+                        self.put_event(now, ControllerEvent::LeaderAndIsrResponse { broker, failed, healthy: of(ErrorCode::None) }, out);
                     }
                 }
-                Control::UpdateMetadata { .. } => {}
+                ControlRequestBody::UpdateMetadata { .. } => {}
             }
         }
         self.send_control(now, broker, out);

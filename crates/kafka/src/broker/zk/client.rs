@@ -1,13 +1,13 @@
 //! A broker's session with ZooKeeper, and what it does when a watch fires (ZooKeeperClient).
 
-use super::controller::{Event, ZkController};
+use super::controller::{ControllerEvent, ZkController};
 use crate::broker::{Broker, BrokerState};
 use crate::controller::ControllerSettings;
 use crate::effect::{Channel, Effects, Reply};
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
 use crate::metadata::registration::NO_LEADER;
-use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
+use crate::protocol::zk::{WatchedZxids, ZkRequest, ZkResponse};
 use crate::protocol::{Request, Response};
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::timer::{BrokerTimer, ZkTimer};
@@ -16,13 +16,13 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The delay before a client reconnects: the maximum in ZooKeeper's `ClientCnxn`.
-const RECONNECT_PAUSE: Micros = SECOND;
+const RECONNECT_BACKOFF: Micros = SECOND;
 /// How long a broker takes to handle the expiry of its session before it reconnects (`KafkaController.Expire`).
-const EXPIRED_PAUSE: Micros = 500 * MILLISECOND;
+const SESSION_EXPIRY_DELAY: Micros = 500 * MILLISECOND;
 /// The delay before a write without a response is retried.
-const RETRY_PAUSE: Micros = 100 * MILLISECOND;
+const RETRY_BACKOFF: Micros = 100 * MILLISECOND;
 /// How long a process takes to end after it closed its session.
-const END_PAUSE: Micros = 50 * MILLISECOND;
+const EXIT_DELAY: Micros = 50 * MILLISECOND;
 
 /// A broker's configuration in ZooKeeper mode.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ pub struct ZkSettings {
 
 /// The state of the connection to ZooKeeper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-enum Link {
+enum ZkConnectionState {
     Down,
     /// The client is requesting a new session or resuming its previous one.
     Connecting,
@@ -62,10 +62,10 @@ pub struct ZkClient {
     /// Whether the controlled shutdown is complete, so that the broker serves no more requests.
     pub closing: bool,
     pub(super) shutdown_retries: i32,
-    link: Link,
-    number: u32,
-    connect_by: Micros,
-    seen: Seen,
+    connection: ZkConnectionState,
+    connect_timer_id: u32,
+    connect_deadline: Micros,
+    seen: WatchedZxids,
 }
 
 impl ZkClient {
@@ -79,10 +79,10 @@ impl ZkClient {
             delay: 0,
             closing: false,
             shutdown_retries: 0,
-            link: Link::Down,
-            number: 0,
-            connect_by: 0,
-            seen: Seen::default(),
+            connection: ZkConnectionState::Down,
+            connect_timer_id: 0,
+            connect_deadline: 0,
+            seen: WatchedZxids::default(),
         }
     }
 
@@ -94,10 +94,10 @@ impl ZkClient {
 impl Broker {
     pub(in crate::broker) fn start_zk(&mut self, now: Micros, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
-        zk.number += 1;
-        zk.connect_by = now + zk.delay + zk.settings.connection_timeout;
-        let (at, number) = (now + std::mem::take(&mut zk.delay), zk.number);
-        self.wake(at, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+        zk.connect_timer_id += 1;
+        zk.connect_deadline = now + zk.delay + zk.settings.connection_timeout;
+        let (at, number) = (now + std::mem::take(&mut zk.delay), zk.connect_timer_id);
+        self.set_timer(at, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
     }
 
     pub(super) fn call_zk(&mut self, channel: Channel, request: ZkRequest, out: &mut Effects) {
@@ -108,11 +108,11 @@ impl Broker {
     pub(in crate::broker) fn on_zk_timer(&mut self, now: Micros, timer: ZkTimer, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
         match timer {
-            ZkTimer::Connect(number) if number == zk.number => self.connect_zk(now, out),
+            ZkTimer::Connect(number) if number == zk.connect_timer_id => self.connect_zk(now, out),
             ZkTimer::Write => self.write_zk(out),
             ZkTimer::Balance(epoch) => self.on_balance_timer(now, epoch, out),
             ZkTimer::Send(broker) => self.send_control(now, broker, out),
-            ZkTimer::Shutdown => self.ask_controlled_shutdown(now, out),
+            ZkTimer::Shutdown => self.request_controlled_shutdown(now, out),
             ZkTimer::End => out.exit(),
             ZkTimer::Connect(_) => {}
         }
@@ -120,12 +120,12 @@ impl Broker {
 
     fn connect_zk(&mut self, now: Micros, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
-        if self.state == BrokerState::Starting && now >= zk.connect_by {
+        if self.state == BrokerState::Starting && now >= zk.connect_deadline {
             // KafkaServer.startup fails with a ZooKeeperClientTimeoutException.
             out.exit();
             return;
         }
-        zk.link = Link::Connecting;
+        zk.connection = ZkConnectionState::Connecting;
         let request = ZkRequest::Connect { session: zk.session, timeout: zk.settings.session_timeout };
         self.call_zk(Channel::Heartbeat, request, out);
     }
@@ -139,7 +139,7 @@ impl Broker {
     /// Tries to create `/controller`. This always precedes the next ping on the same connection, so no watch can fire unnoticed in between.
     pub(super) fn elect_controller(&mut self, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
-        if zk.link == Link::Connected && zk.active.is_none() && self.epoch >= 0 && !zk.closing {
+        if zk.connection == ZkConnectionState::Connected && zk.active.is_none() && self.epoch >= 0 && !zk.closing {
             let request = ZkRequest::Elect { session: zk.session, broker: self.id };
             self.call_zk(Channel::Heartbeat, request, out);
         }
@@ -154,13 +154,13 @@ impl Broker {
         }
         let answer = match &reply.result {
             Ok(Response::Zk(answer)) => answer,
-            _ => return self.on_zk_lost(now, request, out),
+            _ => return self.on_zk_request_failed(now, request, out),
         };
         match &**answer {
             ZkResponse::Session { session } => {
                 let is_new = zk.session != *session;
                 zk.session = *session;
-                zk.link = Link::Connected;
+                zk.connection = ZkConnectionState::Connected;
                 if is_new || self.epoch < 0 {
                     let request = ZkRequest::Register { session: *session, broker: self.id, rack: self.rack.clone() };
                     self.call_zk(Channel::Heartbeat, request, out);
@@ -171,7 +171,7 @@ impl Broker {
                 }
             }
             ZkResponse::Expired => self.on_session_expired(now, out),
-            ZkResponse::Closed => self.wake(now + END_PAUSE, BrokerTimer::Zk(ZkTimer::End), out),
+            ZkResponse::Closed => self.set_timer(now + EXIT_DELAY, BrokerTimer::Zk(ZkTimer::End), out),
             ZkResponse::Registered { epoch, image } => self.on_zk_registered(*epoch, image, out),
             ZkResponse::NodeExists => {
                 // The node belongs to the session of a killed process, so the start fails (KafkaZkClient.CheckedEphemeral).
@@ -193,7 +193,7 @@ impl Broker {
                 let configs_changed = zk.seen.configs != seen.configs;
                 zk.seen = *seen;
                 if configs_changed {
-                    self.take_configs(image);
+                    self.apply_zk_configs(image);
                 }
                 if changed && *controller == NO_LEADER {
                     self.resign_controller(out);
@@ -202,10 +202,10 @@ impl Broker {
                     self.resign_controller(out);
                 } else {
                     if brokers_changed {
-                        self.put_event(now, Event::BrokerChange { image: image.clone() }, out);
+                        self.put_event(now, ControllerEvent::BrokerChange { image: image.clone() }, out);
                     }
                     if dirs_changed {
-                        self.put_event(now, Event::LogDirsFailed { brokers: log_dirs.clone() }, out);
+                        self.put_event(now, ControllerEvent::LogDirsFailed { brokers: log_dirs.clone() }, out);
                     }
                 }
                 self.ping_zk(out);
@@ -215,7 +215,7 @@ impl Broker {
                     self.on_zk_written(now, writes, out);
                 }
             }
-            ZkResponse::Noted => {}
+            ZkResponse::NotificationCreated => {}
             ZkResponse::ControllerMoved => {
                 self.resign_controller(out);
                 self.elect_controller(out);
@@ -225,17 +225,17 @@ impl Broker {
 
     /// Handles a request that got no response: reconnects with the same session, retries the request, or exits if the session was being
     /// closed.
-    fn on_zk_lost(&mut self, now: Micros, request: &ZkRequest, out: &mut Effects) {
+    fn on_zk_request_failed(&mut self, now: Micros, request: &ZkRequest, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
         match request {
             ZkRequest::Connect { .. } | ZkRequest::Register { .. } | ZkRequest::Elect { .. } | ZkRequest::Ping { .. } => {
-                zk.link = Link::Down;
-                zk.number += 1;
-                let number = zk.number;
-                self.wake(now + RECONNECT_PAUSE, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+                zk.connection = ZkConnectionState::Down;
+                zk.connect_timer_id += 1;
+                let number = zk.connect_timer_id;
+                self.set_timer(now + RECONNECT_BACKOFF, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
             }
-            ZkRequest::Multi { .. } => self.wake(now + RETRY_PAUSE, BrokerTimer::Zk(ZkTimer::Write), out),
-            ZkRequest::LogDirFailed { .. } => self.note_log_dir_failure(out),
+            ZkRequest::Multi { .. } => self.set_timer(now + RETRY_BACKOFF, BrokerTimer::Zk(ZkTimer::Write), out),
+            ZkRequest::LogDirFailed { .. } => self.report_log_dir_failure(out),
             ZkRequest::Close { .. } => out.exit(),
         }
     }
@@ -249,18 +249,18 @@ impl Broker {
             return;
         }
         zk.session = 0;
-        zk.seen = Seen::default();
-        zk.link = Link::Down;
-        zk.number += 1;
-        let number = zk.number;
-        self.wake(now + EXPIRED_PAUSE, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+        zk.seen = WatchedZxids::default();
+        zk.connection = ZkConnectionState::Down;
+        zk.connect_timer_id += 1;
+        let number = zk.connect_timer_id;
+        self.set_timer(now + SESSION_EXPIRY_DELAY, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
     }
 
     fn on_zk_registered(&mut self, epoch: i64, image: &Rc<MetadataImage>, out: &mut Effects) {
         self.epoch = epoch;
         self.fenced = false;
         self.disk.clean_shutdown_epoch = None;
-        self.take_configs(image);
+        self.apply_zk_configs(image);
         if self.state == BrokerState::Starting {
             self.state = BrokerState::Running;
             out.fact(Fact::BrokerRunning { broker: self.id });
@@ -270,14 +270,14 @@ impl Broker {
     }
 
     /// Applies changed configurations of topics and brokers.
-    fn take_configs(&mut self, image: &MetadataImage) {
+    fn apply_zk_configs(&mut self, image: &MetadataImage) {
         if self.image.configs != image.configs {
             Rc::make_mut(&mut self.image).configs.clone_from(&image.configs);
         }
     }
 
     /// Notifies the controller through ZooKeeper that a log directory failed (LogDirEventNotificationHandler).
-    pub(in crate::broker) fn note_log_dir_failure(&mut self, out: &mut Effects) {
+    pub(in crate::broker) fn report_log_dir_failure(&mut self, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
         let request = ZkRequest::LogDirFailed { session: zk.session, broker: self.id };
         self.call_zk(Channel::Control, request, out);
@@ -288,7 +288,7 @@ impl Broker {
         self.resign_controller(out);
         let Some(zk) = &mut self.zk else { return };
         zk.closing = true;
-        if zk.link != Link::Connected {
+        if zk.connection != ZkConnectionState::Connected {
             out.exit();
             return;
         }

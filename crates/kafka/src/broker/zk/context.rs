@@ -6,7 +6,7 @@ use crate::fact::Fact;
 use crate::metadata::registration::{LeaderRecoveryState, PartitionRegistration};
 use crate::metadata::znodes::{NO_STATE, ZkWrite};
 use crate::protocol::Response;
-use crate::protocol::zk::{Control, ControlRequest, PartitionState};
+use crate::protocol::zk::{ControlRequest, ControlRequestBody, PartitionState};
 use crate::record::TopicPartition;
 use crate::sim::network::Ticket;
 use serde::{Deserialize, Serialize};
@@ -14,16 +14,16 @@ use std::rc::Rc;
 
 /// The effects of one controller event. They are applied once ZooKeeper has accepted the writes.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Plan {
+pub(super) struct EventEffects {
     pub(super) writes: Vec<ZkWrite>,
     pub(super) sends: Vec<(i32, ControlRequest)>,
-    pub(super) answers: Vec<(Ticket, Response)>,
+    pub(super) responses: Vec<(Ticket, Response)>,
     pub(super) facts: Vec<Fact>,
 }
 
 /// Requests to brokers, collected until the batch is sent.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Batch {
+pub(super) struct BrokerRequestBatch {
     leader_and_isr: Vec<(i32, Vec<PartitionState>)>,
     stop_replica: Vec<(i32, Vec<(TopicPartition, bool)>)>,
     update: Vec<TopicPartition>,
@@ -70,7 +70,7 @@ impl ZkController {
     /// Writes to ZooKeeper, and to the controller's own image.
     pub(super) fn write(&mut self, write: ZkWrite) {
         write.apply(Rc::make_mut(&mut self.image));
-        self.plan.writes.push(write);
+        self.effects.writes.push(write);
     }
 
     pub(super) fn write_state(
@@ -84,12 +84,12 @@ impl ZkController {
         let Some(before) = self.partition(partition).cloned() else { return };
         let version = before.partition_epoch;
         if version != NO_STATE {
-            self.say_change(partition, &before, leader, leader_epoch, &isr, recovery);
+            self.report_state_change(partition, &before, leader, leader_epoch, &isr, recovery);
         }
         self.write(ZkWrite::State { partition: partition.clone(), version, leader, leader_epoch, isr, recovery });
     }
 
-    fn say_change(
+    fn report_state_change(
         &mut self,
         partition: &TopicPartition,
         before: &PartitionRegistration,
@@ -105,20 +105,20 @@ impl ZkController {
             let unclean = recovery == LeaderRecoveryState::Recovering && !before.isr.contains(&leader);
             let (partition, mut from) = (partition.clone(), before.leader);
             // If one event removes a partition's leader and elects another, report a single leader change.
-            self.plan.facts.retain(|fact| match fact {
+            self.effects.facts.retain(|fact| match fact {
                 Fact::LeaderElected { partition: p, from: first, .. } if *p == partition => {
                     from = *first;
                     false
                 }
                 _ => true,
             });
-            self.plan.facts.push(Fact::LeaderElected { partition, from, to: leader, leader_epoch, unclean });
+            self.effects.facts.push(Fact::LeaderElected { partition, from, to: leader, leader_epoch, unclean });
         }
         let (mut from, mut to) = (before.isr.clone(), isr.to_vec());
         from.sort();
         to.sort();
         if from != to {
-            self.plan.facts.push(Fact::IsrChanged { partition: partition.clone(), from, to });
+            self.effects.facts.push(Fact::IsrChanged { partition: partition.clone(), from, to });
         }
     }
 
@@ -130,7 +130,7 @@ impl ZkController {
     }
 
     /// Adds a partition to the LeaderAndIsr requests for these brokers, and to the UpdateMetadata request for all brokers.
-    pub(super) fn tell_leader_and_isr(&mut self, brokers: &[i32], partition: &TopicPartition) {
+    pub(super) fn add_leader_and_isr(&mut self, brokers: &[i32], partition: &TopicPartition) {
         let Some(state) = self.state_of(partition) else { return };
         for broker in brokers {
             let at = match self.batch.leader_and_isr.iter().position(|(id, _)| id == broker) {
@@ -144,18 +144,18 @@ impl ZkController {
             states.retain(|s| s.partition != *partition);
             states.push(state.clone());
         }
-        self.tell_metadata(partition);
+        self.add_update_metadata(partition);
     }
 
     /// Adds a partition to the UpdateMetadata request for all brokers.
-    pub(super) fn tell_metadata(&mut self, partition: &TopicPartition) {
+    pub(super) fn add_update_metadata(&mut self, partition: &TopicPartition) {
         if !self.batch.update.contains(partition) {
             self.batch.update.push(partition.clone());
         }
     }
 
     /// Adds a partition to a broker's StopReplica.
-    pub(super) fn tell_stop_replica(&mut self, broker: i32, partition: &TopicPartition, delete: bool) {
+    pub(super) fn add_stop_replica(&mut self, broker: i32, partition: &TopicPartition, delete: bool) {
         let at = match self.batch.stop_replica.iter().position(|(id, _)| *id == broker) {
             Some(at) => at,
             None => {
@@ -174,14 +174,14 @@ impl ZkController {
     pub(super) fn send_batch(&mut self) {
         let batch = std::mem::take(&mut self.batch);
         for (broker, states) in batch.leader_and_isr {
-            self.put(broker, Control::LeaderAndIsr(states));
+            self.queue_request(broker, ControlRequestBody::LeaderAndIsr(states));
         }
         if !batch.update.is_empty() {
             let everyone: Vec<i32> = self.image.brokers.keys().copied().collect();
             self.send_metadata(&everyone, &batch.update);
         }
         for (broker, stops) in batch.stop_replica {
-            self.put(broker, Control::StopReplica(stops));
+            self.queue_request(broker, ControlRequestBody::StopReplica(stops));
         }
     }
 
@@ -198,14 +198,14 @@ impl ZkController {
         }
         for broker in to {
             let (brokers, partitions, deleted) = (brokers.clone(), states.clone(), deleted.clone());
-            self.put(*broker, Control::UpdateMetadata { brokers, partitions, deleted });
+            self.queue_request(*broker, ControlRequestBody::UpdateMetadata { brokers, partitions, deleted });
         }
     }
 
-    fn put(&mut self, broker: i32, control: Control) {
+    fn queue_request(&mut self, broker: i32, control: ControlRequestBody) {
         if let Some(b) = self.image.brokers.get(&broker) {
             let request = ControlRequest { controller: self.id, controller_epoch: self.epoch, broker_epoch: b.epoch, control };
-            self.plan.sends.push((broker, request));
+            self.effects.sends.push((broker, request));
         }
     }
 }

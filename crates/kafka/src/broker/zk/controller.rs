@@ -1,10 +1,10 @@
 //! The controller in ZooKeeper mode, which runs inside one of the brokers and handles one event at a time (`KafkaController`). An event's
 //! effects and the next event both wait until ZooKeeper has accepted the event's writes.
 
-use super::channel::Channel;
-use super::context::{Batch, Plan};
+use super::channel::BrokerChannel;
+use super::context::{BrokerRequestBatch, EventEffects};
 use super::deletion::Deletion;
-use super::partitions::Strategy;
+use super::partitions::ElectionStrategy;
 use crate::broker::Broker;
 use crate::controller::ControllerSettings;
 use crate::effect::{self, Effects};
@@ -24,11 +24,11 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// How long after its election a controller first checks for leaders that aren't the preferred ones.
-const FIRST_BALANCE: Micros = 5 * SECOND;
+const FIRST_LEADER_BALANCE_DELAY: Micros = 5 * SECOND;
 
 /// An event in the controller's queue (`ControllerEvent`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) enum Event {
+pub(super) enum ControllerEvent {
     /// This broker has just been elected.
     Failover { deletions: Vec<Topic> },
     /// The children of `/brokers/ids` changed.
@@ -36,7 +36,7 @@ pub(super) enum Event {
     /// Brokers notified the controller that a log directory failed.
     LogDirsFailed { brokers: Vec<i32> },
     /// A broker responded to LeaderAndIsr. `failed` lists its replicas in failed log directories, `healthy` those without an error.
-    Replicas { broker: i32, failed: Vec<TopicPartition>, well: Vec<TopicPartition> },
+    LeaderAndIsrResponse { broker: i32, failed: Vec<TopicPartition>, healthy: Vec<TopicPartition> },
     /// It is time to check for leaders that aren't the preferred ones.
     Balance,
     /// A broker or an administrator sent a request.
@@ -60,12 +60,12 @@ pub struct ZkController {
     pub(super) failed_dirs: Vec<(i32, TopicPartition)>,
     pub(super) offline: Vec<TopicPartition>,
     pub(super) deletions: Vec<Deletion>,
-    pub(super) batch: Batch,
-    pub(super) plan: Plan,
-    pub(super) channels: SortedMap<i32, Channel>,
-    queue: VecDeque<Event>,
+    pub(super) batch: BrokerRequestBatch,
+    pub(super) effects: EventEffects,
+    pub(super) channels: SortedMap<i32, BrokerChannel>,
+    queue: VecDeque<ControllerEvent>,
     /// The writes that ZooKeeper hasn't acknowledged yet.
-    busy: Option<Rc<[ZkWrite]>>,
+    in_flight_writes: Option<Rc<[ZkWrite]>>,
 }
 
 impl Broker {
@@ -84,15 +84,15 @@ impl Broker {
             failed_dirs: Vec::new(),
             offline: Vec::new(),
             deletions: Vec::new(),
-            batch: Batch::default(),
-            plan: Plan::default(),
+            batch: BrokerRequestBatch::default(),
+            effects: EventEffects::default(),
             channels: SortedMap::new(),
             queue: VecDeque::new(),
-            busy: None,
+            in_flight_writes: None,
         }));
-        self.put_event(now, Event::Failover { deletions: deletions.to_vec() }, out);
+        self.put_event(now, ControllerEvent::Failover { deletions: deletions.to_vec() }, out);
         if balance {
-            self.wake(now + FIRST_BALANCE, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
+            self.set_timer(now + FIRST_LEADER_BALANCE_DELAY, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
         }
     }
 
@@ -100,17 +100,17 @@ impl Broker {
     pub(super) fn resign_controller(&mut self, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.take()) else { return };
         out.fact(Fact::ControllerResigned { broker: self.id, epoch: active.epoch });
-        for (ticket, _) in active.plan.answers {
-            out.answer(ticket, Response::Error(ErrorCode::NotController));
+        for (ticket, _) in active.effects.responses {
+            out.respond(ticket, Response::Error(ErrorCode::NotController));
         }
         for event in active.queue {
-            if let Event::Request { ticket, .. } = event {
-                out.answer(ticket, Response::Error(ErrorCode::NotController));
+            if let ControllerEvent::Request { ticket, .. } = event {
+                out.respond(ticket, Response::Error(ErrorCode::NotController));
             }
         }
     }
 
-    pub(super) fn put_event(&mut self, now: Micros, event: Event, out: &mut Effects) {
+    pub(super) fn put_event(&mut self, now: Micros, event: ControllerEvent, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
         active.queue.push_back(event);
         self.run_controller(now, out);
@@ -119,9 +119,9 @@ impl Broker {
     /// Handles a request for the controller; any other broker responds with NOT_CONTROLLER.
     pub(in crate::broker) fn on_controller_request(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, out: &mut Effects) {
         if self.is_zk_controller() {
-            self.put_event(now, Event::Request { ticket, request }, out);
+            self.put_event(now, ControllerEvent::Request { ticket, request }, out);
         } else {
-            out.answer(ticket, Response::Error(ErrorCode::NotController));
+            out.respond(ticket, Response::Error(ErrorCode::NotController));
         }
     }
 
@@ -133,23 +133,23 @@ impl Broker {
     pub(super) fn on_balance_timer(&mut self, now: Micros, epoch: i32, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()).filter(|a| a.epoch == epoch) else { return };
         let interval = active.settings.leader_imbalance_check_interval;
-        self.put_event(now, Event::Balance, out);
-        self.wake(now + interval, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
+        self.put_event(now, ControllerEvent::Balance, out);
+        self.set_timer(now + interval, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
     }
 
     /// Handles events until one has to wait for ZooKeeper.
     fn run_controller(&mut self, now: Micros, out: &mut Effects) {
         loop {
             let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
-            if active.busy.is_some() {
+            if active.in_flight_writes.is_some() {
                 return;
             }
             let Some(event) = active.queue.pop_front() else { return };
             active.process(event, out);
-            if active.plan.writes.is_empty() {
-                self.carry_out(now, out);
+            if active.effects.writes.is_empty() {
+                self.apply_event_effects(now, out);
             } else {
-                active.busy = Some(active.plan.writes.clone().into());
+                active.in_flight_writes = Some(active.effects.writes.clone().into());
                 self.write_zk(out);
             }
         }
@@ -158,47 +158,49 @@ impl Broker {
     /// Sends the writes in progress, if there are any.
     pub(super) fn write_zk(&mut self, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
-        let Some((epoch, Some(writes))) = zk.active.as_ref().map(|a| (a.epoch, a.busy.clone())) else { return };
+        let Some((epoch, Some(writes))) = zk.active.as_ref().map(|a| (a.epoch, a.in_flight_writes.clone())) else { return };
         let request = ZkRequest::Multi { session: zk.session, controller_epoch: epoch, writes };
         self.call_zk(effect::Channel::Control, request, out);
     }
 
     pub(super) fn on_zk_written(&mut self, now: Micros, writes: &Rc<[ZkWrite]>, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
-        if active.busy.as_ref() != Some(writes) {
+        if active.in_flight_writes.as_ref() != Some(writes) {
             return;
         }
-        active.busy = None;
-        self.carry_out(now, out);
+        active.in_flight_writes = None;
+        self.apply_event_effects(now, out);
         self.run_controller(now, out);
     }
 
     /// Applies the effects of the current event: reports its facts, and sends its requests and responses.
-    fn carry_out(&mut self, now: Micros, out: &mut Effects) {
+    fn apply_event_effects(&mut self, now: Micros, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
-        let plan = std::mem::take(&mut active.plan);
+        let plan = std::mem::take(&mut active.effects);
         for fact in plan.facts {
             out.fact(fact);
         }
         for (broker, request) in plan.sends {
             self.queue_control(now, broker, request, out);
         }
-        for (ticket, response) in plan.answers {
-            out.answer(ticket, response);
+        for (ticket, response) in plan.responses {
+            out.respond(ticket, response);
         }
     }
 }
 
 impl ZkController {
-    fn process(&mut self, event: Event, out: &mut Effects) {
+    fn process(&mut self, event: ControllerEvent, out: &mut Effects) {
         match event {
-            Event::Failover { deletions } => self.on_failover(deletions),
-            Event::BrokerChange { image } => self.on_broker_change(&image),
-            Event::LogDirsFailed { brokers } => self.on_log_dirs_failed(&brokers),
-            Event::Replicas { broker, failed, well } => self.on_replicas(broker, failed, &well),
-            Event::Balance => self.balance(),
-            Event::Deleted { broker, partitions } => self.on_replicas_deleted(broker, &partitions),
-            Event::Request { ticket, request } => {
+            ControllerEvent::Failover { deletions } => self.on_failover(deletions),
+            ControllerEvent::BrokerChange { image } => self.on_broker_change(&image),
+            ControllerEvent::LogDirsFailed { brokers } => self.on_log_dirs_failed(&brokers),
+            ControllerEvent::LeaderAndIsrResponse { broker, failed, healthy: well } => {
+                self.on_leader_and_isr_response(broker, failed, &well)
+            }
+            ControllerEvent::Balance => self.balance(),
+            ControllerEvent::Deleted { broker, partitions } => self.on_replicas_deleted(broker, &partitions),
+            ControllerEvent::Request { ticket, request } => {
                 let answer = match &*request {
                     Request::AlterPartition { broker, changes } => self.alter_partitions(*broker, changes),
                     Request::ControlledShutdown { broker } => self.controlled_shutdown(*broker),
@@ -206,12 +208,12 @@ impl ZkController {
                     Request::Admin(request) => self.on_admin(request, out),
                     _ => Err(ErrorCode::UnsupportedVersion),
                 };
-                self.plan.answers.push((ticket, answer.unwrap_or_else(Response::Error)));
+                self.effects.responses.push((ticket, answer.unwrap_or_else(Response::Error)));
             }
         }
     }
 
-    fn everyone(&self) -> Vec<i32> {
+    fn broker_ids(&self) -> Vec<i32> {
         self.image.brokers.keys().copied().collect()
     }
 
@@ -219,11 +221,11 @@ impl ZkController {
     /// (`KafkaController.onControllerFailover`).
     fn on_failover(&mut self, deletions: Vec<Topic>) {
         self.deletions = deletions.into_iter().map(Deletion::new).collect();
-        let everyone = self.everyone();
+        let everyone = self.broker_ids();
         self.send_metadata(&everyone, &[]);
         for broker in &everyone {
             for partition in self.replicas_on(*broker) {
-                self.tell_leader_and_isr(&[*broker], &partition);
+                self.add_leader_and_isr(&[*broker], &partition);
             }
         }
         self.send_batch();
@@ -250,7 +252,7 @@ impl ZkController {
     }
 
     fn on_broker_change(&mut self, image: &MetadataImage) {
-        let known = self.everyone();
+        let known = self.broker_ids();
         let (mut added, mut bounced) = (Vec::new(), Vec::new());
         for (id, b) in &image.brokers {
             match self.image.brokers.get(id) {
@@ -277,7 +279,7 @@ impl ZkController {
 
     /// Sends metadata to newly started brokers and brings their replicas online (`KafkaController.onBrokerStartup`).
     fn add_brokers(&mut self, ids: &[i32], image: &MetadataImage) {
-        let existing = self.everyone();
+        let existing = self.broker_ids();
         self.failed_dirs.retain(|(id, _)| !ids.contains(id));
         let brokers = &mut Rc::make_mut(&mut self.image).brokers;
         for id in ids {
@@ -290,7 +292,7 @@ impl ZkController {
         self.send_metadata(ids, &all);
         for id in ids {
             for partition in self.replicas_on(*id) {
-                self.tell_leader_and_isr(&[*id], &partition);
+                self.add_leader_and_isr(&[*id], &partition);
             }
         }
         self.send_batch();
@@ -303,15 +305,15 @@ impl ZkController {
     fn on_log_dirs_failed(&mut self, brokers: &[i32]) {
         for broker in brokers {
             for partition in self.replicas_on(*broker) {
-                self.tell_leader_and_isr(&[*broker], &partition);
+                self.add_leader_and_isr(&[*broker], &partition);
             }
         }
         self.send_batch();
-        self.write(ZkWrite::ForgetLogDirs);
+        self.write(ZkWrite::ClearLogDirEvents);
     }
 
     /// Takes newly failed replicas offline (KafkaController.processLeaderAndIsrResponseReceived).
-    fn on_replicas(&mut self, broker: i32, mut failed: Vec<TopicPartition>, well: &[TopicPartition]) {
+    fn on_leader_and_isr_response(&mut self, broker: i32, mut failed: Vec<TopicPartition>, well: &[TopicPartition]) {
         self.failed_dirs.retain(|(id, p)| *id != broker || !well.contains(p));
         failed.retain(|p| !self.failed_dirs.iter().any(|(id, known)| *id == broker && known == p));
         if failed.is_empty() {
@@ -332,7 +334,7 @@ impl ZkController {
         }
         self.shutting_down.retain(|id| !ids.contains(id));
         self.failed_dirs.retain(|(id, _)| !ids.contains(id));
-        let writes = self.plan.writes.len();
+        let writes = self.effects.writes.len();
         self.mark_offline();
         self.trigger_online(None);
         let mut any = false;
@@ -344,8 +346,8 @@ impl ZkController {
         }
         self.send_batch();
         self.fail_deletions(ids);
-        if !any && self.plan.writes.len() == writes {
-            let everyone = self.everyone();
+        if !any && self.effects.writes.len() == writes {
+            let everyone = self.broker_ids();
             self.send_metadata(&everyone, &[]);
         }
     }
@@ -365,7 +367,7 @@ impl ZkController {
                 its.iter().filter(|p| self.state(p).is_some_and(|r| r.leader != broker)).cloned().collect();
             if led_by_others.len() as i64 * 100 > its.len() as i64 * i64::from(self.imbalance_percentage) {
                 for partition in led_by_others {
-                    let _ = self.elect(&partition, Strategy::Preferred);
+                    let _ = self.elect(&partition, ElectionStrategy::Preferred);
                 }
                 self.send_batch();
             }
@@ -384,7 +386,7 @@ impl ZkController {
         for item in changes {
             let error = self.alter_partition(broker, item).err().unwrap_or(ErrorCode::None);
             partitions.push(AlteredPartition::new(&item.partition, error, self.state(&item.partition)));
-            self.tell_metadata(&item.partition);
+            self.add_update_metadata(&item.partition);
         }
         self.send_batch();
         for altered in &partitions {
@@ -431,7 +433,7 @@ impl ZkController {
         }
         if !self.shutting_down.contains(&id) {
             self.shutting_down.push(id);
-            self.plan.facts.push(Fact::ShutdownStarted { broker: id });
+            self.effects.facts.push(Fact::ShutdownStarted { broker: id });
         }
         let mut partitions = self.replicas_on(id);
         partitions.retain(|p| self.state(p).is_some_and(|r| r.replicas.len() > 1) && !self.is_deleting(p));
@@ -441,7 +443,7 @@ impl ZkController {
             if leads { led.push(partition) } else { followed.push(partition) }
         }
         for partition in &led {
-            let _ = self.elect(partition, Strategy::ControlledShutdown);
+            let _ = self.elect(partition, ElectionStrategy::ControlledShutdown);
         }
         self.send_batch();
         self.take_offline(id, &followed);
@@ -461,7 +463,7 @@ impl ZkController {
 
     fn on_admin(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<Response, ErrorCode> {
         let done = self.administer(request, out).map_err(|refused| {
-            self.plan.facts.push(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config });
+            self.effects.facts.push(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config });
             refused.error
         });
         self.send_batch();

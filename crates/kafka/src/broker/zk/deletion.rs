@@ -52,7 +52,7 @@ impl ZkController {
         let partitions = self.partitions_where(|p, _| p.topic == *topic);
         self.offline.retain(|p| p.topic != *topic);
         for partition in &partitions {
-            self.tell_metadata(partition);
+            self.add_update_metadata(partition);
         }
         self.send_batch();
         let mut alive: Vec<(i32, Vec<TopicPartition>)> = Vec::new();
@@ -75,7 +75,7 @@ impl ZkController {
         self.send_batch();
         for (id, its) in alive {
             for partition in its {
-                self.tell_stop_replica(id, &partition, true);
+                self.add_stop_replica(id, &partition, true);
                 self.deletions[at].started.push((partition, id));
             }
         }
@@ -102,7 +102,7 @@ impl ZkController {
             let replicas = self.image.topics.get(topic).map_or(0, |t| t.partitions.iter().map(|r| r.replicas.len()).sum());
             if deletion.started.is_empty() && deletion.done.len() >= replicas {
                 self.write(ZkWrite::RemoveTopic { topic: topic.clone() });
-                self.plan.facts.push(Fact::TopicDeleted { topic: topic.clone() });
+                self.effects.facts.push(Fact::TopicDeleted { topic: topic.clone() });
             } else {
                 self.deletions.push(deletion);
             }

@@ -9,7 +9,7 @@ use crate::record::{Topic, TopicPartition};
 
 /// Determines which replicas may become the leader (`PartitionLeaderElectionStrategy`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Strategy {
+pub(super) enum ElectionStrategy {
     /// The first live replica in the ISR, or any live replica if unclean election is allowed.
     Offline { unclean: bool },
     /// The first target replica of a reassignment that is live and in the ISR.
@@ -28,7 +28,7 @@ impl ZkController {
     }
 
     /// Elects a leader, which brings the partition online.
-    pub(super) fn elect(&mut self, partition: &TopicPartition, strategy: Strategy) -> Result<(), ErrorCode> {
+    pub(super) fn elect(&mut self, partition: &TopicPartition, strategy: ElectionStrategy) -> Result<(), ErrorCode> {
         let failed = ErrorCode::EligibleLeadersNotAvailable;
         let Some(was) = self.partition(partition).cloned() else { return Err(ErrorCode::UnknownTopicOrPartition) };
         if was.partition_epoch == NO_STATE {
@@ -42,7 +42,7 @@ impl ZkController {
         let mut recovery = was.leader_recovery_state;
         let mut recipients: Vec<i32> = was.replicas.clone();
         let leader = match strategy {
-            Strategy::Offline { unclean } => {
+            ElectionStrategy::Offline { unclean } => {
                 recipients.retain(|id| live(*id));
                 let clean = replicas().find(|id| live(*id) && in_sync(*id));
                 // The configuration matters only if no replica in the ISR is live.
@@ -65,12 +65,12 @@ impl ZkController {
                     }
                 }
             }
-            Strategy::Reassign => {
+            ElectionStrategy::Reassign => {
                 recipients.retain(|id| target(*id));
                 replicas().find(|id| target(*id) && live(*id) && in_sync(*id))
             }
-            Strategy::Preferred => replicas().next().filter(|id| live(*id) && in_sync(*id)),
-            Strategy::ControlledShutdown => {
+            ElectionStrategy::Preferred => replicas().next().filter(|id| live(*id) && in_sync(*id)),
+            ElectionStrategy::ControlledShutdown => {
                 recipients.retain(|id| self.image.brokers.contains_key(id));
                 isr.retain(|id| !self.shutting_down.contains(id));
                 replicas().find(|id| live(*id) && in_sync(*id))
@@ -78,7 +78,7 @@ impl ZkController {
         };
         let leader = leader.ok_or(failed)?;
         self.write_state(partition, leader, was.leader_epoch + 1, isr, recovery);
-        self.tell_leader_and_isr(&recipients, partition);
+        self.add_leader_and_isr(&recipients, partition);
         self.offline.retain(|p| p != partition);
         Ok(())
     }
@@ -89,7 +89,7 @@ impl ZkController {
         let isr: Vec<i32> = was.replicas.iter().copied().filter(|id| self.is_online(*id, partition)).collect();
         let Some(leader) = isr.first().copied() else { return false };
         self.write_state(partition, leader, 0, isr.clone(), LeaderRecoveryState::Recovered);
-        self.tell_leader_and_isr(&isr, partition);
+        self.add_leader_and_isr(&isr, partition);
         true
     }
 
@@ -99,7 +99,7 @@ impl ZkController {
             (r.partition_epoch == NO_STATE || self.offline.contains(p)) && topic.is_none_or(|t| p.topic == *t) && !self.is_deleting(p)
         });
         for partition in waiting {
-            let _ = self.elect(&partition, Strategy::Offline { unclean: false });
+            let _ = self.elect(&partition, ElectionStrategy::Offline { unclean: false });
         }
         self.send_batch();
     }
@@ -117,9 +117,9 @@ impl ZkController {
     /// Takes a broker's replicas offline: they are stopped, lose leadership, and leave the ISR unless they are its last member.
     pub(super) fn take_offline(&mut self, broker: i32, partitions: &[TopicPartition]) {
         for partition in partitions {
-            self.tell_stop_replica(broker, partition, false);
+            self.add_stop_replica(broker, partition, false);
             let Some(was) = self.state(partition).cloned() else {
-                self.tell_metadata(partition);
+                self.add_update_metadata(partition);
                 continue;
             };
             if was.isr.contains(&broker) {
@@ -132,7 +132,7 @@ impl ZkController {
             }
             if !self.is_deleting(partition) {
                 let rest: Vec<i32> = was.replicas.iter().copied().filter(|id| *id != broker).collect();
-                self.tell_leader_and_isr(&rest, partition);
+                self.add_leader_and_isr(&rest, partition);
             }
         }
     }
@@ -141,7 +141,7 @@ impl ZkController {
     pub(super) fn bump_epoch(&mut self, partition: &TopicPartition) {
         let Some(was) = self.state(partition).cloned() else { return };
         self.write_state(partition, was.leader, was.leader_epoch + 1, was.isr.clone(), was.leader_recovery_state);
-        self.tell_leader_and_isr(&was.replicas, partition);
+        self.add_leader_and_isr(&was.replicas, partition);
         self.send_batch();
     }
 

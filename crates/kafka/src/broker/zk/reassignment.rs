@@ -2,7 +2,7 @@
 //! step is a separate ZooKeeper write (`KafkaController.onPartitionReassignment`).
 
 use super::controller::ZkController;
-use super::partitions::Strategy;
+use super::partitions::ElectionStrategy;
 use crate::errors::ErrorCode;
 use crate::metadata::registration::PartitionRegistration;
 use crate::metadata::znodes::ZkWrite;
@@ -14,15 +14,15 @@ fn minus(a: &[i32], b: &[i32]) -> Vec<i32> {
 
 /// The replicas of a partition during a reassignment (ReplicaAssignment).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Assignment {
+struct ReplicaAssignment {
     replicas: Vec<i32>,
     adding: Vec<i32>,
     removing: Vec<i32>,
 }
 
-impl Assignment {
-    fn of(r: &PartitionRegistration) -> Assignment {
-        Assignment { replicas: r.replicas.clone(), adding: r.adding_replicas.clone(), removing: r.removing_replicas.clone() }
+impl ReplicaAssignment {
+    fn of(r: &PartitionRegistration) -> ReplicaAssignment {
+        ReplicaAssignment { replicas: r.replicas.clone(), adding: r.adding_replicas.clone(), removing: r.removing_replicas.clone() }
     }
 
     fn origin(&self) -> Vec<i32> {
@@ -37,18 +37,18 @@ impl Assignment {
         !self.adding.is_empty() || !self.removing.is_empty()
     }
 
-    fn reassign_to(&self, target: &[i32]) -> Assignment {
+    fn reassign_to(&self, target: &[i32]) -> ReplicaAssignment {
         let origin = self.origin();
         let replicas: Vec<i32> = target.iter().copied().chain(minus(&origin, target)).collect();
-        Assignment { adding: minus(&replicas, &origin), removing: minus(&replicas, target), replicas }
+        ReplicaAssignment { adding: minus(&replicas, &origin), removing: minus(&replicas, target), replicas }
     }
 }
 
 impl ZkController {
     /// Handles AlterPartitionReassignments. A `target` of `None` cancels the reassignment.
     pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), ErrorCode> {
-        let there = self.partition(partition).filter(|_| !self.is_deleting(partition)).map(|r| Assignment::of(r));
-        let now = there.clone().unwrap_or(Assignment { replicas: Vec::new(), adding: Vec::new(), removing: Vec::new() });
+        let there = self.partition(partition).filter(|_| !self.is_deleting(partition)).map(|r| ReplicaAssignment::of(r));
+        let now = there.clone().unwrap_or(ReplicaAssignment { replicas: Vec::new(), adding: Vec::new(), removing: Vec::new() });
         let wanted = match target {
             Some(target) => {
                 let twice = target.iter().enumerate().any(|(i, id)| target[..i].contains(id));
@@ -64,17 +64,17 @@ impl ZkController {
         if there.is_none() {
             return Err(ErrorCode::UnknownTopicOrPartition);
         }
-        self.move_on(partition, wanted);
+        self.advance_reassignment(partition, wanted);
         Ok(())
     }
 
-    fn assign(&mut self, partition: &TopicPartition, to: &Assignment) {
+    fn assign(&mut self, partition: &TopicPartition, to: &ReplicaAssignment) {
         let (replicas, adding, removing) = (to.replicas.clone(), to.adding.clone(), to.removing.clone());
         self.write(ZkWrite::Assignment { partition: partition.clone(), replicas, adding, removing });
     }
 
-    fn move_on(&mut self, partition: &TopicPartition, to: Assignment) {
-        let Some(was) = self.partition(partition).map(|r| Assignment::of(r)) else { return };
+    fn advance_reassignment(&mut self, partition: &TopicPartition, to: ReplicaAssignment) {
+        let Some(was) = self.partition(partition).map(|r| ReplicaAssignment::of(r)) else { return };
         if was != to {
             self.assign(partition, &to);
             let unneeded = minus(&was.replicas, &to.replicas);
@@ -84,22 +84,22 @@ impl ZkController {
         if to.is_moving() && !to.target().iter().all(|id| state.isr.contains(id)) {
             self.bump_epoch(partition);
             for id in &to.adding {
-                self.tell_leader_and_isr(&[*id], partition);
+                self.add_leader_and_isr(&[*id], partition);
             }
             self.send_batch();
             return;
         }
         let removing = to.removing.clone();
-        let done = Assignment { replicas: to.target(), adding: Vec::new(), removing: Vec::new() };
+        let done = ReplicaAssignment { replicas: to.target(), adding: Vec::new(), removing: Vec::new() };
         self.assign(partition, &done);
         if done.replicas.contains(&state.leader) && self.is_live(state.leader) {
             self.bump_epoch(partition);
         } else {
-            let _ = self.elect(partition, Strategy::Reassign);
+            let _ = self.elect(partition, ElectionStrategy::Reassign);
             self.send_batch();
         }
         self.stop_removed(partition, &removing);
-        self.tell_metadata(partition);
+        self.add_update_metadata(partition);
         self.send_batch();
         self.resume_deletion_of(&partition.topic.clone());
     }
@@ -111,7 +111,7 @@ impl ZkController {
         }
         self.send_batch();
         for id in removed {
-            self.tell_stop_replica(*id, partition, true);
+            self.add_stop_replica(*id, partition, true);
         }
         self.send_batch();
     }
@@ -119,9 +119,9 @@ impl ZkController {
     /// Completes a reassignment if the changed ISR has all target replicas.
     pub(super) fn maybe_complete_reassignment(&mut self, partition: &TopicPartition) {
         let Some(state) = self.state(partition) else { return };
-        let moving = Assignment::of(state);
+        let moving = ReplicaAssignment::of(state);
         if moving.is_moving() && moving.target().iter().all(|id| state.isr.contains(id)) {
-            self.move_on(partition, moving);
+            self.advance_reassignment(partition, moving);
         }
     }
 
@@ -129,8 +129,8 @@ impl ZkController {
     pub(super) fn resume_reassignments(&mut self, wanted: impl Fn(&PartitionRegistration) -> bool) {
         let moving = self.partitions_where(|_, r| (!r.adding_replicas.is_empty() || !r.removing_replicas.is_empty()) && wanted(r));
         for partition in moving {
-            if let Some(assignment) = self.partition(&partition).map(|r| Assignment::of(r)) {
-                self.move_on(&partition, assignment);
+            if let Some(assignment) = self.partition(&partition).map(|r| ReplicaAssignment::of(r)) {
+                self.advance_reassignment(&partition, assignment);
             }
         }
     }

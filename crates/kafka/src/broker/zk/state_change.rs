@@ -5,7 +5,7 @@ use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::metadata::{MetadataImage, TopicImage};
-use crate::protocol::zk::{Control, ControlRequest, PartitionState};
+use crate::protocol::zk::{ControlRequest, ControlRequestBody, PartitionState};
 use crate::protocol::{PartitionError, Request, Response};
 use crate::record::{DirectoryId, TopicPartition};
 use crate::sim::Micros;
@@ -16,7 +16,7 @@ use std::rc::Rc;
 impl Broker {
     pub(in crate::broker) fn on_control(&mut self, now: Micros, ticket: Ticket, request: &ControlRequest, out: &mut Effects) {
         let Some(zk) = &mut self.zk else {
-            out.hang_up(ticket, true);
+            out.end_without_response(ticket, true);
             return;
         };
         let mut error = ErrorCode::None;
@@ -29,7 +29,7 @@ impl Broker {
         if error.is_none() {
             zk.controller_epoch = request.controller_epoch;
             match &request.control {
-                Control::LeaderAndIsr(states) => {
+                ControlRequestBody::LeaderAndIsr(states) => {
                     for state in states {
                         let error = self.lead_or_follow(now, state, out);
                         partitions.push((state.partition.clone(), error));
@@ -37,24 +37,24 @@ impl Broker {
                     self.run_fetchers(now, out);
                     self.send_alter_partition(now, out);
                 }
-                Control::UpdateMetadata { brokers, partitions, deleted } => {
+                ControlRequestBody::UpdateMetadata { brokers, partitions, deleted } => {
                     zk.controller_id = request.controller;
                     let image = Rc::make_mut(&mut self.image);
                     image.end_offset += 1;
                     image.brokers = brokers.iter().cloned().collect();
                     for state in partitions {
-                        put(image, state);
+                        update_partition(image, state);
                     }
                     for partition in deleted {
-                        forget(image, partition);
+                        remove_topic_of(image, partition);
                     }
                     self.run_fetchers(now, out);
-                    self.retry_waiting(now, out);
+                    self.retry_forwards(now, out);
                 }
-                Control::StopReplica(stops) => self.stop_replicas(now, stops, &mut partitions, out),
+                ControlRequestBody::StopReplica(stops) => self.stop_replicas(now, stops, &mut partitions, out),
             }
         }
-        out.answer(ticket, Response::Control { error, partitions });
+        out.respond(ticket, Response::Control { error, partitions });
     }
 
     fn lead_or_follow(&mut self, now: Micros, state: &PartitionState, out: &mut Effects) -> ErrorCode {
@@ -75,7 +75,7 @@ impl Broker {
         }
         if r.leader != self.id && !self.image.brokers.contains_key(&r.leader) {
             // Create the replica, but don't make it a follower until its leader is known to be alive (`ReplicaManager.makeFollowers`).
-            self.host_replica(now, &state.partition, state.topic_id, DirectoryId::UNASSIGNED);
+            self.get_or_create_replica(now, &state.partition, state.topic_id, DirectoryId::UNASSIGNED);
         } else {
             self.apply_partition(now, &state.partition, state.topic_id, r, out);
         }
@@ -105,10 +105,10 @@ impl Broker {
         if let Some(zk) = &mut self.zk {
             zk.shutdown_retries = zk.settings.controlled_shutdown_max_retries;
         }
-        self.ask_controlled_shutdown(now, out);
+        self.request_controlled_shutdown(now, out);
     }
 
-    pub(super) fn ask_controlled_shutdown(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn request_controlled_shutdown(&mut self, now: Micros, out: &mut Effects) {
         let timeout = self.settings.controller_socket_timeout;
         let Some(zk) = &mut self.zk else { return };
         if zk.shutdown_retries <= 0 {
@@ -117,18 +117,18 @@ impl Broker {
         }
         zk.shutdown_retries -= 1;
         let Some(to) = self.controller() else {
-            self.ask_again_to_shut_down(now, out);
+            self.retry_controlled_shutdown(now, out);
             return;
         };
         out.call(to, Channel::Control, Request::ControlledShutdown { broker: self.identity() }, timeout);
     }
 
-    fn ask_again_to_shut_down(&mut self, now: Micros, out: &mut Effects) {
+    fn retry_controlled_shutdown(&mut self, now: Micros, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
         if zk.shutdown_retries <= 0 {
             self.shut_down(now, out);
         } else {
-            self.wake(now + zk.settings.controlled_shutdown_retry_backoff, BrokerTimer::Zk(ZkTimer::Shutdown), out);
+            self.set_timer(now + zk.settings.controlled_shutdown_retry_backoff, BrokerTimer::Zk(ZkTimer::Shutdown), out);
         }
     }
 
@@ -136,12 +136,12 @@ impl Broker {
     pub(in crate::broker) fn on_controlled_shutdown(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         match reply.result {
             Ok(Response::ControlledShutdown { remaining: 0 }) => self.shut_down(now, out),
-            _ => self.ask_again_to_shut_down(now, out),
+            _ => self.retry_controlled_shutdown(now, out),
         }
     }
 }
 
-fn put(image: &mut MetadataImage, state: &PartitionState) {
+fn update_partition(image: &mut MetadataImage, state: &PartitionState) {
     let Ok(index) = usize::try_from(state.partition.partition) else { return };
     let id = state.topic_id;
     let topic = image.topics.entry(state.partition.topic.clone()).or_insert_with(|| TopicImage { id, partitions: Vec::new() });
@@ -154,6 +154,6 @@ fn put(image: &mut MetadataImage, state: &PartitionState) {
     topic.partitions[index] = state.registration.clone();
 }
 
-fn forget(image: &mut MetadataImage, partition: &TopicPartition) {
+fn remove_topic_of(image: &mut MetadataImage, partition: &TopicPartition) {
     image.topics.remove(&partition.topic);
 }

@@ -2,7 +2,7 @@
 
 use super::assignor::Assignor;
 use crate::clients::metadata::ClientConfig;
-use crate::config::{Config, ConfigError, Scope, check_consumer, duration};
+use crate::config::{Config, ConfigError, Scope, check_consumer, parse_duration};
 use crate::protocol::Isolation;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
@@ -64,7 +64,7 @@ pub struct ConsumerConfig {
     /// `max.poll.records`: the maximum number of records that one `poll()` returns.
     pub max_poll_records: usize,
     /// The time that the application spends on each record before it polls again. This is not a Kafka setting.
-    pub process: Micros,
+    pub processing_time: Micros,
 }
 
 impl Default for ConsumerConfig {
@@ -99,7 +99,7 @@ impl ConsumerConfig {
             auto_offset_reset: match config.text("auto.offset.reset") {
                 "earliest" => OffsetReset::Earliest,
                 "none" => OffsetReset::None,
-                text => text.strip_prefix("by_duration:").map_or(OffsetReset::Latest, |span| OffsetReset::ByDuration(duration(span))),
+                text => text.strip_prefix("by_duration:").map_or(OffsetReset::Latest, |span| OffsetReset::ByDuration(parse_duration(span))),
             },
             isolation: match config.text("isolation.level") {
                 "read_committed" => Isolation::LastStable,
@@ -115,7 +115,7 @@ impl ConsumerConfig {
             max_partition_fetch_bytes: config.int("max.partition.fetch.bytes"),
             api_timeout: config.micros("default.api.timeout.ms"),
             max_poll_records: usize::try_from(config.int("max.poll.records")).unwrap_or(1),
-            process: 0,
+            processing_time: 0,
         }
     }
 

@@ -1,8 +1,8 @@
 //! Group membership with the consumer protocol of KIP-848 (`ConsumerMembershipManager`, `ConsumerHeartbeatRequestManager`). The member
 //! sends heartbeats, receives its target assignment in the responses, and reconciles it while the application polls.
 
-use super::membership::{CommitPurpose, MemberState, Membership};
-use super::{Consumer, FetchState, Position, Subscription};
+use super::membership::{CommitPurpose, ConsumerMemberState, Membership};
+use super::{Consumer, ConsumerSubscription, FetchState, Position};
 use crate::effect::{Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -30,7 +30,7 @@ enum Phase {
 }
 
 /// An assignment with a local epoch that distinguishes it from an earlier assignment of the same partitions (`LocalAssignment`).
-type Assignment = (u32, Vec<TopicPartition>);
+type LocalAssignment = (u32, Vec<TopicPartition>);
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct ConsumerProtocol {
@@ -38,16 +38,16 @@ pub(super) struct ConsumerProtocol {
     assignor: Option<Rc<str>>,
     phase: Phase,
     /// The assignment received from the coordinator. `current` is the assignment that the member has applied.
-    target: Option<Assignment>,
-    current: Option<Assignment>,
+    target: Option<LocalAssignment>,
+    current: Option<LocalAssignment>,
     /// The assignment being reconciled while the member commits its positions.
-    taking_on: Option<Assignment>,
+    reconciling: Option<LocalAssignment>,
     /// Set by the coordinator.
     heartbeat_interval: Micros,
     /// The subscription and the assignment that were last sent to the coordinator.
-    sent: (Option<Vec<Topic>>, Option<Assignment>),
+    sent: (Option<Vec<Topic>>, Option<LocalAssignment>),
     /// Whether the next heartbeat must include all fields, because it is the first or the previous one failed.
-    tell_all: bool,
+    send_all_fields: bool,
 }
 
 impl ConsumerProtocol {
@@ -57,10 +57,10 @@ impl ConsumerProtocol {
             phase: Phase::Joining,
             target: None,
             current: None,
-            taking_on: None,
+            reconciling: None,
             heartbeat_interval: 0,
             sent: (None, None),
-            tell_all: true,
+            send_all_fields: true,
         }
     }
 
@@ -84,9 +84,9 @@ pub(super) fn new_member_id(rng: &mut Rng) -> Rc<str> {
 
 impl Membership {
     /// Resets the member epoch, so that commits no longer carry one, and moves to `phase`.
-    fn lose_epoch(&mut self, phase: Phase) {
+    fn reset_epoch(&mut self, phase: Phase) {
         self.generation = -1;
-        self.state = MemberState::Unjoined;
+        self.state = ConsumerMemberState::Unjoined;
         if let Some(protocol) = &mut self.consumer_protocol {
             protocol.rejoin(phase);
         }
@@ -96,7 +96,7 @@ impl Membership {
 impl Consumer {
     /// Reconciles the assignment and sends a heartbeat if one is due. Returns when to poll again.
     pub(super) fn poll_consumer_protocol(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        let (polling, closing) = (self.polls_now(), self.closing);
+        let (polling, closing) = (self.is_in_poll(), self.closing);
         let protocol = self.membership.as_mut()?.consumer_protocol.as_mut()?;
         if protocol.phase == Phase::Stale && polling {
             protocol.phase = Phase::Joining;
@@ -122,14 +122,14 @@ impl Consumer {
     }
 
     fn send_heartbeat(&mut self, now: Micros, out: &mut Effects) {
-        let Subscription::Topics(topics) = &self.subscription else { return };
+        let ConsumerSubscription::Topics(topics) = &self.subscription else { return };
         let mut topics = topics.clone();
         topics.sort();
         topics.dedup();
         let Some(m) = &mut self.membership else { return };
         let Some(protocol) = &mut m.consumer_protocol else { return };
         let joins = protocol.phase == Phase::Joining;
-        let all = joins || protocol.tell_all;
+        let all = joins || protocol.send_all_fields;
         let heartbeat = ConsumerGroupHeartbeat {
             group: m.group.clone(),
             member_id: m.member_id.clone(),
@@ -144,12 +144,13 @@ impl Consumer {
                 .then(|| protocol.current.as_ref().map(|(_, partitions)| partitions.clone()).unwrap_or_default()),
         };
         protocol.sent = (Some(topics), protocol.current.clone());
-        protocol.tell_all = false;
+        protocol.send_all_fields = false;
         if protocol.phase == Phase::Acknowledging {
             protocol.phase = if protocol.current == protocol.target { Phase::Stable } else { Phase::Reconciling };
         }
         m.heartbeat_at = now + protocol.heartbeat_interval;
-        let call = self.control(out, GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), self.config.client.request_timeout);
+        let call =
+            self.send_to_coordinator(out, GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), self.config.client.request_timeout);
         if let Some(m) = &mut self.membership {
             m.heartbeat = call;
         }
@@ -159,11 +160,11 @@ impl Consumer {
     /// (`AbstractMembershipManager.maybeReconcile`).
     fn reconcile(&mut self, now: Micros, out: &mut Effects) {
         let Some(protocol) = self.membership.as_mut().and_then(|m| m.consumer_protocol.as_mut()) else { return };
-        let Some(target) = protocol.taking_on.clone().or_else(|| protocol.target.clone()) else { return };
-        if protocol.taking_on.is_none() {
-            protocol.taking_on = Some(target.clone());
+        let Some(target) = protocol.reconciling.clone().or_else(|| protocol.target.clone()) else { return };
+        if protocol.reconciling.is_none() {
+            protocol.reconciling = Some(target.clone());
             // Stop reading the revoked partitions now. Their next owner would read any further records again.
-            self.giving_up = self.positions.keys().filter(|partition| !target.1.contains(partition)).cloned().collect();
+            self.pending_revocation = self.positions.keys().filter(|partition| !target.1.contains(partition)).cloned().collect();
             if self.config.auto_commit {
                 self.start_commit(now, CommitPurpose::Revoking, out);
             }
@@ -172,18 +173,18 @@ impl Consumer {
         m.commit_at = now + self.config.auto_commit_interval;
         let (group, generation) = (m.group.clone(), m.generation);
         if let Some(protocol) = &mut m.consumer_protocol {
-            protocol.taking_on = None;
+            protocol.reconciling = None;
             protocol.current = Some(target.clone());
             protocol.phase = Phase::Acknowledging;
         }
-        let revoked = std::mem::take(&mut self.giving_up);
+        let revoked = std::mem::take(&mut self.pending_revocation);
         if !revoked.is_empty() {
             self.positions.retain(|partition, _| !revoked.contains(partition));
             out.fact(Fact::PartitionsRevoked { group: group.clone(), partitions: revoked });
         }
         let added: Vec<TopicPartition> = target.1.iter().filter(|partition| !self.positions.contains_key(*partition)).cloned().collect();
         for partition in &added {
-            self.metadata.want(&partition.topic);
+            self.metadata.track_topic(&partition.topic);
             self.positions.insert(partition.clone(), Position::new(FetchState::Initializing));
         }
         if !added.is_empty() {
@@ -193,7 +194,7 @@ impl Consumer {
 
     /// Drops all partitions without committing, because other members may already own them.
     fn lose_partitions(&mut self, out: &mut Effects) {
-        self.giving_up.clear();
+        self.pending_revocation.clear();
         let partitions: Vec<TopicPartition> = std::mem::take(&mut self.positions).into_iter().map(|(partition, _)| partition).collect();
         if let Some(m) = &mut self.membership {
             // Drop unsent and pre-revocation commits without an error: there are no partitions left to commit.
@@ -207,11 +208,11 @@ impl Consumer {
     /// Leaves the group because the application stopped calling `poll()`.
     pub(super) fn leave_stale(&mut self, out: &mut Effects) {
         if let Some(leave) = self.leave_heartbeat() {
-            self.control(out, leave, self.config.client.request_timeout);
+            self.send_to_coordinator(out, leave, self.config.client.request_timeout);
         }
         if let Some(m) = &mut self.membership {
             m.heartbeat = None;
-            m.lose_epoch(Phase::Stale);
+            m.reset_epoch(Phase::Stale);
         }
         self.lose_partitions(out);
     }
@@ -246,14 +247,14 @@ impl Consumer {
         match (reply.group(), &reply.result) {
             (Some(GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, heartbeat_interval_ms, assignment }), _) => {
                 m.generation = *epoch;
-                m.state = MemberState::Stable;
+                m.state = ConsumerMemberState::Stable;
                 let interval = i64::from(*heartbeat_interval_ms) * MILLISECOND;
                 if interval != protocol.heartbeat_interval {
                     protocol.heartbeat_interval = interval;
                     m.heartbeat_at = now + interval;
                 }
                 if let Some(assignment) = assignment {
-                    protocol.take_target(assignment);
+                    protocol.set_target(assignment);
                 }
             }
             (Some(GroupResponse::ConsumerGroupHeartbeat { error, .. }), _) | (_, Ok(Response::Error(error))) => {
@@ -261,7 +262,7 @@ impl Consumer {
                 self.on_heartbeat_error(now, error, out);
             }
             _ => {
-                protocol.tell_all = true;
+                protocol.send_all_fields = true;
                 m.join_at = now + self.config.client.retry_backoff;
                 m.coordinator = None;
             }
@@ -275,7 +276,7 @@ impl Consumer {
             E::NotCoordinator | E::CoordinatorNotAvailable | E::CoordinatorLoadInProgress => {
                 m.join_at = now + self.config.client.retry_backoff;
                 if let Some(protocol) = &mut m.consumer_protocol {
-                    protocol.tell_all = true;
+                    protocol.send_all_fields = true;
                 }
                 if error != E::CoordinatorLoadInProgress {
                     m.coordinator = None;
@@ -283,20 +284,20 @@ impl Consumer {
             }
             // The member rejoins without any partitions.
             E::FencedMemberEpoch | E::UnknownMemberId => {
-                m.lose_epoch(Phase::Joining);
+                m.reset_epoch(Phase::Joining);
                 self.lose_partitions(out);
             }
             _ => {
-                m.lose_epoch(Phase::Fatal);
+                m.reset_epoch(Phase::Fatal);
                 self.lose_partitions(out);
-                self.fail(error.seen(), out);
+                self.fail(error.to_exception(), out);
             }
         }
     }
 }
 
 impl ConsumerProtocol {
-    fn take_target(&mut self, partitions: &[TopicPartition]) {
+    fn set_target(&mut self, partitions: &[TopicPartition]) {
         let number = match &self.target {
             Some((_, known)) if known == partitions => return,
             Some((number, _)) => number.wrapping_add(1),

@@ -7,7 +7,7 @@ use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::{FetchPartition, FetchRequest, FetchedPartition, ListedOffset, OffsetQuery, Request, Response};
 use crate::record::{BatchKind, Record, TopicPartition};
-use crate::sim::{Few, MILLISECOND, Micros, NodeId, SortedMap};
+use crate::sim::{MILLISECOND, Micros, NodeId, ShortVec, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -39,10 +39,10 @@ pub struct Position {
     leader: Option<(NodeId, i32)>,
     /// The preferred read replica and the time at which that preference expires (KIP-392).
     preferred: Option<(NodeId, Micros)>,
-    asking: Option<CallId>,
+    pending_call: Option<CallId>,
     retry_at: Micros,
     /// With `auto.offset.reset=none`, the exception that every `poll()` throws until the application seeks.
-    pub(super) raises: Option<Exception>,
+    pub(super) poll_error: Option<Exception>,
 }
 
 impl Position {
@@ -54,26 +54,26 @@ impl Position {
             high_watermark: -1,
             leader: None,
             preferred: None,
-            asking: None,
+            pending_call: None,
             retry_at: 0,
-            raises: None,
+            poll_error: None,
         }
     }
 
     /// The position, if it is valid.
-    pub fn known(&self) -> Option<i64> {
+    pub fn valid_offset(&self) -> Option<i64> {
         matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation).then_some(self.offset)
     }
 
     /// The number of offsets between the position and the high watermark, if both are known.
     pub fn lag(&self) -> Option<i64> {
-        let position = self.known()?;
+        let position = self.valid_offset()?;
         (self.high_watermark >= 0).then(|| (self.high_watermark - position).max(0))
     }
 
     pub(super) fn reset(&mut self) {
         self.state = FetchState::AwaitReset;
-        self.asking = None;
+        self.pending_call = None;
     }
 
     /// Moves the position. With an `offset_epoch` of -1, it is not validated when the leader changes.
@@ -82,46 +82,46 @@ impl Position {
         self.offset = offset;
         self.offset_epoch = offset_epoch;
         self.leader = None;
-        self.asking = None;
+        self.pending_call = None;
         self.retry_at = 0;
-        self.raises = None;
+        self.poll_error = None;
     }
 }
 
 /// A record that the application has received.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ReadRecord {
+pub struct ConsumedRecord {
     pub partition: TopicPartition,
     pub offset: i64,
     pub record: Record,
     /// How many times the record was already received since the last `read` command.
-    pub again: usize,
+    pub repeats: usize,
     /// The delivery count in a share group; 1 for other consumers.
     pub deliveries: i32,
 }
 
 /// The maximum number of received records that are buffered. Beyond it, the oldest are dropped.
-const RECEIVED_LIMIT: usize = 10_000;
+const MAX_RECEIVED_RECORDS: usize = 10_000;
 
 /// Full chunks are immutable, so snapshots can share them.
-const RECEIVED_CHUNK: usize = 128;
+const RECORDS_PER_CHUNK: usize = 128;
 
 /// A bounded buffer of the records that the application has received.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub struct Received {
-    sealed: VecDeque<Rc<[ReadRecord]>>,
-    active: Vec<ReadRecord>,
+pub struct ReceivedRecords {
+    sealed: VecDeque<Rc<[ConsumedRecord]>>,
+    active: Vec<ConsumedRecord>,
     /// The number of records at the start of the first chunk that have already been dropped.
     skipped: usize,
     /// For each partition, the offset after the highest buffered record. Records at or above it cannot be duplicates.
-    ahead: SortedMap<TopicPartition, i64>,
-    forgotten: u64,
+    next_offsets: SortedMap<TopicPartition, i64>,
+    dropped: u64,
     total: u64,
 }
 
-impl Received {
+impl ReceivedRecords {
     /// Iterates over the records buffered since the last `take`, oldest first.
-    pub fn kept(&self) -> impl Iterator<Item = &ReadRecord> {
+    pub fn buffered(&self) -> impl Iterator<Item = &ConsumedRecord> {
         self.sealed.iter().flat_map(|chunk| chunk.iter()).chain(&self.active).skip(self.skipped)
     }
 
@@ -132,21 +132,21 @@ impl Received {
     pub(in crate::clients) fn push_delivery(&mut self, partition: &TopicPartition, offset: i64, record: Record, deliveries: i32) {
         self.total += 1;
         let mut again = 0;
-        match self.ahead.get_mut(partition) {
+        match self.next_offsets.get_mut(partition) {
             Some(ahead) if offset >= *ahead => *ahead = offset + 1,
-            Some(_) => again = self.kept().filter(|r| r.offset == offset && r.partition == *partition).count(),
+            Some(_) => again = self.buffered().filter(|r| r.offset == offset && r.partition == *partition).count(),
             None => {
-                self.ahead.insert(partition.clone(), offset + 1);
+                self.next_offsets.insert(partition.clone(), offset + 1);
             }
         }
-        self.active.push(ReadRecord { partition: partition.clone(), offset, record, again, deliveries });
-        if self.active.len() == RECEIVED_CHUNK {
+        self.active.push(ConsumedRecord { partition: partition.clone(), offset, record, repeats: again, deliveries });
+        if self.active.len() == RECORDS_PER_CHUNK {
             self.sealed.push_back(std::mem::take(&mut self.active).into());
         }
-        if self.sealed.len() * RECEIVED_CHUNK + self.active.len() - self.skipped > RECEIVED_LIMIT {
+        if self.sealed.len() * RECORDS_PER_CHUNK + self.active.len() - self.skipped > MAX_RECEIVED_RECORDS {
             self.skipped += 1;
-            self.forgotten += 1;
-            if self.skipped == RECEIVED_CHUNK {
+            self.dropped += 1;
+            if self.skipped == RECORDS_PER_CHUNK {
                 self.sealed.pop_front();
                 self.skipped = 0;
             }
@@ -154,19 +154,19 @@ impl Received {
     }
 
     /// Takes the records received since the last call, ordered by partition and offset, without duplicates.
-    pub fn take(&mut self) -> Vec<ReadRecord> {
-        let taken: SortedMap<_, _> = self.kept().map(|r| ((r.partition.clone(), r.offset), r.clone())).collect();
+    pub fn take(&mut self) -> Vec<ConsumedRecord> {
+        let taken: SortedMap<_, _> = self.buffered().map(|r| ((r.partition.clone(), r.offset), r.clone())).collect();
         self.sealed.clear();
         self.active.clear();
         self.skipped = 0;
-        self.ahead.clear();
-        self.forgotten = 0;
+        self.next_offsets.clear();
+        self.dropped = 0;
         taken.into_iter().map(|(_, record)| record).collect()
     }
 
     /// The number of records dropped from the buffer since the last `take`.
-    pub fn forgotten(&self) -> u64 {
-        self.forgotten
+    pub fn dropped(&self) -> u64 {
+        self.dropped
     }
 
     /// The number of records ever received.
@@ -178,14 +178,14 @@ impl Received {
 impl Consumer {
     /// Sends the Fetch, ListOffsets or OffsetForLeaderEpoch request that each position needs. Returns when to poll again.
     pub(super) fn poll_positions(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        if self.closing || self.revoking || !self.polls_now() {
+        if self.closing || self.revoking || !self.is_in_poll() {
             return None;
         }
         let mut next: Option<Micros> = None;
         let mut sooner = |at: Micros| next = Some(next.map_or(at, |n| n.min(at)));
         let mut resets: SortedMap<NodeId, Vec<(TopicPartition, i32, OffsetQuery)>> = SortedMap::new();
         let mut checks: SortedMap<NodeId, Vec<(TopicPartition, i32, i32)>> = SortedMap::new();
-        let mut fetches: SortedMap<NodeId, Few<FetchPartition>> = SortedMap::new();
+        let mut fetches: SortedMap<NodeId, ShortVec<FetchPartition>> = SortedMap::new();
         let (mut leaderless, mut failed) = (false, None);
         // With the consumer protocol nothing is fetched before the committed offsets of every partition are known
         // (`ApplicationEventProcessor.process(AsyncPollEvent)`). They may be pending in a transaction.
@@ -195,7 +195,8 @@ impl Consumer {
             && self.positions.values().any(|position| position.state == FetchState::AwaitReset);
         let stalls = has_lost || has_new && self.membership.as_ref().is_some_and(|m| m.consumer_protocol.is_some());
         for (partition, position) in &mut self.positions {
-            if position.state == FetchState::Initializing || position.asking.is_some() || self.giving_up.contains(partition) {
+            if position.state == FetchState::Initializing || position.pending_call.is_some() || self.pending_revocation.contains(partition)
+            {
                 continue;
             }
             let known = self.metadata.leader(partition);
@@ -226,7 +227,7 @@ impl Consumer {
                         OffsetReset::ByDuration(span) => OffsetQuery::At((now - span) / MILLISECOND),
                         OffsetReset::None => {
                             failed = Some(Exception::NoOffsetForPartition);
-                            position.raises = failed;
+                            position.poll_error = failed;
                             position.retry_at = now + self.config.client.retry_backoff_max;
                             sooner(position.retry_at);
                             continue;
@@ -256,12 +257,12 @@ impl Consumer {
         for (leader, partitions) in resets {
             let asked: Vec<TopicPartition> = partitions.iter().map(|(p, ..)| p.clone()).collect();
             let call = self.metadata.call(out, leader, Request::ListOffsets { isolation: self.config.isolation, partitions }, timeout);
-            self.ask(&asked, call);
+            self.set_pending_call(&asked, call);
         }
         for (leader, partitions) in checks {
             let asked: Vec<TopicPartition> = partitions.iter().map(|(p, ..)| p.clone()).collect();
             let call = self.metadata.call(out, leader, Request::OffsetForLeaderEpoch { partitions }, timeout);
-            self.ask(&asked, call);
+            self.set_pending_call(&asked, call);
         }
         for (leader, partitions) in fetches {
             let mut fetch = FetchRequest {
@@ -283,10 +284,10 @@ impl Consumer {
         next
     }
 
-    fn ask(&mut self, partitions: &[TopicPartition], call: CallId) {
+    fn set_pending_call(&mut self, partitions: &[TopicPartition], call: CallId) {
         for partition in partitions {
             if let Some(position) = self.positions.get_mut(partition) {
-                position.asking = Some(call);
+                position.pending_call = Some(call);
             }
         }
     }
@@ -298,7 +299,7 @@ impl Consumer {
         let Some(position) = self.positions.get_mut(partition) else { return };
         if none {
             position.retry_at = now + wait;
-            position.raises = Some(without_policy);
+            position.poll_error = Some(without_policy);
             self.fail(without_policy, out);
         } else {
             position.reset();
@@ -314,19 +315,19 @@ impl Consumer {
         match &reply.result {
             Ok(Response::Fetch(fetched)) => {
                 // With no processing time the application polls again immediately, so `max.poll.records` has no effect.
-                let limit = if self.config.process > 0 { self.config.max_poll_records } else { usize::MAX };
+                let limit = if self.config.processing_time > 0 { self.config.max_poll_records } else { usize::MAX };
                 let mut records = 0;
                 for got in fetched {
                     if let Some(asked) = session.partition(&got.partition) {
-                        records += self.take_fetched(now, asked, got, limit - records, out);
+                        records += self.on_fetched_partition(now, asked, got, limit - records, out);
                     }
                 }
-                if self.config.process > 0 && records > 0 {
+                if self.config.processing_time > 0 && records > 0 {
                     self.sessions.insert(reply.from, session);
                     return self.process(now, records, out);
                 }
             }
-            Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.end(),
+            Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.reset(),
             Ok(_) => {
                 let at = now + self.config.client.retry_backoff;
                 for asked in session.partitions() {
@@ -335,7 +336,7 @@ impl Consumer {
                     }
                 }
                 self.metadata.request_update();
-                session.end();
+                session.reset();
             }
             // The reconnect backoff already delays the next attempt.
             Err(_) => {
@@ -345,7 +346,7 @@ impl Consumer {
                         position.preferred = None;
                     }
                 }
-                session.end();
+                session.reset();
             }
         }
         self.sessions.insert(reply.from, session);
@@ -353,10 +354,17 @@ impl Consumer {
 
     /// Handles one partition of a fetch response and returns the number of records delivered. Records beyond `limit` are fetched again
     /// later.
-    fn take_fetched(&mut self, now: Micros, asked: &FetchPartition, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
+    fn on_fetched_partition(
+        &mut self,
+        now: Micros,
+        asked: &FetchPartition,
+        got: &FetchedPartition,
+        limit: usize,
+        out: &mut Effects,
+    ) -> usize {
         use ErrorCode as E;
         let retry_at = now + self.config.client.retry_backoff;
-        let revoking = self.revoking || self.closing || self.giving_up.contains(&got.partition);
+        let revoking = self.revoking || self.closing || self.pending_revocation.contains(&got.partition);
         let Some(position) = self.positions.get_mut(&got.partition) else { return 0 };
         if revoking || position.state != FetchState::Fetching || position.offset != asked.fetch_offset {
             return 0;
@@ -386,10 +394,16 @@ impl Consumer {
         0
     }
 
-    pub(super) fn on_listed(&mut self, now: Micros, partitions: &[(TopicPartition, i32, OffsetQuery)], reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_list_offsets(
+        &mut self,
+        now: Micros,
+        partitions: &[(TopicPartition, i32, OffsetQuery)],
+        reply: &Reply,
+        out: &mut Effects,
+    ) {
         let request_timeout = self.config.client.request_timeout;
         for (partition, ..) in partitions {
-            let Some(position) = self.asked(partition, reply.call) else { continue };
+            let Some(position) = self.complete_position_call(partition, reply.call) else { continue };
             let result = match &reply.result {
                 Ok(Response::ListOffsets(results)) => results.iter().find(|listed| listed.partition == *partition),
                 _ => None,
@@ -397,7 +411,7 @@ impl Consumer {
             match result {
                 Some(ListedOffset { error: ErrorCode::None, offset, leader_epoch, .. }) if *offset >= 0 => {
                     position.seek(*offset, -1);
-                    self.metadata.see_epoch(partition, *leader_epoch);
+                    self.metadata.update_last_seen_epoch(partition, *leader_epoch);
                     out.fact(Fact::PositionReset { partition: partition.clone(), offset: *offset });
                 }
                 // No record is recent enough. The retry computes a new target timestamp (`OffsetFetcher.resetPositionsAsync`).
@@ -413,7 +427,7 @@ impl Consumer {
             let policy = self.config.auto_offset_reset != OffsetReset::None;
             // After a truncation error, the position is not validated again before this time (`OffsetFetcher.validatePositionsAsync`).
             let raise_again_at = now + self.config.client.request_timeout;
-            let Some(position) = self.asked(partition, reply.call) else { continue };
+            let Some(position) = self.complete_position_call(partition, reply.call) else { continue };
             let result = match &reply.result {
                 Ok(Response::OffsetForLeaderEpoch(results)) => results.iter().find(|(p, ..)| p == partition),
                 _ => None,
@@ -441,9 +455,9 @@ impl Consumer {
     }
 
     /// Returns the position that was waiting for `call`, and clears its pending call.
-    fn asked(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut Position> {
-        let position = self.positions.get_mut(partition).filter(|position| position.asking == Some(call))?;
-        position.asking = None;
+    fn complete_position_call(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut Position> {
+        let position = self.positions.get_mut(partition).filter(|position| position.pending_call == Some(call))?;
+        position.pending_call = None;
         Some(position)
     }
 
@@ -458,7 +472,7 @@ impl Consumer {
 
 /// Delivers at most `limit` records to the application and advances the position past them. Control batches only advance the position.
 /// Returns the number of records delivered.
-fn deliver(position: &mut Position, received: &mut Received, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
+fn deliver(position: &mut Position, received: &mut ReceivedRecords, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
     let from = position.offset;
     let (mut next, mut epoch) = (from, None);
     let (mut first, mut last, mut count) = (None, from, 0);

@@ -2,14 +2,14 @@
 
 use super::assignor::{self, Assignor, Subscriber, sticky};
 use super::consumer_protocol::ConsumerProtocol;
-use super::{Consumer, FetchState, Position, Subscription};
-use crate::clients::coordinator::CoordinatorSearch;
+use super::{Consumer, ConsumerSubscription, FetchState, Position};
+use crate::clients::coordinator::CoordinatorLookup;
 use crate::clients::metadata::backoff;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::group::{GroupRequest, GroupResponse, JoinGroup, JoinedMember, LeavingMember, OffsetAndMetadata};
-use crate::protocol::subscription::{self, CONSUMER};
+use crate::protocol::subscription::{self, CONSUMER_PROTOCOL_TYPE};
 use crate::protocol::{Request, Response};
 use crate::record::{Topic, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 /// The state of a member (`AbstractCoordinator.MemberState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum MemberState {
+pub enum ConsumerMemberState {
     Unjoined,
     /// The member is waiting for its JoinGroup response.
     PreparingRebalance,
@@ -41,7 +41,7 @@ pub enum CommitPurpose {
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Commit {
+pub(super) struct PendingCommit {
     pub(super) purpose: CommitPurpose,
     offsets: Vec<(TopicPartition, i64, i32)>,
     pub(super) call: Option<CallId>,
@@ -54,7 +54,7 @@ pub(super) struct Commit {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Membership {
     pub group: Rc<str>,
-    pub state: MemberState,
+    pub state: ConsumerMemberState,
     /// Empty until the coordinator has assigned a member id.
     pub member_id: Rc<str>,
     /// The current generation, or -1.
@@ -68,7 +68,7 @@ pub struct Membership {
     pub(super) commit_at: Micros,
     /// False for a consumer with manually assigned partitions, which uses the group only to store offsets.
     subscribed: bool,
-    search: CoordinatorSearch,
+    coordinator_lookup: CoordinatorLookup,
     /// The state for the consumer protocol (KIP-848); `None` with the classic protocol.
     pub(super) consumer_protocol: Option<ConsumerProtocol>,
     rejoin: bool,
@@ -77,7 +77,7 @@ pub struct Membership {
     join: Option<CallId>,
     pub(super) join_at: Micros,
     /// The non-retriable error with which the coordinator rejected the last join.
-    pub(super) refused: Option<Exception>,
+    pub(super) join_error: Option<Exception>,
     /// The topics in the member's last JoinGroup request.
     joined_topics: Vec<Topic>,
     to_assign: Option<Vec<Subscriber>>,
@@ -91,7 +91,7 @@ pub struct Membership {
     pub(super) heartbeat: Option<CallId>,
     pub(super) heartbeat_at: Micros,
     session_ends: Micros,
-    pub(super) commits: VecDeque<Commit>,
+    pub(super) commits: VecDeque<PendingCommit>,
     fetch_offsets: Option<CallId>,
     fetch_offsets_at: Micros,
     fetch_attempts: u32,
@@ -100,14 +100,14 @@ pub struct Membership {
     pub(super) leave: Option<CallId>,
     pub(super) left: bool,
     /// On the group leader, the partition count of each topic at the time of the assignment.
-    assigned_over: SortedMap<Topic, i32>,
+    assigned_partition_counts: SortedMap<Topic, i32>,
 }
 
 impl Membership {
     pub(super) fn new(group: Rc<str>, subscribed: bool) -> Self {
         Membership {
             group,
-            state: MemberState::Unjoined,
+            state: ConsumerMemberState::Unjoined,
             member_id: Rc::from(""),
             generation: -1,
             is_leader: false,
@@ -115,14 +115,14 @@ impl Membership {
             coordinator: None,
             commit_at: 0,
             subscribed,
-            search: CoordinatorSearch::default(),
+            coordinator_lookup: CoordinatorLookup::default(),
             consumer_protocol: None,
             rejoin: subscribed,
             prepared: false,
             committed_before_join: false,
             join: None,
             join_at: 0,
-            refused: None,
+            join_error: None,
             joined_topics: Vec::new(),
             to_assign: None,
             skip_assignment: false,
@@ -138,7 +138,7 @@ impl Membership {
             fetch_offsets_since: None,
             leave: None,
             left: false,
-            assigned_over: SortedMap::new(),
+            assigned_partition_counts: SortedMap::new(),
         }
     }
 
@@ -173,9 +173,9 @@ impl Membership {
     }
 
     /// Resets the generation, and with `forget_member` also the member id. A subscribed member then rejoins.
-    fn lose_generation(&mut self, forget_member: bool) {
+    fn reset_generation(&mut self, forget_member: bool) {
         self.generation = -1;
-        self.state = MemberState::Unjoined;
+        self.state = ConsumerMemberState::Unjoined;
         self.is_leader = false;
         self.to_assign = None;
         self.rejoin = self.subscribed;
@@ -188,14 +188,14 @@ impl Membership {
 }
 
 impl Consumer {
-    pub(super) fn control(&self, out: &mut Effects, request: GroupRequest, timeout: Micros) -> Option<CallId> {
+    pub(super) fn send_to_coordinator(&self, out: &mut Effects, request: GroupRequest, timeout: Micros) -> Option<CallId> {
         let coordinator = self.membership.as_ref()?.coordinator?;
         Some(out.call(coordinator, Channel::Control, Request::Group(request), timeout))
     }
 
     /// Whether the consumer can commit: it is in a stable generation, or its partitions are assigned manually.
     pub(super) fn may_commit(&self) -> bool {
-        self.membership.as_ref().is_some_and(|m| !m.subscribed || (m.state == MemberState::Stable && m.generation >= 0))
+        self.membership.as_ref().is_some_and(|m| !m.subscribed || (m.state == ConsumerMemberState::Stable && m.generation >= 0))
     }
 
     /// Whether the consumer has finished leaving its group, or has no group.
@@ -227,11 +227,11 @@ impl Consumer {
     /// expires.
     fn check_poll_interval(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let late = self.last_poll.is_some_and(|last| now - last > self.config.max_poll_interval);
-        if self.polls_now() {
+        if self.is_in_poll() {
             self.last_poll = Some(now);
         }
         let m = self.membership.as_ref()?;
-        if late && m.state != MemberState::Unjoined && !self.closing {
+        if late && m.state != ConsumerMemberState::Unjoined && !self.closing {
             out.fact(Fact::PollOverdue { group: m.group.clone() });
             if m.consumer_protocol.is_some() {
                 self.leave_stale(out);
@@ -239,9 +239,9 @@ impl Consumer {
             }
             if self.config.group_instance_id.is_none() {
                 let leave = m.leave_request();
-                self.control(out, leave, self.config.client.request_timeout);
+                self.send_to_coordinator(out, leave, self.config.client.request_timeout);
             }
-            self.membership.as_mut()?.lose_generation(true);
+            self.membership.as_mut()?.reset_generation(true);
             return None;
         }
         self.leaves_at().map(|at| at + 1)
@@ -249,12 +249,12 @@ impl Consumer {
 
     fn poll_coordinator(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let m = self.membership.as_mut().filter(|m| m.coordinator.is_none() && !m.left)?;
-        m.search.poll(now, &m.group, &mut self.metadata, &self.config.client, out)
+        m.coordinator_lookup.poll(now, &m.group, &mut self.metadata, &self.config.client, out)
     }
 
     fn poll_heartbeat(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let m = self.membership.as_mut()?;
-        if !matches!(m.state, MemberState::CompletingRebalance | MemberState::Stable) || m.coordinator.is_none() {
+        if !matches!(m.state, ConsumerMemberState::CompletingRebalance | ConsumerMemberState::Stable) || m.coordinator.is_none() {
             return None;
         }
         if now >= m.session_ends {
@@ -277,13 +277,13 @@ impl Consumer {
         };
         m.heartbeat_at = now + self.config.heartbeat_interval;
         let session_ends = m.session_ends;
-        let call = self.control(out, heartbeat, self.config.client.request_timeout);
+        let call = self.send_to_coordinator(out, heartbeat, self.config.client.request_timeout);
         self.membership.as_mut()?.heartbeat = call;
         Some(session_ends)
     }
 
     fn poll_auto_commit(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        if !self.config.auto_commit || self.closing || self.revoking || !self.polls_now() || !self.may_commit() {
+        if !self.config.auto_commit || self.closing || self.revoking || !self.is_in_poll() || !self.may_commit() {
             return None;
         }
         let m = self.membership.as_mut()?;
@@ -306,7 +306,7 @@ impl Consumer {
     // ---- joining
 
     fn poll_join(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        if self.closing || !self.polls_now() {
+        if self.closing || !self.is_in_poll() {
             return None;
         }
         let m = self.membership.as_mut()?;
@@ -321,7 +321,7 @@ impl Consumer {
             if m.has_commit(CommitPurpose::Revoking) {
                 return None;
             }
-            let valid = m.generation >= 0 && m.state == MemberState::Stable;
+            let valid = m.generation >= 0 && m.state == ConsumerMemberState::Stable;
             let cooperative = self.config.is_cooperative();
             if valid && self.config.auto_commit && !m.committed_before_join {
                 m.committed_before_join = true;
@@ -334,7 +334,7 @@ impl Consumer {
             let lost = self.membership.as_ref()?.generation < 0;
             if lost || !cooperative {
                 self.revoke(|_| true, !cooperative, out);
-            } else if let Subscription::Topics(topics) = self.subscription.clone() {
+            } else if let ConsumerSubscription::Topics(topics) = self.subscription.clone() {
                 self.revoke(|partition| !topics.contains(&partition.topic), false, out);
             }
             let m = self.membership.as_mut()?;
@@ -357,7 +357,7 @@ impl Consumer {
     }
 
     fn send_join(&mut self, out: &mut Effects) {
-        let Subscription::Topics(topics) = &self.subscription else { return };
+        let ConsumerSubscription::Topics(topics) = &self.subscription else { return };
         let topics = topics.clone();
         let Some(m) = &self.membership else { return };
         let subscription = |assignor: &Assignor| {
@@ -374,16 +374,16 @@ impl Consumer {
             client_id: self.client_id.clone(),
             session_timeout_ms: milliseconds(self.config.session_timeout),
             rebalance_timeout_ms: milliseconds(self.config.max_poll_interval),
-            protocol_type: CONSUMER.into(),
+            protocol_type: CONSUMER_PROTOCOL_TYPE.into(),
             protocols: self.config.assignors.iter().map(|a| (Rc::from(a.name()), subscription(a))).collect(),
-            version: JoinGroup::LATEST,
+            version: JoinGroup::LATEST_VERSION,
         });
-        let timeout = self.config.client.request_timeout.max(self.config.max_poll_interval + JOIN_LAPSE);
-        let call = self.control(out, join, timeout);
+        let timeout = self.config.client.request_timeout.max(self.config.max_poll_interval + JOIN_GROUP_EXTRA_TIMEOUT);
+        let call = self.send_to_coordinator(out, join, timeout);
         if let Some(m) = &mut self.membership {
             m.join = call;
             m.joined_topics = topics;
-            m.state = MemberState::PreparingRebalance;
+            m.state = ConsumerMemberState::PreparingRebalance;
         }
     }
 
@@ -392,21 +392,21 @@ impl Consumer {
         m.join = None;
         let Some(GroupResponse::JoinGroup { error, generation, protocol, leader, member_id, skip_assignment, members }) = reply.group()
         else {
-            m.state = MemberState::Unjoined;
+            m.state = ConsumerMemberState::Unjoined;
             m.forget_coordinator();
             m.join_at = now + self.config.client.retry_backoff;
             return;
         };
         if *error != ErrorCode::None {
-            m.state = MemberState::Unjoined;
+            m.state = ConsumerMemberState::Unjoined;
             if *error == ErrorCode::MemberIdRequired {
                 m.member_id = member_id.clone();
                 return;
             }
             return self.on_join_error(now, *error, out);
         }
-        m.state = MemberState::CompletingRebalance;
-        m.refused = None;
+        m.state = ConsumerMemberState::CompletingRebalance;
+        m.join_error = None;
         m.generation = *generation;
         m.member_id = member_id.clone();
         m.protocol = protocol.clone();
@@ -417,13 +417,13 @@ impl Consumer {
         if m.is_leader {
             let members = read_members(members, protocol.as_deref(), &m.joined_topics);
             let topics: BTreeSet<Topic> = members.iter().flat_map(|member| member.subscription.topics.iter().cloned()).collect();
-            self.metadata.want_only(topics);
+            self.metadata.set_tracked_topics(topics);
             m.skip_assignment = *skip_assignment;
             m.to_assign = Some(members);
             return;
         }
-        if let Subscription::Topics(topics) = &self.subscription {
-            self.metadata.want_only(topics.iter().cloned().collect());
+        if let ConsumerSubscription::Topics(topics) = &self.subscription {
+            self.metadata.set_tracked_topics(topics.iter().cloned().collect());
         }
         self.send_sync(Vec::new(), out);
     }
@@ -436,7 +436,7 @@ impl Consumer {
             return;
         }
         let known = topics.iter().filter_map(|topic| Some(((*topic).clone(), self.metadata.replica_racks(topic)?)));
-        let known: assignor::Topics = known.collect();
+        let known: assignor::TopicRacks = known.collect();
         let over = known.iter().map(|(topic, partitions)| (topic.clone(), partitions.len() as i32)).collect();
         let protocol = self.membership.as_ref().and_then(|m| m.protocol.clone());
         let Some(assignor) = protocol.as_deref().and_then(Assignor::from_name) else {
@@ -444,10 +444,10 @@ impl Consumer {
             return self.fail(Exception::IllegalArgument, out);
         };
         let skip = self.membership.as_ref().is_some_and(|m| m.skip_assignment);
-        let assignment = if skip { assignor::Assignment::new() } else { assignor.assign(&known, members) };
+        let assignment = if skip { assignor::AssignmentByMember::new() } else { assignor.assign(&known, members) };
         if let Some(m) = &mut self.membership {
             m.to_assign = None;
-            m.assigned_over = over;
+            m.assigned_partition_counts = over;
         }
         self.send_sync(assignment.into_iter().collect(), out);
     }
@@ -459,15 +459,15 @@ impl Consumer {
             generation: m.generation,
             member_id: m.member_id.clone(),
             instance_id: self.config.group_instance_id.clone(),
-            protocol_type: Some(CONSUMER.into()),
+            protocol_type: Some(CONSUMER_PROTOCOL_TYPE.into()),
             protocol: m.protocol.clone(),
             assignments: assignments.into_iter().map(|(id, assigned)| (id, subscription::encode_assignment(&assigned, &[]))).collect(),
         };
-        let timeout = self.config.client.request_timeout.max(self.config.max_poll_interval + JOIN_LAPSE);
-        let call = self.control(out, sync, timeout);
+        let timeout = self.config.client.request_timeout.max(self.config.max_poll_interval + JOIN_GROUP_EXTRA_TIMEOUT);
+        let call = self.send_to_coordinator(out, sync, timeout);
         if let Some(m) = &mut self.membership {
             if call.is_none() {
-                m.state = MemberState::Unjoined;
+                m.state = ConsumerMemberState::Unjoined;
             }
             m.join = call;
         }
@@ -478,14 +478,14 @@ impl Consumer {
         m.join = None;
         match reply.group() {
             Some(GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
-                if m.state != MemberState::CompletingRebalance {
+                if m.state != ConsumerMemberState::CompletingRebalance {
                     return;
                 }
                 let Some((assignment, _)) = subscription::decode_assignment(assignment, &m.joined_topics) else {
                     return self.fail(Exception::Schema, out);
                 };
-                m.state = MemberState::Stable;
-                m.rejoin = matches!(&self.subscription, Subscription::Topics(topics) if *topics != m.joined_topics);
+                m.state = ConsumerMemberState::Stable;
+                m.rejoin = matches!(&self.subscription, ConsumerSubscription::Topics(topics) if *topics != m.joined_topics);
                 m.prepared = false;
                 m.commit_at = now + self.config.auto_commit_interval;
                 m.fetch_offsets = None;
@@ -510,11 +510,11 @@ impl Consumer {
             }
             Some(GroupResponse::SyncGroup { error, .. }) => {
                 let error = *error;
-                m.state = MemberState::Unjoined;
+                m.state = ConsumerMemberState::Unjoined;
                 self.on_join_error(now, error, out);
             }
             _ => {
-                m.state = MemberState::Unjoined;
+                m.state = ConsumerMemberState::Unjoined;
                 m.forget_coordinator();
                 m.join_at = now + self.config.client.retry_backoff;
             }
@@ -527,8 +527,8 @@ impl Consumer {
         let pause = now + self.config.client.retry_backoff;
         let Some(m) = &mut self.membership else { return };
         match error {
-            E::UnknownMemberId => m.lose_generation(true),
-            E::IllegalGeneration => m.lose_generation(false),
+            E::UnknownMemberId => m.reset_generation(true),
+            E::IllegalGeneration => m.reset_generation(false),
             E::RebalanceInProgress => m.rejoin = true,
             E::NotCoordinator | E::CoordinatorNotAvailable => {
                 m.forget_coordinator();
@@ -537,7 +537,7 @@ impl Consumer {
             E::CoordinatorLoadInProgress => m.join_at = pause,
             _ => {
                 m.join_at = now + self.config.client.retry_backoff_max;
-                m.refused = Some(error.into());
+                m.join_error = Some(error.into());
                 self.fail(error.into(), out);
             }
         }
@@ -546,10 +546,10 @@ impl Consumer {
     /// Makes the group leader rejoin if topics or partition counts have changed, because they need a new assignment.
     pub(super) fn on_metadata(&mut self, _out: &mut Effects) {
         let Some(m) = &mut self.membership else { return };
-        if m.is_leader && m.state == MemberState::Stable {
+        if m.is_leader && m.state == ConsumerMemberState::Stable {
             let now_over: SortedMap<Topic, i32> =
                 self.metadata.topics().map(|(topic, view)| (topic.clone(), view.partitions.len() as i32)).collect();
-            if now_over != m.assigned_over {
+            if now_over != m.assigned_partition_counts {
                 m.rejoin = true;
             }
         }
@@ -582,7 +582,7 @@ impl Consumer {
                 CommitPurpose::Application | CommitPurpose::Auto => self.config.api_timeout,
             };
         if let Some(m) = &mut self.membership {
-            m.commits.push_back(Commit { purpose, offsets, call: None, retry_at: now, attempts: 0, give_up_at });
+            m.commits.push_back(PendingCommit { purpose, offsets, call: None, retry_at: now, attempts: 0, give_up_at });
         }
         self.poll_commits(now, out);
     }
@@ -618,7 +618,7 @@ impl Consumer {
             offsets: head.offsets.iter().map(|(p, offset, epoch)| (p.clone(), OffsetAndMetadata::new(*offset, *epoch))).collect(),
         };
         let give_up_at = head.give_up_at;
-        let call = self.control(out, commit, self.config.client.request_timeout);
+        let call = self.send_to_coordinator(out, commit, self.config.client.request_timeout);
         self.membership.as_mut()?.commits.front_mut()?.call = call;
         Some(give_up_at)
     }
@@ -663,7 +663,7 @@ impl Consumer {
                 Some(error.into())
             }
             // The member epoch changed while the commit was in flight, but the member still owns the partitions, so retry.
-            E::StaleMemberEpoch if purpose == CommitPurpose::Revoking && m.state == MemberState::Stable => {
+            E::StaleMemberEpoch if purpose == CommitPurpose::Revoking && m.state == ConsumerMemberState::Stable => {
                 head.attempts += 1;
                 head.retry_at = now + self.config.client.retry_backoff;
                 return;
@@ -671,13 +671,13 @@ impl Consumer {
             E::UnknownMemberId | E::IllegalGeneration | E::StaleMemberEpoch => {
                 // With the consumer protocol, only heartbeat responses decide whether the consumer is still a member.
                 if m.subscribed && m.consumer_protocol.is_none() {
-                    m.lose_generation(error == E::UnknownMemberId);
+                    m.reset_generation(error == E::UnknownMemberId);
                 }
                 Some(Exception::CommitFailed)
             }
             // After an automatic commit was fenced, every `poll()` throws (`ConsumerCoordinator.invokeCompletedOffsetCommitCallbacks`).
             E::FencedInstanceId if purpose != CommitPurpose::Application => {
-                m.lose_generation(true);
+                m.reset_generation(true);
                 m.rejoin = false;
                 Some(error.into())
             }
@@ -693,10 +693,10 @@ impl Consumer {
 
     fn poll_committed(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let m = self.membership.as_ref()?;
-        if m.fetch_offsets.is_some() || m.coordinator.is_none() || self.closing || self.revoking || !self.polls_now() {
+        if m.fetch_offsets.is_some() || m.coordinator.is_none() || self.closing || self.revoking || !self.is_in_poll() {
             return None;
         }
-        if m.subscribed && m.state != MemberState::Stable {
+        if m.subscribed && m.state != ConsumerMemberState::Stable {
             return None;
         }
         let partitions: Vec<TopicPartition> =
@@ -709,7 +709,7 @@ impl Consumer {
         }
         let member = m.consumer_protocol.as_ref().map(|_| (m.member_id.clone(), m.generation));
         let fetch = GroupRequest::OffsetFetch { group: m.group.clone(), member, require_stable: true, partitions: Some(partitions) };
-        let call = self.control(out, fetch, self.config.client.request_timeout);
+        let call = self.send_to_coordinator(out, fetch, self.config.client.request_timeout);
         self.membership.as_mut()?.fetch_offsets = call;
         None
     }
@@ -752,7 +752,7 @@ impl Consumer {
                 Ok(Some(committed)) => {
                     position.seek(committed.offset, committed.leader_epoch);
                     if committed.leader_epoch >= 0 {
-                        self.metadata.see_epoch(partition, committed.leader_epoch);
+                        self.metadata.update_last_seen_epoch(partition, committed.leader_epoch);
                     }
                 }
                 Ok(None) | Err(_) => position.reset(),
@@ -770,7 +770,7 @@ impl Consumer {
         }
         let joined = match &m.consumer_protocol {
             Some(protocol) => protocol.is_member(),
-            None => m.subscribed && !m.member_id.is_empty() && m.state != MemberState::Unjoined && !is_static,
+            None => m.subscribed && !m.member_id.is_empty() && m.state != ConsumerMemberState::Unjoined && !is_static,
         };
         if !joined || m.coordinator.is_none() {
             m.left = true;
@@ -778,10 +778,10 @@ impl Consumer {
         }
         let leave = m.leave_request();
         let leave = if m.consumer_protocol.is_some() { self.leave_heartbeat().unwrap_or(leave) } else { leave };
-        let call = self.control(out, leave, self.config.client.request_timeout);
+        let call = self.send_to_coordinator(out, leave, self.config.client.request_timeout);
         if let Some(m) = &mut self.membership {
             m.leave = call;
-            m.state = MemberState::Unjoined;
+            m.state = ConsumerMemberState::Unjoined;
         }
     }
 
@@ -790,7 +790,7 @@ impl Consumer {
     pub(super) fn on_group_reply(&mut self, now: Micros, request: &GroupRequest, reply: &Reply, out: &mut Effects) {
         match request {
             GroupRequest::FindCoordinator { .. } => {
-                self.metadata.note(now, reply);
+                self.metadata.update_connection(now, reply);
                 self.on_coordinator(now, reply, out);
             }
             GroupRequest::JoinGroup { .. } => self.on_joined(now, reply, out),
@@ -813,7 +813,7 @@ impl Consumer {
 
     fn on_coordinator(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Some(m) = &mut self.membership else { return };
-        match m.search.on_reply(now, reply, &self.config.client, out) {
+        match m.coordinator_lookup.on_reply(now, reply, &self.config.client, out) {
             Some(Ok(broker)) => {
                 m.coordinator = Some(broker);
                 // The session timeout starts when the coordinator is found.
@@ -842,15 +842,15 @@ impl Consumer {
             }
             E::RebalanceInProgress => {
                 m.session_ends = now + self.config.session_timeout;
-                m.rejoin |= m.state == MemberState::Stable;
+                m.rejoin |= m.state == ConsumerMemberState::Stable;
             }
             // The response is about an earlier generation.
             _ if generation != m.generation => {}
-            E::IllegalGeneration => m.lose_generation(false),
-            E::UnknownMemberId => m.lose_generation(true),
+            E::IllegalGeneration => m.reset_generation(false),
+            E::UnknownMemberId => m.reset_generation(true),
             // Another process took over the instance id. If the application keeps polling, it rejoins and the two fence each other in turn.
             E::FencedInstanceId => {
-                m.lose_generation(true);
+                m.reset_generation(true);
                 self.fail(error.into(), out);
             }
             _ => m.heartbeat_at = now + self.config.client.retry_backoff,
@@ -872,7 +872,7 @@ fn read_members(members: &[JoinedMember], protocol: Option<&str>, known: &[Topic
 }
 
 /// Added to the rebalance timeout to get the request timeout of a join (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
-const JOIN_LAPSE: Micros = 5 * SECOND;
+const JOIN_GROUP_EXTRA_TIMEOUT: Micros = 5 * SECOND;
 
 fn milliseconds(span: Micros) -> i32 {
     i32::try_from(span / MILLISECOND).unwrap_or(i32::MAX)

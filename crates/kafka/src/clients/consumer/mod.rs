@@ -13,21 +13,21 @@ use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::fetch_session::FetchSessionHandler;
 use crate::protocol::group::GroupRequest;
-use crate::protocol::{Broken, Isolation, Request};
+use crate::protocol::{CallError, Isolation, Request};
 use crate::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::timer::{Alarm, ConsumerTimer, Timer};
 pub use config::{ConsumerConfig, OffsetReset};
 use consumer_protocol::{ConsumerProtocol, new_member_id};
-pub use fetcher::{FetchState, Position, ReadRecord, Received};
-pub use membership::{CommitPurpose, MemberState, Membership};
+pub use fetcher::{ConsumedRecord, FetchState, Position, ReceivedRecords};
+pub use membership::{CommitPurpose, ConsumerMemberState, Membership};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How a consumer gets its partitions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Subscription {
+pub enum ConsumerSubscription {
     /// Subscribed topics, whose partitions are distributed among the group's members.
     Topics(Vec<Topic>),
     /// Manually assigned partitions.
@@ -42,12 +42,12 @@ const CLOSE_TIMEOUT: Micros = 30 * SECOND;
 pub struct Consumer {
     client_id: Rc<str>,
     config: ConsumerConfig,
-    subscription: Subscription,
+    subscription: ConsumerSubscription,
     metadata: ClientMetadata,
     positions: SortedMap<TopicPartition, Position>,
     fetching: SortedMap<NodeId, CallId>,
     sessions: SortedMap<NodeId, FetchSessionHandler>,
-    received: Received,
+    received: ReceivedRecords,
     errors: BTreeSet<Exception>,
     /// The error of the application's last commit, until `take_commit_error` is called.
     commit_error: Option<Exception>,
@@ -55,36 +55,36 @@ pub struct Consumer {
     /// Whether partitions are about to be revoked. Reading is paused meanwhile.
     revoking: bool,
     /// Partitions that are being revoked under the consumer protocol. The consumer no longer reads them.
-    giving_up: Vec<TopicPartition>,
+    pending_revocation: Vec<TopicPartition>,
     /// Whether the application keeps calling `poll()`. Heartbeats continue even if it does not.
     polling: bool,
     /// When the application will finish processing the records of its last `poll()`.
     busy_until: Option<Micros>,
     /// Responses that are deferred until the next `poll()`.
-    held: Vec<Reply>,
+    deferred_replies: Vec<Reply>,
     last_poll: Option<Micros>,
     /// Tracks the timers that are already scheduled.
     alarm: Alarm,
     closing: bool,
-    close_by: Micros,
+    close_deadline: Micros,
     closed: bool,
 }
 
 impl Consumer {
-    pub fn new(client_id: Rc<str>, config: ConsumerConfig, subscription: Subscription, bootstrap: Vec<NodeId>) -> Self {
+    pub fn new(client_id: Rc<str>, config: ConsumerConfig, subscription: ConsumerSubscription, bootstrap: Vec<NodeId>) -> Self {
         let mut metadata = ClientMetadata::new(config.client.clone(), bootstrap);
         let mut positions = SortedMap::new();
-        let is_subscribed = matches!(subscription, Subscription::Topics(_));
+        let is_subscribed = matches!(subscription, ConsumerSubscription::Topics(_));
         let mut membership = config.group_id.clone().map(|group| Membership::new(group, is_subscribed));
         if let Some(membership) = membership.as_mut().filter(|_| is_subscribed && config.consumer_protocol) {
             membership.consumer_protocol = Some(ConsumerProtocol::new(config.remote_assignor.clone()));
         }
         match &subscription {
-            Subscription::Topics(topics) => topics.iter().for_each(|topic| metadata.want(topic)),
-            Subscription::Assigned(partitions) => {
+            ConsumerSubscription::Topics(topics) => topics.iter().for_each(|topic| metadata.track_topic(topic)),
+            ConsumerSubscription::Assigned(partitions) => {
                 let state = if membership.is_some() { FetchState::Initializing } else { FetchState::AwaitReset };
                 for partition in partitions {
-                    metadata.want(&partition.topic);
+                    metadata.track_topic(&partition.topic);
                     positions.insert(partition.clone(), Position::new(state));
                 }
             }
@@ -97,19 +97,19 @@ impl Consumer {
             positions,
             fetching: SortedMap::new(),
             sessions: SortedMap::new(),
-            received: Received::default(),
+            received: ReceivedRecords::default(),
             errors: BTreeSet::new(),
             commit_error: None,
             membership,
             revoking: false,
-            giving_up: Vec::new(),
+            pending_revocation: Vec::new(),
             polling: true,
             busy_until: None,
-            held: Vec::new(),
+            deferred_replies: Vec::new(),
             last_poll: None,
             alarm: Alarm::default(),
             closing: false,
-            close_by: 0,
+            close_deadline: 0,
             closed: false,
         }
     }
@@ -133,7 +133,7 @@ impl Consumer {
         self.membership.as_ref()
     }
 
-    pub fn received(&self) -> &Received {
+    pub fn received(&self) -> &ReceivedRecords {
         &self.received
     }
 
@@ -151,13 +151,13 @@ impl Consumer {
             generation,
             member_id,
             instance_id: self.config.group_instance_id.clone(),
-            offsets: self.positions().filter_map(|(partition, position)| Some((partition.clone(), position.known()?))).collect(),
+            offsets: self.positions().filter_map(|(partition, position)| Some((partition.clone(), position.valid_offset()?))).collect(),
         })
     }
 
     /// Returns the deadline until which `position()` would block, or `None` if all positions are known.
-    pub fn positions_by(&self, now: Micros) -> Option<Micros> {
-        self.positions.values().any(|position| position.known().is_none()).then(|| now + self.config.api_timeout)
+    pub fn position_deadline(&self, now: Micros) -> Option<Micros> {
+        self.positions.values().any(|position| position.valid_offset().is_none()).then(|| now + self.config.api_timeout)
     }
 
     /// Whether a commit requested by the application is in progress.
@@ -176,14 +176,14 @@ impl Consumer {
     }
 
     /// Whether the application is in `poll()` now.
-    fn polls_now(&self) -> bool {
+    fn is_in_poll(&self) -> bool {
         self.polling && self.busy_until.is_none()
     }
 
     /// When the member will leave its group for exceeding `max.poll.interval.ms`, if the application is not in `poll()`.
     pub fn leaves_at(&self) -> Option<Micros> {
-        let joined = self.membership.as_ref().is_some_and(|membership| membership.state != MemberState::Unjoined);
-        self.last_poll.filter(|_| joined && !self.polls_now()).map(|last| last + self.config.max_poll_interval)
+        let joined = self.membership.as_ref().is_some_and(|membership| membership.state != ConsumerMemberState::Unjoined);
+        self.last_poll.filter(|_| joined && !self.is_in_poll()).map(|last| last + self.config.max_poll_interval)
     }
 
     // ---- calls from the application
@@ -196,7 +196,7 @@ impl Consumer {
         out.fact(if on { Fact::PollingResumed } else { Fact::PollingStopped });
         self.polling = on;
         self.poll(now, out);
-        self.take_held(now, out);
+        self.handle_deferred_replies(now, out);
     }
 
     /// Keeps the application busy for the time that it takes to process `records` records.
@@ -204,13 +204,13 @@ impl Consumer {
         // `poll()` sends the next fetch before it returns.
         self.poll_positions(now, out);
         self.last_poll = self.last_poll.map(|_| now);
-        self.busy_until = i64::try_from(records).ok().map(|records| now + records * self.config.process);
+        self.busy_until = i64::try_from(records).ok().map(|records| now + records * self.config.processing_time);
     }
 
     /// Handles the responses that were deferred until `poll()`.
-    fn take_held(&mut self, now: Micros, out: &mut Effects) {
-        if self.polls_now() {
-            for reply in std::mem::take(&mut self.held) {
+    fn handle_deferred_replies(&mut self, now: Micros, out: &mut Effects) {
+        if self.is_in_poll() {
+            for reply in std::mem::take(&mut self.deferred_replies) {
                 self.on_reply(now, reply, out);
             }
         }
@@ -222,9 +222,9 @@ impl Consumer {
     ///
     /// Fails if the consumer has manually assigned partitions or no `group.id`.
     pub fn subscribe(&mut self, now: Micros, topics: Vec<Topic>, out: &mut Effects) -> Result<(), Exception> {
-        let Subscription::Topics(present) = &mut self.subscription else { return Err(Exception::IllegalState) };
+        let ConsumerSubscription::Topics(present) = &mut self.subscription else { return Err(Exception::IllegalState) };
         let Some(membership) = &mut self.membership else { return Err(ErrorCode::InvalidGroupId.into()) };
-        topics.iter().for_each(|topic| self.metadata.want(topic));
+        topics.iter().for_each(|topic| self.metadata.track_topic(topic));
         *present = topics;
         membership.on_subscription(present);
         self.poll(now, out);
@@ -232,7 +232,7 @@ impl Consumer {
     }
 
     /// Takes the records received since the last call, ordered by partition and offset.
-    pub fn take_read(&mut self) -> Vec<ReadRecord> {
+    pub fn take_records(&mut self) -> Vec<ConsumedRecord> {
         self.received.take()
     }
 
@@ -240,7 +240,7 @@ impl Consumer {
     pub fn take_errors(&mut self) -> Vec<Exception> {
         let errors = std::mem::take(&mut self.errors);
         // A fatal join error is thrown again by the next `poll()`.
-        self.errors.extend(self.membership.as_ref().and_then(|membership| membership.refused));
+        self.errors.extend(self.membership.as_ref().and_then(|membership| membership.join_error));
         errors.into_iter().collect()
     }
 
@@ -248,7 +248,7 @@ impl Consumer {
     pub fn seek(&mut self, now: Micros, partition: &TopicPartition, offset: i64, out: &mut Effects) -> bool {
         let Some(position) = self.positions.get_mut(partition) else { return false };
         // The application polls continuously, so every `poll()` until now has thrown the position's error.
-        self.errors.extend(position.raises);
+        self.errors.extend(position.poll_error);
         position.seek(offset, -1);
         self.poll(now, out);
         true
@@ -277,8 +277,8 @@ impl Consumer {
         self.closing = true;
         self.polling = true;
         self.busy_until = None;
-        self.held.clear();
-        self.close_by = now + CLOSE_TIMEOUT;
+        self.deferred_replies.clear();
+        self.close_deadline = now + CLOSE_TIMEOUT;
         if self.config.auto_commit && self.may_commit() {
             self.start_commit(now, CommitPurpose::Closing, out);
         }
@@ -288,7 +288,7 @@ impl Consumer {
     // ---- handlers
 
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
-        if self.membership.is_none() && matches!(self.subscription, Subscription::Topics(_)) {
+        if self.membership.is_none() && matches!(self.subscription, ConsumerSubscription::Topics(_)) {
             // `KafkaConsumer.poll` fails if it subscribes without a group.
             self.fail(ErrorCode::InvalidGroupId.into(), out);
         }
@@ -303,33 +303,33 @@ impl Consumer {
 
     pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         let request = reply.request.clone();
-        if !self.polls_now() && is_for_application(&request) {
-            return self.held.push(reply);
+        if !self.is_in_poll() && is_handled_in_poll(&request) {
+            return self.deferred_replies.push(reply);
         }
         match &*request {
             Request::Group(group) => self.on_group_reply(now, group, &reply, out),
             Request::Metadata { .. } => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
                     self.on_metadata(out);
                 }
                 // The exception is thrown again for every response that contains an invalid topic (`Metadata.maybeThrowAnyException`).
-                if let Subscription::Topics(topics) = &self.subscription
+                if let ConsumerSubscription::Topics(topics) = &self.subscription
                     && topics.iter().any(|topic| self.metadata.topic_error(topic) == Some(ErrorCode::InvalidTopicException))
                 {
                     self.fail(ErrorCode::InvalidTopicException.into(), out);
                 }
             }
             Request::Fetch(_) => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.on_fetched(now, &reply, out);
             }
             Request::ListOffsets { partitions, .. } => {
-                self.metadata.note(now, &reply);
-                self.on_listed(now, partitions, &reply, out);
+                self.metadata.update_connection(now, &reply);
+                self.on_list_offsets(now, partitions, &reply, out);
             }
             Request::OffsetForLeaderEpoch { partitions } => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.on_epoch_end(now, partitions, &reply, out);
             }
             _ => {}
@@ -338,7 +338,7 @@ impl Consumer {
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         if let Some(membership) = &mut self.membership {
             membership.on_lost(peer);
         }
@@ -348,11 +348,11 @@ impl Consumer {
 
     pub fn on_timer(&mut self, now: Micros, timer: ConsumerTimer, out: &mut Effects) {
         let ConsumerTimer::Poll = timer;
-        self.alarm.fired(now);
+        self.alarm.on_fired(now);
         let is_done = self.busy_until.take_if(|until| *until <= now).is_some();
         self.poll(now, out);
         if is_done {
-            self.take_held(now, out);
+            self.handle_deferred_replies(now, out);
         }
     }
 
@@ -374,8 +374,8 @@ impl Consumer {
             return;
         }
         let group_at = self.poll_group(now, out);
-        let closing_at = self.closing.then_some(self.close_by);
-        if self.closing && (self.has_left() || now >= self.close_by) {
+        let closing_at = self.closing.then_some(self.close_deadline);
+        if self.closing && (self.has_left() || now >= self.close_deadline) {
             self.closed = true;
             out.exit();
             return;
@@ -386,12 +386,12 @@ impl Consumer {
         if let Some(at) = next.map(|at| at.max(now + 1))
             && self.alarm.set(at)
         {
-            out.wake(at, Timer::Consumer(ConsumerTimer::Poll));
+            out.set_timer(at, Timer::Consumer(ConsumerTimer::Poll));
         }
     }
 }
 
 /// Whether the response to this request is handled only inside `poll()`, not by the heartbeat thread.
-fn is_for_application(request: &Request) -> bool {
+fn is_handled_in_poll(request: &Request) -> bool {
     matches!(request, Request::Fetch(_) | Request::Group(GroupRequest::JoinGroup { .. } | GroupRequest::SyncGroup { .. }))
 }

@@ -1,10 +1,10 @@
 //! Collects records into batches per partition, and decides which batches can be sent (`RecordAccumulator`).
 
-use super::report::Try;
+use super::report::SendAttempt;
 use crate::clients::metadata::ClientMetadata;
 use crate::errors::Exception;
 use crate::record::{BATCH_HEADER_BYTES, BatchKind, NO_PRODUCER_ID, Record, RecordBatch, RecordId, TopicPartition};
-use crate::sim::{Few, Micros, NodeId, SortedMap};
+use crate::sim::{Micros, NodeId, ShortVec, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -13,7 +13,7 @@ pub(super) type BatchId = u64;
 
 /// A record in a batch, with its id and the time of the `send` call.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Appended {
+pub(super) struct BatchedRecord {
     pub(super) id: RecordId,
     pub(super) record: Record,
     pub(super) sent_at: Micros,
@@ -21,9 +21,9 @@ pub(super) struct Appended {
 
 /// A batch of one partition (`ProducerBatch`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Batch {
+pub(super) struct ProducerBatch {
     pub(super) partition: TopicPartition,
-    pub(super) records: Vec<Appended>,
+    pub(super) records: Vec<BatchedRecord>,
     /// The estimated size, including the batch header.
     pub(super) size_bytes: i32,
     /// Whether no more records may be added.
@@ -46,9 +46,9 @@ pub(super) struct Batch {
     pub(super) split: bool,
     pub(super) in_flight: bool,
     /// The first and the most recent requests that carried the batch.
-    pub(super) tries: Vec<Try>,
+    pub(super) requests: Vec<SendAttempt>,
     /// The number of requests dropped from `requests`.
-    pub(super) forgotten: u32,
+    pub(super) omitted_requests: u32,
     /// When the batch completed, and its error if it failed.
     pub(super) ended: Option<(Micros, Option<Exception>)>,
     leader_epoch: Option<i32>,
@@ -56,7 +56,7 @@ pub(super) struct Batch {
     memory_bytes: i64,
 }
 
-impl Batch {
+impl ProducerBatch {
     /// The sequence number of the last record. Sequence numbers wrap to 0 after `i32::MAX`.
     pub(super) fn last_sequence(&self) -> i32 {
         sequence_after(self.base_sequence, self.records.len() as i64 - 1)
@@ -75,7 +75,7 @@ impl Batch {
     }
 
     /// Records the partition's current leader epoch, to detect a leader change between attempts.
-    pub(super) fn note_leader(&mut self, leader_epoch: i32) {
+    pub(super) fn update_leader_epoch(&mut self, leader_epoch: i32) {
         if self.leader_epoch != Some(leader_epoch) {
             self.attempts_at_leader_change = self.attempts;
             self.leader_epoch = Some(leader_epoch);
@@ -98,7 +98,7 @@ pub(super) fn sequence_after(sequence: i32, count: i64) -> i32 {
 #[derive(Default)]
 pub(super) struct Sendable {
     /// The leaders that have a batch ready to send, in ascending order.
-    pub(super) leaders: Few<NodeId>,
+    pub(super) leaders: ShortVec<NodeId>,
     /// When the next batch will become ready.
     pub(super) next_at: Option<Micros>,
     /// Whether a partition with queued batches has no leader.
@@ -110,7 +110,7 @@ pub(super) struct Accumulator {
     batch_size_bytes: i32,
     memory_limit_bytes: i64,
     queues: SortedMap<TopicPartition, VecDeque<BatchId>>,
-    batches: SortedMap<BatchId, Batch>,
+    batches: SortedMap<BatchId, ProducerBatch>,
     muted: BTreeSet<TopicPartition>,
     memory_bytes: i64,
     next_id: BatchId,
@@ -134,16 +134,16 @@ impl Accumulator {
 
     // ---- getters
 
-    pub(super) fn get(&self, id: BatchId) -> Option<&Batch> {
+    pub(super) fn get(&self, id: BatchId) -> Option<&ProducerBatch> {
         self.batches.get(&id)
     }
 
-    pub(super) fn get_mut(&mut self, id: BatchId) -> Option<&mut Batch> {
+    pub(super) fn get_mut(&mut self, id: BatchId) -> Option<&mut ProducerBatch> {
         self.batches.get_mut(&id)
     }
 
     /// All batches, queued and in flight, oldest first.
-    pub(super) fn batches(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
+    pub(super) fn batches(&self) -> impl Iterator<Item = (BatchId, &ProducerBatch)> {
         self.batches.iter().map(|(id, batch)| (*id, batch))
     }
 
@@ -191,7 +191,7 @@ impl Accumulator {
     // ---- appending
 
     /// Appends a record to the partition's open batch, or to a new one. Returns by how many bytes the batches grew.
-    pub(super) fn append(&mut self, now: Micros, partition: &TopicPartition, appended: Appended) -> i32 {
+    pub(super) fn append(&mut self, now: Micros, partition: &TopicPartition, appended: BatchedRecord) -> i32 {
         let size_bytes = appended.record.size_bytes();
         let fits = self.fits_open_batch(partition, size_bytes);
         let queue = self.queues.entry(partition.clone()).or_default();
@@ -211,11 +211,11 @@ impl Accumulator {
         BATCH_HEADER_BYTES + size_bytes
     }
 
-    fn new_batch(&mut self, partition: &TopicPartition, records: Vec<Appended>, created_at: Micros, split: bool) -> Batch {
+    fn new_batch(&mut self, partition: &TopicPartition, records: Vec<BatchedRecord>, created_at: Micros, split: bool) -> ProducerBatch {
         let size_bytes = BATCH_HEADER_BYTES + records.iter().map(|r| r.record.size_bytes()).sum::<i32>();
         let memory_bytes = if split { 0 } else { i64::from(self.batch_size_bytes.max(size_bytes)) };
         self.memory_bytes += memory_bytes;
-        Batch {
+        ProducerBatch {
             partition: partition.clone(),
             records,
             size_bytes,
@@ -229,8 +229,8 @@ impl Accumulator {
             sequence_reset: false,
             split,
             in_flight: false,
-            tries: Vec::new(),
-            forgotten: 0,
+            requests: Vec::new(),
+            omitted_requests: 0,
             ended: None,
             leader_epoch: None,
             attempts_at_leader_change: 0,
@@ -253,7 +253,7 @@ impl Accumulator {
                 continue;
             }
             let Some(batch) = self.batches.get_mut(front) else { continue };
-            batch.note_leader(epoch);
+            batch.update_leader_epoch(epoch);
             let full = queue.len() > 1 || batch.closed || batch.size_bytes >= self.batch_size_bytes;
             let at = match batch.is_backing_off(now) {
                 true => batch.retry_at,
@@ -272,13 +272,13 @@ impl Accumulator {
     }
 
     /// Partitions with queued batches that `node` leads.
-    pub(super) fn led_by(&self, node: NodeId, metadata: &ClientMetadata) -> Few<TopicPartition> {
+    pub(super) fn led_by(&self, node: NodeId, metadata: &ClientMetadata) -> ShortVec<TopicPartition> {
         let is_led = |partition: &TopicPartition| metadata.leader(partition).is_some_and(|(leader, _)| leader == node);
         self.queues.iter().filter(|(p, queue)| !queue.is_empty() && is_led(p)).map(|(p, _)| p.clone()).collect()
     }
 
     /// Returns the index among `count` partitions at which to start draining for `node`. The index rotates so that no partition starves.
-    pub(super) fn turn(&mut self, node: NodeId, count: usize) -> usize {
+    pub(super) fn next_drain_index(&mut self, node: NodeId, count: usize) -> usize {
         let start = self.drain_index.entry(node).or_default();
         let first = start.checked_rem(count).unwrap_or(0);
         *start = first + 1;
@@ -286,7 +286,7 @@ impl Accumulator {
     }
 
     /// The first batch queued for a partition, if it can be sent now.
-    pub(super) fn drainable(&self, now: Micros, partition: &TopicPartition) -> Option<(BatchId, &Batch)> {
+    pub(super) fn drainable(&self, now: Micros, partition: &TopicPartition) -> Option<(BatchId, &ProducerBatch)> {
         if self.muted.contains(partition) {
             return None;
         }
@@ -327,7 +327,7 @@ impl Accumulator {
     }
 
     /// Removes a completed batch and frees its memory.
-    pub(super) fn remove(&mut self, id: BatchId) -> Option<Batch> {
+    pub(super) fn remove(&mut self, id: BatchId) -> Option<ProducerBatch> {
         let batch = self.batches.remove(&id)?;
         self.memory_bytes -= batch.memory_bytes;
         if let Some(queue) = self.queues.get_mut(&batch.partition) {
@@ -342,7 +342,7 @@ impl Accumulator {
         let Some(big) = self.remove(id) else { return Vec::new() };
         let largest = big.records.iter().map(|r| r.record.size_bytes()).max().unwrap_or(0);
         let target = if big.split { (big.size_bytes / 2).max(largest + BATCH_HEADER_BYTES) } else { self.batch_size_bytes };
-        let mut parts: Vec<Vec<Appended>> = Vec::new();
+        let mut parts: Vec<Vec<BatchedRecord>> = Vec::new();
         let mut size_bytes = 0;
         for appended in big.records {
             let more = appended.record.size_bytes();

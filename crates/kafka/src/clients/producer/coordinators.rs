@@ -2,7 +2,7 @@
 //! (`Sender.maybeSendAndPollTransactionalRequest`, `TransactionManager.TxnRequestHandler`).
 
 use super::Producer;
-use super::transaction::{Ask, Handler, TransactionCall, TransactionStatus, Transactions};
+use super::transaction::{TransactionCall, TransactionManager, TransactionStatus, TxnRequestHandler, TxnRequestKind};
 use crate::effect::{Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
@@ -13,17 +13,17 @@ use crate::record::coordinator::ProducerIdAndEpoch;
 use crate::sim::{MILLISECOND, Micros, NodeId};
 
 /// Whether the sender has to wait for a coordinator, and until when.
-pub(super) enum Coordinators {
+pub(super) enum CoordinatorWait {
     Idle,
     Busy(Option<Micros>),
 }
 
 /// How to proceed after a coordinator's response.
-enum Ended {
-    Well,
-    Again,
+enum RequestOutcome {
+    Success,
+    Retry,
     /// Look up the coordinator again, then retry.
-    LookAgain,
+    FindCoordinatorAndRetry,
     /// The transaction has to be aborted.
     Abortable(Exception),
     Fatal(Exception),
@@ -38,12 +38,12 @@ impl Producer {
     }
 
     /// Removes and returns the result of a call: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it failed.
-    pub fn take_call(&mut self, call: u64) -> Option<Option<Exception>> {
+    pub fn take_call_result(&mut self, call: u64) -> Option<Option<Exception>> {
         self.transactions.as_mut()?.take_result(call)
     }
 
     /// `None` without a `transactional.id`.
-    pub fn transactions(&self) -> Option<&Transactions> {
+    pub fn transactions(&self) -> Option<&TransactionManager> {
         self.transactions.as_ref()
     }
 
@@ -63,41 +63,41 @@ impl Producer {
     }
 
     /// Sends the next request to a coordinator. No records are sent until its response arrives.
-    pub(super) fn poll_coordinators(&mut self, now: Micros, out: &mut Effects) -> Coordinators {
-        let Some(transactions) = &self.transactions else { return Coordinators::Idle };
+    pub(super) fn poll_coordinators(&mut self, now: Micros, out: &mut Effects) -> CoordinatorWait {
+        let Some(transactions) = &self.transactions else { return CoordinatorWait::Idle };
         if transactions.status != TransactionStatus::FatalError && self.identity.has_gap() {
             self.fail_transaction(Exception::Kafka, out);
         }
         self.drop_batches(now, out);
         let has_batches = !self.accumulator.is_empty();
-        let Some(transactions) = &mut self.transactions else { return Coordinators::Idle };
+        let Some(transactions) = &mut self.transactions else { return CoordinatorWait::Idle };
         if transactions.in_flight.is_some() {
-            return Coordinators::Busy(None);
+            return CoordinatorWait::Busy(None);
         }
         if transactions.next.is_none() {
-            let Some(handler) = transactions.next_request(has_batches) else { return Coordinators::Idle };
+            let Some(handler) = transactions.next_request(has_batches) else { return CoordinatorWait::Idle };
             let wait = if handler.is_retry { self.config.client.retry_backoff } else { 0 };
             transactions.next = Some((now + wait, handler));
         }
         match transactions.next.take() {
             Some((at, handler)) if at > now => {
                 transactions.next = Some((at, handler));
-                Coordinators::Busy(Some(at))
+                CoordinatorWait::Busy(Some(at))
             }
             Some((_, handler)) => self.send_to_coordinator(now, handler, out),
-            None => Coordinators::Idle,
+            None => CoordinatorWait::Idle,
         }
     }
 
-    fn send_to_coordinator(&mut self, now: Micros, handler: Handler, out: &mut Effects) -> Coordinators {
-        let Some(transactions) = &mut self.transactions else { return Coordinators::Idle };
-        let to = match handler.ask {
-            Ask::FindCoordinator | Ask::FindGroupCoordinator(_) => self.metadata.least_loaded(now, out.rng),
-            Ask::CommitOffsets(_) => transactions.group_coordinator,
-            Ask::InitProducerId | Ask::End { .. } => transactions.coordinator,
+    fn send_to_coordinator(&mut self, now: Micros, handler: TxnRequestHandler, out: &mut Effects) -> CoordinatorWait {
+        let Some(transactions) = &mut self.transactions else { return CoordinatorWait::Idle };
+        let to = match handler.kind {
+            TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_) => self.metadata.least_loaded(now, out.rng),
+            TxnRequestKind::CommitOffsets(_) => transactions.group_coordinator,
+            TxnRequestKind::InitProducerId | TxnRequestKind::End { .. } => transactions.coordinator,
         };
         let Some(to) = to else {
-            match look_up(&handler.ask) {
+            match coordinator_lookup(&handler.kind) {
                 Some(ask) => {
                     transactions.find_coordinator(ask);
                     transactions.retry(handler);
@@ -107,25 +107,25 @@ impl Producer {
                     let at = now + self.config.client.retry_backoff;
                     transactions.next = Some((at, handler));
                     self.metadata.request_update();
-                    return Coordinators::Busy(Some(at));
+                    return CoordinatorWait::Busy(Some(at));
                 }
             }
         };
         let id = transactions.id.clone();
         let producer =
             self.identity.producer().map_or(ProducerIdAndEpoch { id: -1, epoch: -1 }, |(id, epoch)| ProducerIdAndEpoch { id, epoch });
-        let request = match &handler.ask {
-            Ask::FindCoordinator => Request::Transaction(TransactionRequest::FindCoordinator { id }),
-            Ask::FindGroupCoordinator(group) => Request::Group(GroupRequest::FindCoordinator { group: group.clone() }),
-            Ask::InitProducerId => {
+        let request = match &handler.kind {
+            TxnRequestKind::FindCoordinator => Request::Transaction(TransactionRequest::FindCoordinator { id }),
+            TxnRequestKind::FindGroupCoordinator(group) => Request::Group(GroupRequest::FindCoordinator { group: group.clone() }),
+            TxnRequestKind::InitProducerId => {
                 let timeout_ms = i32::try_from(self.config.transaction_timeout / MILLISECOND).unwrap_or(i32::MAX);
                 if timeout_ms == 0 {
                     // Kafka cannot build a request with a zero timeout, and the sender drops it (InitProducerIdRequest.Builder.build).
-                    return Coordinators::Idle;
+                    return CoordinatorWait::Idle;
                 }
                 Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known: None })
             }
-            Ask::CommitOffsets(of) => Request::Group(GroupRequest::TxnOffsetCommit {
+            TxnRequestKind::CommitOffsets(of) => Request::Group(GroupRequest::TxnOffsetCommit {
                 id,
                 producer,
                 group: of.group.clone(),
@@ -135,98 +135,101 @@ impl Producer {
                 adds_partition: true,
                 offsets: of.offsets.iter().map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset, -1))).collect(),
             }),
-            Ask::End { commit } => Request::Transaction(TransactionRequest::EndTxn { id, producer, commit: *commit, bumps_epoch: true }),
+            TxnRequestKind::End { commit } => {
+                Request::Transaction(TransactionRequest::EndTxn { id, producer, commit: *commit, bumps_epoch: true })
+            }
         };
         let call = self.metadata.call(out, to, request, self.config.client.request_timeout);
         transactions.in_flight = Some((call, to, handler));
-        Coordinators::Busy(None)
+        CoordinatorWait::Busy(None)
     }
 
     /// Handles `reply` if it belongs to the in-flight coordinator request. Returns whether it did.
-    pub(super) fn on_coordinator(&mut self, reply: &Reply, out: &mut Effects) -> bool {
+    pub(super) fn on_coordinator_reply(&mut self, reply: &Reply, out: &mut Effects) -> bool {
         let Some(transactions) = &mut self.transactions else { return false };
         if transactions.in_flight.as_ref().is_none_or(|(call, ..)| *call != reply.call) {
             return false;
         }
         let Some((_, _, handler)) = transactions.in_flight.take() else { return false };
         let ended = match &reply.result {
-            Ok(response) => self.judge(&handler, response, out),
-            Err(_) => Ended::LookAgain,
+            Ok(response) => self.handle_coordinator_response(&handler, response, out),
+            Err(_) => RequestOutcome::FindCoordinatorAndRetry,
         };
         let Some(transactions) = &mut self.transactions else { return true };
         match ended {
-            Ended::Well => transactions.finish(&handler, None),
-            Ended::Again => transactions.retry(handler),
-            Ended::LookAgain => {
-                if let Some(ask) = look_up(&handler.ask) {
+            RequestOutcome::Success => transactions.finish(&handler, None),
+            RequestOutcome::Retry => transactions.retry(handler),
+            RequestOutcome::FindCoordinatorAndRetry => {
+                if let Some(ask) = coordinator_lookup(&handler.kind) {
                     transactions.find_coordinator(ask);
                 }
                 transactions.retry(handler);
             }
-            Ended::Abortable(exception) => {
+            RequestOutcome::Abortable(exception) => {
                 transactions.finish(&handler, Some(exception));
                 self.fail_transaction(exception, out);
             }
-            Ended::Fatal(exception) => {
+            RequestOutcome::Fatal(exception) => {
                 transactions.finish(&handler, Some(exception));
-                self.fail_for_good(exception, out);
+                self.fail_fatally(exception, out);
             }
         }
         true
     }
 
     /// Retries the in-flight coordinator request if it was sent to `node`, whose connection was closed.
-    pub(super) fn lose_coordinator(&mut self, node: NodeId) {
+    pub(super) fn on_coordinator_disconnected(&mut self, node: NodeId) {
         let Some(transactions) = &mut self.transactions else { return };
         if let Some((_, _, handler)) = transactions.in_flight.take_if(|(_, to, _)| *to == node) {
             transactions.retry(handler);
         }
     }
 
-    fn judge(&mut self, handler: &Handler, response: &Response, out: &mut Effects) -> Ended {
-        match (&handler.ask, response) {
-            (Ask::FindCoordinator, Response::Transaction(TransactionResponse::FindCoordinator { error, broker })) => {
-                self.note_coordinator(false, *error, *broker)
+    fn handle_coordinator_response(&mut self, handler: &TxnRequestHandler, response: &Response, out: &mut Effects) -> RequestOutcome {
+        match (&handler.kind, response) {
+            (TxnRequestKind::FindCoordinator, Response::Transaction(TransactionResponse::FindCoordinator { error, broker })) => {
+                self.on_find_coordinator(false, *error, *broker)
             }
-            (Ask::FindGroupCoordinator(_), Response::Group(answer)) => match &**answer {
-                GroupResponse::FindCoordinator { error, broker } => self.note_coordinator(true, *error, *broker),
-                _ => Ended::Fatal(Exception::Kafka),
+            (TxnRequestKind::FindGroupCoordinator(_), Response::Group(answer)) => match &**answer {
+                GroupResponse::FindCoordinator { error, broker } => self.on_find_coordinator(true, *error, *broker),
+                _ => RequestOutcome::Fatal(Exception::Kafka),
             },
-            (Ask::InitProducerId | Ask::End { .. }, Response::Transaction(TransactionResponse::Producer { error, producer })) => {
-                match (error, producer) {
-                    (ErrorCode::None, Some(producer)) => {
-                        self.take_identity(*producer, out);
-                        Ended::Well
-                    }
-                    (error, _) => judge_error(&handler.ask, *error),
+            (
+                TxnRequestKind::InitProducerId | TxnRequestKind::End { .. },
+                Response::Transaction(TransactionResponse::Producer { error, producer }),
+            ) => match (error, producer) {
+                (ErrorCode::None, Some(producer)) => {
+                    self.set_producer_id_and_epoch(*producer, out);
+                    RequestOutcome::Success
                 }
-            }
-            (Ask::CommitOffsets(_), Response::Group(answer)) => match &**answer {
+                (error, _) => classify_error(&handler.kind, *error),
+            },
+            (TxnRequestKind::CommitOffsets(_), Response::Group(answer)) => match &**answer {
                 GroupResponse::OffsetCommit(results) => {
                     let failed = results.iter().map(|(_, error)| *error).find(|error| !error.is_none());
-                    failed.map_or(Ended::Well, judge_offsets)
+                    failed.map_or(RequestOutcome::Success, classify_offset_commit_error)
                 }
-                _ => Ended::Fatal(Exception::Kafka),
+                _ => RequestOutcome::Fatal(Exception::Kafka),
             },
-            (_, Response::Error(error)) if error.is_retriable() => Ended::Again,
-            _ => Ended::Fatal(Exception::Kafka),
+            (_, Response::Error(error)) if error.is_retriable() => RequestOutcome::Retry,
+            _ => RequestOutcome::Fatal(Exception::Kafka),
         }
     }
 
-    fn note_coordinator(&mut self, of_group: bool, error: ErrorCode, broker: i32) -> Ended {
+    fn on_find_coordinator(&mut self, of_group: bool, error: ErrorCode, broker: i32) -> RequestOutcome {
         if let (true, Some(transactions)) = (error.is_none(), &mut self.transactions) {
             let known = if of_group { &mut transactions.group_coordinator } else { &mut transactions.coordinator };
             *known = Some(NodeId(broker));
         }
         match error {
-            ErrorCode::None => Ended::Well,
-            error if error.is_retriable() => Ended::Again,
-            _ => Ended::Fatal(Exception::Kafka),
+            ErrorCode::None => RequestOutcome::Success,
+            error if error.is_retriable() => RequestOutcome::Retry,
+            _ => RequestOutcome::Fatal(Exception::Kafka),
         }
     }
 
     /// Adopts a new producer id and epoch. Each transaction has its own epoch, in which every partition restarts at sequence number 0.
-    fn take_identity(&mut self, producer: ProducerIdAndEpoch, out: &mut Effects) {
+    fn set_producer_id_and_epoch(&mut self, producer: ProducerIdAndEpoch, out: &mut Effects) {
         let ProducerIdAndEpoch { id: producer_id, epoch } = producer;
         if self.identity.producer().is_none_or(|(id, _)| id != producer_id) {
             out.fact(Fact::ProducerIdAssigned { producer_id, epoch });
@@ -240,7 +243,7 @@ impl Producer {
     /// Aborts an open transaction before the producer closes. Returns `false` once no transaction is open or the close deadline has passed.
     pub(super) fn abort_to_close(&mut self, now: Micros, out: &mut Effects) -> bool {
         let Some(transactions) = self.transactions.as_mut().filter(|transactions| transactions.is_ongoing()) else { return false };
-        if now >= self.close_by {
+        if now >= self.close_deadline {
             return false;
         }
         if !transactions.is_completing() && transactions.calls.is_empty() {
@@ -254,14 +257,14 @@ impl Producer {
     fn fail_transaction(&mut self, exception: Exception, out: &mut Effects) {
         if let Some(transactions) = &mut self.transactions {
             let is_news = transactions.fail_transaction(exception);
-            state_failure(transactions, is_news, out);
+            emit_transaction_failed(transactions, is_news, out);
         }
     }
 
-    fn fail_for_good(&mut self, exception: Exception, out: &mut Effects) {
+    fn fail_fatally(&mut self, exception: Exception, out: &mut Effects) {
         if let Some(transactions) = &mut self.transactions {
-            let is_news = transactions.fail_for_good(exception);
-            state_failure(transactions, is_news, out);
+            let is_news = transactions.fail_fatally(exception);
+            emit_transaction_failed(transactions, is_news, out);
         }
     }
 
@@ -269,7 +272,7 @@ impl Producer {
     pub(super) fn on_batch_failure(&mut self, error: ErrorCode, out: &mut Effects) {
         if let Some(transactions) = &mut self.transactions {
             let is_news = transactions.on_failure(error);
-            state_failure(transactions, is_news, out);
+            emit_transaction_failed(transactions, is_news, out);
         }
     }
 
@@ -302,7 +305,7 @@ impl Producer {
     }
 }
 
-fn state_failure(transactions: &Transactions, is_news: bool, out: &mut Effects) {
+fn emit_transaction_failed(transactions: &TransactionManager, is_news: bool, out: &mut Effects) {
     if let (true, Some(error)) = (is_news, transactions.last_error) {
         let fatal = transactions.status == TransactionStatus::FatalError;
         out.fact(Fact::TransactionFailed { id: transactions.id.clone(), error, fatal });
@@ -310,37 +313,37 @@ fn state_failure(transactions: &Transactions, is_news: bool, out: &mut Effects) 
 }
 
 /// Returns the FindCoordinator request needed before retrying `ask`, or `None` if any broker can handle `ask`.
-fn look_up(ask: &Ask) -> Option<Ask> {
+fn coordinator_lookup(ask: &TxnRequestKind) -> Option<TxnRequestKind> {
     match ask {
-        Ask::FindCoordinator | Ask::FindGroupCoordinator(_) => None,
-        Ask::CommitOffsets(offsets) => Some(Ask::FindGroupCoordinator(offsets.group.clone())),
-        Ask::InitProducerId | Ask::End { .. } => Some(Ask::FindCoordinator),
+        TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_) => None,
+        TxnRequestKind::CommitOffsets(offsets) => Some(TxnRequestKind::FindGroupCoordinator(offsets.group.clone())),
+        TxnRequestKind::InitProducerId | TxnRequestKind::End { .. } => Some(TxnRequestKind::FindCoordinator),
     }
 }
 
 /// Classifies an error as `InitProducerIdHandler` and `EndTxnHandler` do.
-fn judge_error(ask: &Ask, error: ErrorCode) -> Ended {
+fn classify_error(ask: &TxnRequestKind, error: ErrorCode) -> RequestOutcome {
     use ErrorCode as E;
-    let ends = matches!(ask, Ask::End { .. });
+    let ends = matches!(ask, TxnRequestKind::End { .. });
     match error {
-        E::NotCoordinator | E::CoordinatorNotAvailable => Ended::LookAgain,
-        error if error.is_retriable() => Ended::Again,
-        E::InvalidProducerEpoch | E::ProducerFenced => Ended::Fatal(E::ProducerFenced.into()),
-        E::InvalidTxnState | E::InvalidProducerIdMapping if ends => Ended::Fatal(error.into()),
-        E::TransactionAbortable if *ask != (Ask::End { commit: false }) => Ended::Abortable(error.into()),
-        _ => Ended::Fatal(Exception::Kafka),
+        E::NotCoordinator | E::CoordinatorNotAvailable => RequestOutcome::FindCoordinatorAndRetry,
+        error if error.is_retriable() => RequestOutcome::Retry,
+        E::InvalidProducerEpoch | E::ProducerFenced => RequestOutcome::Fatal(E::ProducerFenced.into()),
+        E::InvalidTxnState | E::InvalidProducerIdMapping if ends => RequestOutcome::Fatal(error.into()),
+        E::TransactionAbortable if *ask != (TxnRequestKind::End { commit: false }) => RequestOutcome::Abortable(error.into()),
+        _ => RequestOutcome::Fatal(Exception::Kafka),
     }
 }
 
 /// Classifies an error as `TxnOffsetCommitHandler` does.
-fn judge_offsets(error: ErrorCode) -> Ended {
+fn classify_offset_commit_error(error: ErrorCode) -> RequestOutcome {
     use ErrorCode as E;
     match error {
-        E::NotCoordinator | E::CoordinatorNotAvailable | E::RequestTimedOut => Ended::LookAgain,
-        error if error.is_retriable() => Ended::Again,
-        E::FencedInstanceId | E::TransactionAbortable => Ended::Abortable(error.into()),
-        E::UnknownMemberId | E::IllegalGeneration | E::StaleMemberEpoch => Ended::Abortable(Exception::CommitFailed),
-        E::InvalidProducerEpoch | E::ProducerFenced => Ended::Fatal(E::ProducerFenced.into()),
-        _ => Ended::Fatal(Exception::Kafka),
+        E::NotCoordinator | E::CoordinatorNotAvailable | E::RequestTimedOut => RequestOutcome::FindCoordinatorAndRetry,
+        error if error.is_retriable() => RequestOutcome::Retry,
+        E::FencedInstanceId | E::TransactionAbortable => RequestOutcome::Abortable(error.into()),
+        E::UnknownMemberId | E::IllegalGeneration | E::StaleMemberEpoch => RequestOutcome::Abortable(Exception::CommitFailed),
+        E::InvalidProducerEpoch | E::ProducerFenced => RequestOutcome::Fatal(E::ProducerFenced.into()),
+        _ => RequestOutcome::Fatal(Exception::Kafka),
     }
 }

@@ -19,7 +19,7 @@ struct Sequences {
 
 /// The producer id and epoch, and the sequence numbers of each partition.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Identity {
+pub(super) struct IdempotenceState {
     producer: Option<(i64, i16)>,
     /// The InitProducerId request in flight.
     pub(super) request: Option<(CallId, NodeId)>,
@@ -34,7 +34,7 @@ pub(super) struct Identity {
     unresolved: SortedMap<TopicPartition, i32>,
 }
 
-impl Identity {
+impl IdempotenceState {
     /// The producer id and epoch, once known.
     pub(super) fn producer(&self) -> Option<(i64, i16)> {
         self.producer
@@ -54,7 +54,7 @@ impl Identity {
 
     /// Resolves batches with an unknown outcome once their partition has nothing else in flight, and bumps the epoch if necessary
     /// (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`). Returns whether the epoch was bumped or the producer id reset.
-    pub(super) fn settle(&mut self, batches: &mut Accumulator) -> bool {
+    pub(super) fn bump_epoch_if_needed(&mut self, batches: &mut Accumulator) -> bool {
         let drained: Vec<TopicPartition> = self.unresolved.keys().filter(|p| !self.has_in_flight(p)).cloned().collect();
         for partition in drained {
             self.unresolved.remove(&partition);
@@ -156,7 +156,7 @@ impl Identity {
     }
 
     /// Assigns a batch its producer id, epoch and sequence number before it is first sent.
-    pub(super) fn stamp(&mut self, id: BatchId, batches: &mut Accumulator) {
+    pub(super) fn assign_sequence(&mut self, id: BatchId, batches: &mut Accumulator) {
         let Some(producer) = self.producer else { return };
         let Some(batch) = batches.get_mut(id) else { return };
         if batch.base_sequence >= 0 {

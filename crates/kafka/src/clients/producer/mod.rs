@@ -14,24 +14,24 @@ use super::metadata::{ClientConfig, ClientMetadata, MetadataEvent};
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::Broken;
+use crate::protocol::CallError;
 use crate::record::{BATCH_HEADER_BYTES, Record, RecordId, Topic, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use crate::timer::{Alarm, ProducerTimer, Timer};
-use accumulator::{Accumulator, Appended, Batch, BatchId};
+use accumulator::{Accumulator, BatchId, BatchedRecord, ProducerBatch};
 pub use config::{Partitioner, ProducerConfig};
-use coordinators::Coordinators;
-use identity::Identity;
+use coordinators::CoordinatorWait;
+use identity::IdempotenceState;
 use partition::Partitioners;
-pub use report::{BatchReport, BatchState, Try};
+pub use report::{BatchReport, BatchState, SendAttempt};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
-pub use transaction::{GroupOffsets, TransactionCall, TransactionStatus, Transactions};
+pub use transaction::{GroupOffsets, TransactionCall, TransactionManager, TransactionStatus};
 
 /// A record whose `send` is blocked on metadata or buffer memory.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Waiting {
+struct BlockedRecord {
     id: RecordId,
     topic: Topic,
     partition: Option<i32>,
@@ -42,7 +42,7 @@ struct Waiting {
 
 /// A Produce request in flight.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct InFlight {
+struct InFlightProduce {
     to: NodeId,
     batches: Vec<(TopicPartition, BatchId)>,
 }
@@ -54,18 +54,18 @@ pub struct Producer {
     config: ProducerConfig,
     metadata: ClientMetadata,
     accumulator: Accumulator,
-    identity: Identity,
+    identity: IdempotenceState,
     /// `None` without a `transactional.id`.
-    transactions: Option<Transactions>,
+    transactions: Option<TransactionManager>,
     partitioners: Partitioners,
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<BlockedRecord>,
     /// A metadata version, and how many records at the front of `waiting` lack metadata in that version. They are skipped until the version
     /// changes.
-    lacking: (u64, usize),
+    missing_metadata: (u64, usize),
     waits_for_memory: bool,
-    calls: SortedMap<CallId, InFlight>,
+    calls: SortedMap<CallId, InFlightProduce>,
     /// The most recently completed batches, oldest first.
-    ended: VecDeque<Rc<Batch>>,
+    completed_batches: VecDeque<Rc<ProducerBatch>>,
     /// The number of this producer's first record. Lower numbers belong to earlier producers with the same name.
     first_number: u32,
     next_number: u32,
@@ -73,12 +73,12 @@ pub struct Producer {
     alarm: Alarm,
     closing: bool,
     /// The deadline for aborting an open transaction while closing.
-    close_by: Micros,
+    close_deadline: Micros,
     closed: bool,
 }
 
 /// The result of trying to append a record to a batch.
-enum Append {
+enum AppendResult {
     Done,
     Failed(ErrorCode),
     /// `send` throws this exception, for example because the transaction's state does not allow sending.
@@ -95,19 +95,19 @@ impl Producer {
             node,
             metadata: ClientMetadata::new(ClientConfig { allow_auto_create_topics: true, ..config.client.clone() }, bootstrap),
             accumulator: Accumulator::new(config.batch_size_bytes.max(1), config.buffer_memory),
-            identity: Identity::default(),
-            transactions: config.transactional_id.clone().map(Transactions::new),
+            identity: IdempotenceState::default(),
+            transactions: config.transactional_id.clone().map(TransactionManager::new),
             partitioners: Partitioners::default(),
             waiting: VecDeque::new(),
-            lacking: (0, 0),
+            missing_metadata: (0, 0),
             waits_for_memory: false,
             calls: SortedMap::new(),
-            ended: VecDeque::new(),
+            completed_batches: VecDeque::new(),
             first_number,
             next_number: first_number,
             alarm: Alarm::default(),
             closing: false,
-            close_by: 0,
+            close_deadline: 0,
             closed: false,
             config,
         }
@@ -164,8 +164,8 @@ impl Producer {
     ) -> RecordId {
         let id = self.next_record();
         self.next_number += 1;
-        self.metadata.want(topic);
-        self.waiting.push_back(Waiting { id, topic: topic.clone(), partition, key, value, sent_at: at });
+        self.metadata.track_topic(topic);
+        self.waiting.push_back(BlockedRecord { id, topic: topic.clone(), partition, key, value, sent_at: at });
         self.poll(now, out);
         id
     }
@@ -173,34 +173,34 @@ impl Producer {
     pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         let mine = self.calls.remove(&reply.call);
         let identity = self.identity.request.is_some_and(|(call, _)| call == reply.call);
-        self.metadata.note(now, &reply);
+        self.metadata.update_connection(now, &reply);
         if let Some(in_flight) = mine {
             self.on_produced(now, in_flight, &reply, out);
         } else if identity {
-            self.on_identity(now, &reply, out);
-        } else if self.on_coordinator(&reply, out) {
+            self.on_init_producer_id(now, &reply, out);
+        } else if self.on_coordinator_reply(&reply, out) {
         } else if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
-            self.leave_old_leaders(now, out);
+            self.disconnect_from_old_leaders(now, out);
         }
         self.poll(now, out);
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.metadata.on_lost(now, peer, why);
         self.poll(now, out);
     }
 
     pub fn on_timer(&mut self, now: Micros, timer: ProducerTimer, out: &mut Effects) {
         let ProducerTimer::Poll = timer;
-        self.alarm.fired(now);
+        self.alarm.on_fired(now);
         self.poll(now, out);
     }
 
     /// Flushes all batches, waits for their outcomes, and ends the process.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         self.closing = true;
-        self.close_by = now + self.config.delivery_timeout;
+        self.close_deadline = now + self.config.delivery_timeout;
         self.poll(now, out);
     }
 
@@ -213,10 +213,10 @@ impl Producer {
         let blocked_until = self.append_waiting(now, out);
         self.begin_calls(out);
         let expires_at = self.expire_batches(now, out);
-        let identity_at = self.poll_identity(now, out);
+        let identity_at = self.poll_producer_id(now, out);
         let sendable_at = match self.poll_coordinators(now, out) {
-            Coordinators::Idle => self.send_ready(now, out),
-            Coordinators::Busy(until) => until,
+            CoordinatorWait::Idle => self.send_ready(now, out),
+            CoordinatorWait::Busy(until) => until,
         };
         if self.waits_for_memory {
             // Buffer memory may have been freed by a batch that was acknowledged or expired.
@@ -226,19 +226,19 @@ impl Producer {
         let metadata_at = self.metadata.poll(now, out);
         if self.metadata.version() != version {
             // The client has rebootstrapped, which cleared its cached leaders.
-            self.leave_old_leaders(now, out);
+            self.disconnect_from_old_leaders(now, out);
         }
         if self.closing && self.waiting.is_empty() && self.accumulator.is_empty() && !self.abort_to_close(now, out) {
             self.closed = true;
             out.exit();
             return;
         }
-        let closing_at = (self.closing && self.transactions.is_some()).then_some(self.close_by);
+        let closing_at = (self.closing && self.transactions.is_some()).then_some(self.close_deadline);
         let next = [blocked_until, expires_at, identity_at, sendable_at, metadata_at, closing_at].into_iter().flatten().min();
         if let Some(at) = next.map(|at| at.max(now + 1))
             && self.alarm.set(at)
         {
-            out.wake(at, Timer::Producer(ProducerTimer::Poll));
+            out.set_timer(at, Timer::Producer(ProducerTimer::Poll));
         }
     }
 
@@ -248,7 +248,7 @@ impl Producer {
         self.waits_for_memory = false;
         // The queue is ordered by send time, so the front record expires first.
         let has_expired = self.waiting.front().is_some_and(|first| first.sent_at + self.config.max_block <= now);
-        let (version, lacking) = self.lacking;
+        let (version, lacking) = self.missing_metadata;
         let mut at = if has_expired || version != self.metadata.version() { 0 } else { lacking };
         if at > 0 {
             self.metadata.request_update();
@@ -256,23 +256,23 @@ impl Producer {
         while let Some(waiting) = self.waiting.get(at).filter(|waiting| waiting.sent_at <= now).cloned() {
             let expired = waiting.sent_at + self.config.max_block <= now;
             let error = match self.try_append(now, &waiting, out) {
-                Append::Done => {
+                AppendResult::Done => {
                     self.waiting.remove(at);
                     continue;
                 }
-                Append::Failed(error) => self.on_send_failure(error, out).unwrap_or(error.into()),
-                Append::Refused(error) => error,
-                Append::NeedsMetadata if waiting.partition.is_some_and(|partition| partition < 0) => Exception::IllegalArgument,
-                Append::NeedsMetadata | Append::NeedsMemory if expired => {
+                AppendResult::Failed(error) => self.on_send_failure(error, out).unwrap_or(error.into()),
+                AppendResult::Refused(error) => error,
+                AppendResult::NeedsMetadata if waiting.partition.is_some_and(|partition| partition < 0) => Exception::IllegalArgument,
+                AppendResult::NeedsMetadata | AppendResult::NeedsMemory if expired => {
                     self.on_send_failure(ErrorCode::RequestTimedOut, out).unwrap_or(Exception::TimedOut)
                 }
-                Append::NeedsMetadata => {
-                    self.metadata.want(&waiting.topic);
+                AppendResult::NeedsMetadata => {
+                    self.metadata.track_topic(&waiting.topic);
                     self.metadata.request_update();
                     at += 1;
                     continue;
                 }
-                Append::NeedsMemory => {
+                AppendResult::NeedsMemory => {
                     self.waits_for_memory = true;
                     break;
                 }
@@ -281,20 +281,20 @@ impl Producer {
             let partition = waiting.partition.map(|partition| TopicPartition::new(&waiting.topic, partition));
             out.fact(Fact::RecordFailed { record: waiting.id, partition, error, sent_at: waiting.sent_at });
         }
-        self.lacking = (self.metadata.version(), at);
+        self.missing_metadata = (self.metadata.version(), at);
         let next = self.waiting.get(at).map(|waiting| waiting.sent_at).filter(|sent_at| *sent_at > now);
         next.into_iter().chain(self.waiting.front().map(|first| first.sent_at + self.config.max_block)).min()
     }
 
-    fn try_append(&mut self, now: Micros, waiting: &Waiting, out: &mut Effects) -> Append {
+    fn try_append(&mut self, now: Micros, waiting: &BlockedRecord, out: &mut Effects) -> AppendResult {
         if self.metadata.topic_error(&waiting.topic) == Some(ErrorCode::InvalidTopicException) {
-            return Append::Failed(ErrorCode::InvalidTopicException);
+            return AppendResult::Failed(ErrorCode::InvalidTopicException);
         }
         let Some(count) = self.metadata.partition_count(&waiting.topic).filter(|count| *count > 0) else {
-            return Append::NeedsMetadata;
+            return AppendResult::NeedsMetadata;
         };
         if waiting.partition.is_some_and(|partition| !(0..count).contains(&partition)) {
-            return Append::NeedsMetadata;
+            return AppendResult::NeedsMetadata;
         }
         let record = Record {
             id: Some(waiting.id),
@@ -306,26 +306,26 @@ impl Producer {
         let text = |text: &Option<Rc<str>>| text.as_ref().map_or(0, |text| text.len() as i64);
         let upper_bound = i64::from(BATCH_HEADER_BYTES + RECORD_OVERHEAD_BYTES) + text(&record.key) + text(&record.value);
         if upper_bound > i64::from(self.config.max_request_size) || upper_bound > self.config.buffer_memory {
-            return Append::Failed(ErrorCode::MessageTooLarge);
+            return AppendResult::Failed(ErrorCode::MessageTooLarge);
         }
-        if let Some(error) = self.transactions.as_ref().and_then(Transactions::error_of_send) {
-            return Append::Refused(error);
+        if let Some(error) = self.transactions.as_ref().and_then(TransactionManager::send_error) {
+            return AppendResult::Refused(error);
         }
         let (partition, choice) = self.choose_partition(waiting, count, out);
         if self.accumulator.exceeds_memory(&partition, record.size_bytes()) {
-            return Append::Refused(Exception::IllegalArgument);
+            return AppendResult::Refused(Exception::IllegalArgument);
         }
         if self.accumulator.lacks_memory(&partition, record.size_bytes()) {
-            return Append::NeedsMemory;
+            return AppendResult::NeedsMemory;
         }
-        let appended = Appended { id: waiting.id, record, sent_at: waiting.sent_at };
+        let appended = BatchedRecord { id: waiting.id, record, sent_at: waiting.sent_at };
         let appended_bytes = self.accumulator.append(now, &partition, appended);
-        self.note_appended(&partition, choice, appended_bytes, out);
+        self.update_partitioner(&partition, choice, appended_bytes, out);
         out.fact(Fact::RecordSent { record: waiting.id, partition: partition.clone(), key: waiting.key.clone(), choice });
         // Outside a transaction `send` throws, but the record stays in the buffer and is written in the next transaction.
         match self.transactions.as_mut().map(|transactions| transactions.add_partition(&partition)) {
-            Some(Err(exception)) => Append::Refused(exception),
-            _ => Append::Done,
+            Some(Err(exception)) => AppendResult::Refused(exception),
+            _ => AppendResult::Done,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Chooses the partition of each record (`KafkaProducer.partition`).
 
 use super::partitioner::{PartitionQueue, RoundRobinPartitioner, StickyPartitioner, available_order};
-use super::{Partitioner, Producer, Waiting};
+use super::{BlockedRecord, Partitioner, Producer};
 use crate::effect::Effects;
 use crate::fact::PartitionChoice;
 use crate::record::{Topic, TopicPartition};
@@ -19,7 +19,7 @@ pub(super) struct Partitioners {
 
 impl Partitioners {
     /// Records that batches are ready for a broker, and whether they could be sent.
-    pub(super) fn note_ready(&mut self, now: Micros, node: NodeId, drained: bool) {
+    pub(super) fn update_latency_stats(&mut self, now: Micros, node: NodeId, drained: bool) {
         let (ready_at, drained_at) = self.latency.entry(node).or_insert((now, now));
         *ready_at = now;
         if drained {
@@ -35,7 +35,7 @@ impl Partitioners {
 impl Producer {
     /// Chooses the partition for a record whose topic has `count` partitions, and returns how it was chosen. Call `update_partitioner`
     /// after appending the record.
-    pub(super) fn choose_partition(&mut self, waiting: &Waiting, count: i32, out: &mut Effects) -> (TopicPartition, PartitionChoice) {
+    pub(super) fn choose_partition(&mut self, waiting: &BlockedRecord, count: i32, out: &mut Effects) -> (TopicPartition, PartitionChoice) {
         let topic = &waiting.topic;
         let (partition, choice) = match (waiting.partition, self.config.partitioner, &waiting.key) {
             (Some(partition), ..) => (partition, PartitionChoice::Explicit),
@@ -44,7 +44,7 @@ impl Producer {
                 let turn = self.partitioners.round_robin.entry(topic.clone()).or_default();
                 (turn.clone().partition(&available, count as u32), PartitionChoice::RoundRobin)
             }
-            (None, Partitioner::BuiltIn, Some(key)) if !self.config.ignore_keys && self.config.key_hash.counts(key.as_bytes()) => {
+            (None, Partitioner::BuiltIn, Some(key)) if !self.config.ignore_keys && self.config.key_hash.uses_key(key.as_bytes()) => {
                 let by = self.config.key_hash;
                 let partition = by.partition(key.as_bytes(), count as u32) as i32;
                 (partition, PartitionChoice::Key { hash: by.hash(key.as_bytes()), partitions: count })
@@ -63,7 +63,7 @@ impl Producer {
 
     /// Returns the candidates for the sticky partitioner. With `partitioner.rack.aware`, these are the partitions whose leader is in the
     /// client's rack, if there are any (KIP-1123). Otherwise they are all available partitions.
-    fn near(&self, topic: &Topic) -> Vec<i32> {
+    fn sticky_candidates(&self, topic: &Topic) -> Vec<i32> {
         let available = self.available(topic);
         let Some(rack) = &self.config.rack else { return available };
         let is_near = |partition: &i32| {
@@ -75,7 +75,7 @@ impl Producer {
     }
 
     fn sticky_partition(&mut self, topic: &Topic, count: i32, out: &mut Effects) -> i32 {
-        let available = self.near(topic);
+        let available = self.sticky_candidates(topic);
         let mut draw = || out.rng.draw() as u32;
         let batch_size = self.config.batch_size_bytes.max(1) as u32;
         let sticky = self.partitioners.sticky.entry(topic.clone()).or_insert_with(|| StickyPartitioner::new(batch_size));
@@ -88,7 +88,13 @@ impl Producer {
     }
 
     /// Updates the partitioner after a record was appended.
-    pub(super) fn note_appended(&mut self, partition: &TopicPartition, choice: PartitionChoice, appended_bytes: i32, out: &mut Effects) {
+    pub(super) fn update_partitioner(
+        &mut self,
+        partition: &TopicPartition,
+        choice: PartitionChoice,
+        appended_bytes: i32,
+        out: &mut Effects,
+    ) {
         let count = self.metadata.partition_count(&partition.topic).unwrap_or(0) as u32;
         match choice {
             PartitionChoice::RoundRobin => {
@@ -97,7 +103,7 @@ impl Producer {
                 turn.partition(&available, count);
             }
             PartitionChoice::Sticky => {
-                let available = self.near(&partition.topic);
+                let available = self.sticky_candidates(&partition.topic);
                 let enable_switch = self.accumulator.all_batches_full(partition);
                 if let Some(sticky) = self.partitioners.sticky.get_mut(&partition.topic) {
                     let mut draw = || out.rng.draw() as u32;
@@ -123,7 +129,7 @@ impl Producer {
             if queues.len() < count as usize {
                 continue;
             }
-            let near = self.near(topic);
+            let near = self.sticky_candidates(topic);
             let candidate = |(partition, batches): &(TopicPartition, u32)| {
                 let (leader, _) = self.metadata.leader(partition)?;
                 let far = self.config.rack.is_some() && !near.contains(&partition.partition);

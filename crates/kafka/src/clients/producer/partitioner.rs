@@ -55,7 +55,7 @@ impl KeyHash {
     ];
 
     /// Whether this key determines the partition. Only librdkafka's `consistent_random` treats an empty key as no key.
-    pub fn counts(self, key: &[u8]) -> bool {
+    pub fn uses_key(self, key: &[u8]) -> bool {
         self != KeyHash::Crc32 || !key.is_empty()
     }
 
@@ -76,7 +76,7 @@ impl KeyHash {
     }
 
     /// Returns the key's hash, converted to a non-negative number in the same way as the client does.
-    pub fn positive(self, key: &[u8]) -> u32 {
+    pub fn positive_hash(self, key: &[u8]) -> u32 {
         let hash = self.hash(key);
         match self {
             KeyHash::Murmur2 => java::to_positive(hash),
@@ -87,7 +87,7 @@ impl KeyHash {
 
     /// The partition of a key, out of all `n` partitions whether available or not; 0 if there are none.
     pub fn partition(self, key: &[u8], n: u32) -> u32 {
-        self.positive(key).checked_rem(n).unwrap_or(0)
+        self.positive_hash(key).checked_rem(n).unwrap_or(0)
     }
 }
 

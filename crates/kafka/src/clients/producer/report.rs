@@ -1,7 +1,7 @@
 //! Reports a producer's pending and recently completed batches for inspection. Kafka's producer keeps no such history.
 
 use super::Producer;
-use super::accumulator::Batch;
+use super::accumulator::ProducerBatch;
 use crate::errors::{ErrorCode, Exception};
 use crate::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId};
@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The number of completed batches kept for reports.
-const KEPT_BATCHES: usize = 64;
+const MAX_COMPLETED_BATCHES: usize = 64;
 /// The number of requests recorded per batch: the first one and the most recent ones.
-const KEPT_TRIES: usize = 8;
+const MAX_REQUESTS_PER_BATCH: usize = 8;
 
 /// One attempt to send a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Try {
+pub struct SendAttempt {
     pub to: NodeId,
     pub sent_at: Micros,
     /// If the attempt failed: the time of the failure, the error, and the earliest retry time.
@@ -52,26 +52,26 @@ pub struct BatchReport {
     /// When the first record was appended. `linger.ms` and `delivery.timeout.ms` count from this time.
     pub created_at: Micros,
     /// The first and the most recent attempts to send the batch.
-    pub tries: Vec<Try>,
+    pub attempts: Vec<SendAttempt>,
     /// The number of attempts left out of `attempts`.
-    pub forgotten: u32,
+    pub omitted_attempts: u32,
     pub state: BatchState,
     pub ended_at: Option<Micros>,
 }
 
-impl Batch {
+impl ProducerBatch {
     /// Records that the batch was sent in a request to `to`.
-    pub(super) fn sent(&mut self, now: Micros, to: NodeId) {
-        if self.tries.len() == KEPT_TRIES {
-            self.tries.remove(1);
-            self.forgotten += 1;
+    pub(super) fn record_attempt(&mut self, now: Micros, to: NodeId) {
+        if self.requests.len() == MAX_REQUESTS_PER_BATCH {
+            self.requests.remove(1);
+            self.omitted_requests += 1;
         }
-        self.tries.push(Try { to, sent_at: now, failed: None });
+        self.requests.push(SendAttempt { to, sent_at: now, failed: None });
     }
 
     /// Records that the last attempt failed and may be retried at `retry_at`.
-    pub(super) fn came_back(&mut self, now: Micros, error: ErrorCode, retry_at: Micros) {
-        if let Some(last) = self.tries.last_mut() {
+    pub(super) fn record_failure(&mut self, now: Micros, error: ErrorCode, retry_at: Micros) {
+        if let Some(last) = self.requests.last_mut() {
             last.failed = Some((now, error, retry_at));
         }
     }
@@ -93,8 +93,8 @@ impl Batch {
             records: self.records.iter().map(|record| record.id).collect(),
             first_sequence: Some(self.base_sequence).filter(|first| *first >= 0),
             created_at: self.created_at,
-            tries: self.tries.clone(),
-            forgotten: self.forgotten,
+            attempts: self.requests.clone(),
+            omitted_attempts: self.omitted_requests,
             state: self.state(),
             ended_at: self.ended.map(|(at, _)| at),
         }
@@ -103,13 +103,13 @@ impl Batch {
 
 impl Producer {
     /// Adds a batch to the history of completed batches, with its error if it failed.
-    pub(super) fn remember(&mut self, now: Micros, mut batch: Batch, error: Option<Exception>) -> Rc<Batch> {
+    pub(super) fn record_completed(&mut self, now: Micros, mut batch: ProducerBatch, error: Option<Exception>) -> Rc<ProducerBatch> {
         batch.ended = Some((now, error));
-        if self.ended.len() == KEPT_BATCHES {
-            self.ended.pop_front();
+        if self.completed_batches.len() == MAX_COMPLETED_BATCHES {
+            self.completed_batches.pop_front();
         }
         let batch = Rc::new(batch);
-        self.ended.push_back(batch.clone());
+        self.completed_batches.push_back(batch.clone());
         batch
     }
 
@@ -117,7 +117,7 @@ impl Producer {
     /// first.
     pub fn batches(&self) -> Vec<BatchReport> {
         let open = self.accumulator.batches();
-        let mut all: Vec<(u64, &Batch)> = self.ended.iter().map(|batch| (0, &**batch)).chain(open).collect();
+        let mut all: Vec<(u64, &ProducerBatch)> = self.completed_batches.iter().map(|batch| (0, &**batch)).chain(open).collect();
         // The sort is stable, so completed batches without a sequence number stay in completion order.
         all.sort_by_cached_key(|(id, batch)| match batch.producer.filter(|_| batch.base_sequence >= 0) {
             Some(producer) => (0, producer, batch.base_sequence, 0),
@@ -129,7 +129,7 @@ impl Producer {
 
     /// Whether an attempt to send this record has failed. Only pending and recently completed batches are checked.
     pub fn has_retried(&self, record: RecordId) -> bool {
-        let mut all = self.accumulator.batches().map(|(_, batch)| batch).chain(self.ended.iter().map(|batch| &**batch));
+        let mut all = self.accumulator.batches().map(|(_, batch)| batch).chain(self.completed_batches.iter().map(|batch| &**batch));
         all.any(|batch| batch.attempts > 0 && batch.records.iter().any(|appended| appended.id == record))
     }
 

@@ -1,19 +1,19 @@
 //! Sends batches and handles the responses (`Sender`).
 
 use super::accumulator::{Accumulator, BatchId};
-use super::transaction::Transactions;
-use super::{InFlight, Producer};
+use super::transaction::TransactionManager;
+use super::{InFlightProduce, Producer};
 use crate::clients::metadata::backoff;
 use crate::effect::{Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::{Broken, LeaderIdAndEpoch, ProducedPartition, Request, Response};
+use crate::protocol::{CallError, LeaderIdAndEpoch, ProducedPartition, Request, Response};
 use crate::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use std::collections::BTreeSet;
 
 /// Maps an error code to the exception that scenarios print. An expired batch fails with a `TimeoutException`.
-pub(super) fn outcome(error: ErrorCode) -> Exception {
+pub(super) fn batch_exception(error: ErrorCode) -> Exception {
     if error == ErrorCode::RequestTimedOut { Exception::TimedOut } else { error.into() }
 }
 
@@ -41,11 +41,11 @@ impl Producer {
     }
 
     /// Requests a producer id if there is none. Returns when to try again.
-    pub(super) fn poll_identity(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+    pub(super) fn poll_producer_id(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if !self.config.idempotence || self.transactions.is_some() {
             return None;
         }
-        if self.identity.settle(&mut self.accumulator)
+        if self.identity.bump_epoch_if_needed(&mut self.accumulator)
             && let Some((producer_id, epoch)) = self.identity.producer()
         {
             out.fact(Fact::ProducerIdAssigned { producer_id, epoch });
@@ -65,7 +65,7 @@ impl Producer {
         None
     }
 
-    pub(super) fn on_identity(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_init_producer_id(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         self.identity.request = None;
         match reply.result {
             Ok(Response::InitProducerId { error: ErrorCode::None, producer_id, epoch }) => {
@@ -84,7 +84,7 @@ impl Producer {
 
     /// Sends all batches that are ready. Returns when the next batch can be sent.
     pub(super) fn send_ready(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        let at_once = self.closing || self.waits_for_memory || self.transactions.as_ref().is_some_and(Transactions::is_completing);
+        let at_once = self.closing || self.waits_for_memory || self.transactions.as_ref().is_some_and(TransactionManager::is_completing);
         let sendable = self.accumulator.sendable(now, self.config.linger, at_once, &self.metadata);
         if sendable.leaderless {
             self.metadata.request_update();
@@ -95,7 +95,7 @@ impl Producer {
         for node in sendable.leaders {
             let partitions = self.accumulator.led_by(node, &self.metadata);
             let free = self.metadata.is_connected(node) && self.metadata.in_flight(node) < self.config.max_in_flight;
-            self.partitioners.note_ready(now, node, free);
+            self.partitioners.update_latency_stats(now, node, free);
             loop {
                 let in_flight = self.metadata.in_flight(node);
                 let room = if self.metadata.is_connected(node) { self.config.max_in_flight } else { 1 };
@@ -119,7 +119,7 @@ impl Producer {
     fn send_one(&mut self, now: Micros, node: NodeId, partitions: &[TopicPartition], out: &mut Effects) -> bool {
         let mut size_bytes = 0;
         let mut batches = Vec::new();
-        let first = self.accumulator.turn(node, partitions.len());
+        let first = self.accumulator.next_drain_index(node, partitions.len());
         for partition in partitions.iter().cycle().skip(first).take(partitions.len()) {
             let Some((id, batch)) = self.accumulator.drainable(now, partition) else { continue };
             if size_bytes > 0 && size_bytes + batch.size_bytes > self.config.max_request_size {
@@ -133,7 +133,7 @@ impl Producer {
             }
             size_bytes += batch.size_bytes;
             if self.config.idempotence {
-                self.identity.stamp(id, &mut self.accumulator);
+                self.identity.assign_sequence(id, &mut self.accumulator);
             }
             self.accumulator.drain(partition);
             if self.config.max_in_flight == 1 {
@@ -153,21 +153,21 @@ impl Producer {
         let (adds_partitions, acks) = (transactional_id.is_some(), self.config.acks);
         let request = Request::Produce { transactional_id, adds_partitions, acks, timeout, topic_ids, batches: sent };
         let call = match self.config.acks {
-            0 => self.metadata.tell(out, node, request),
+            0 => self.metadata.send_one_way(out, node, request),
             _ => self.metadata.call(out, node, request, timeout),
         };
         for (_, id) in &batches {
             if let Some(batch) = self.accumulator.get_mut(*id) {
-                batch.sent(now, node);
+                batch.record_attempt(now, node);
             }
         }
-        self.calls.insert(call, InFlight { to: node, batches });
+        self.calls.insert(call, InFlightProduce { to: node, batches });
         true
     }
 
     /// Closes connections to former leaders that are still being established, so that their batches can go to the new leader without
     /// waiting for the connection setup timeout.
-    pub(super) fn leave_old_leaders(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn disconnect_from_old_leaders(&mut self, now: Micros, out: &mut Effects) {
         let metadata = &self.metadata;
         let moved = |(partition, _): &(TopicPartition, BatchId), to| metadata.leader(partition).is_some_and(|(leader, _)| leader != to);
         let nodes: BTreeSet<NodeId> = self
@@ -178,7 +178,7 @@ impl Producer {
             .collect();
         for node in nodes {
             self.metadata.disconnect(out, node);
-            self.lose_coordinator(node);
+            self.on_coordinator_disconnected(node);
             if self.identity.request.is_some_and(|(_, to)| to == node) {
                 self.identity.request = None;
             }
@@ -194,7 +194,7 @@ impl Producer {
         }
     }
 
-    pub(super) fn on_produced(&mut self, now: Micros, in_flight: InFlight, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_produced(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {
         for (partition, id) in in_flight.batches {
             self.accumulator.unmute(&partition);
             let (error, base_offset) = match &reply.result {
@@ -210,16 +210,16 @@ impl Producer {
                 },
                 Ok(Response::Error(error)) => (*error, -1),
                 Ok(_) => (ErrorCode::UnknownServerError, -1),
-                Err(Broken::Unreachable) => {
+                Err(CallError::Unreachable) => {
                     // The request was never sent, so the batch is re-enqueued without counting an attempt.
                     if let Some(batch) = self.accumulator.get_mut(id) {
-                        batch.tries.pop();
+                        batch.requests.pop();
                         self.accumulator.reenqueue(id);
                     }
                     continue;
                 }
-                Err(Broken::Disconnected) => (ErrorCode::NetworkException, -1),
-                Err(Broken::TimedOut) => (ErrorCode::RequestTimedOut, -1),
+                Err(CallError::Disconnected) => (ErrorCode::NetworkException, -1),
+                Err(CallError::TimedOut) => (ErrorCode::RequestTimedOut, -1),
             };
             self.complete(now, &partition, id, error, base_offset, out);
         }
@@ -261,7 +261,7 @@ impl Producer {
                 if let Some(batch) = self.accumulator.get_mut(id) {
                     batch.attempts += 1;
                     batch.retry_at = now + wait;
-                    batch.came_back(now, error, now + wait);
+                    batch.record_failure(now, error, now + wait);
                 }
                 self.accumulator.reenqueue(id);
             }
@@ -270,7 +270,7 @@ impl Producer {
 
     fn acknowledge(&mut self, now: Micros, id: BatchId, base_offset: Option<i64>, out: &mut Effects) {
         let Some(batch) = self.accumulator.remove(id) else { return };
-        let batch = self.remember(now, batch, None);
+        let batch = self.record_completed(now, batch, None);
         for (delta, appended) in batch.records.iter().enumerate() {
             let (record, sent_at) = (appended.id, appended.sent_at);
             let offset = base_offset.map(|base| base + delta as i64);
@@ -286,20 +286,20 @@ impl Producer {
             self.identity.close_gap(&partition, base_sequence, records, &mut self.accumulator);
         }
         self.on_batch_failure(error, out);
-        self.give_up(now, id, outcome(error), renumber && self.transactions.is_none(), out);
+        self.complete_with_error(now, id, batch_exception(error), renumber && self.transactions.is_none(), out);
     }
 
     /// Drops a batch of a transaction that has failed or is aborted.
     pub(super) fn drop_batch(&mut self, now: Micros, id: BatchId, error: Exception, out: &mut Effects) {
-        self.give_up(now, id, error, false, out);
+        self.complete_with_error(now, id, error, false, out);
     }
 
-    fn give_up(&mut self, now: Micros, id: BatchId, error: Exception, renumber: bool, out: &mut Effects) {
+    fn complete_with_error(&mut self, now: Micros, id: BatchId, error: Exception, renumber: bool, out: &mut Effects) {
         let Some(batch) = self.accumulator.remove(id) else { return };
         if batch.base_sequence >= 0 {
             self.identity.on_failed(&batch.partition, id, batch.base_sequence, renumber);
         }
-        let batch = self.remember(now, batch, Some(error));
+        let batch = self.record_completed(now, batch, Some(error));
         for appended in &batch.records {
             let (record, sent_at) = (appended.id, appended.sent_at);
             out.fact(Fact::RecordFailed { record, partition: Some(batch.partition.clone()), error, sent_at });

@@ -49,7 +49,7 @@ pub enum TransactionStatus {
 }
 
 impl TransactionStatus {
-    fn may_follow(self, from: TransactionStatus) -> bool {
+    fn can_transition_from(self, from: TransactionStatus) -> bool {
         use TransactionStatus as S;
         match self {
             S::Uninitialized => matches!(from, S::Ready | S::AbortableError),
@@ -69,7 +69,7 @@ pub(super) type ResultId = u64;
 
 /// A request to a coordinator. The variants are in descending order of priority (`TransactionManager.Priority`).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub(super) enum Ask {
+pub(super) enum TxnRequestKind {
     FindCoordinator,
     FindGroupCoordinator(Rc<str>),
     InitProducerId,
@@ -77,21 +77,21 @@ pub(super) enum Ask {
     End { commit: bool },
 }
 
-impl Ask {
+impl TxnRequestKind {
     fn priority(&self) -> u8 {
         match self {
-            Ask::FindCoordinator | Ask::FindGroupCoordinator(_) => 0,
-            Ask::InitProducerId => 1,
-            Ask::CommitOffsets(_) => 2,
-            Ask::End { .. } => 3,
+            TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_) => 0,
+            TxnRequestKind::InitProducerId => 1,
+            TxnRequestKind::CommitOffsets(_) => 2,
+            TxnRequestKind::End { .. } => 3,
         }
     }
 }
 
 /// A queued coordinator request and the result that it completes (`TransactionManager.TxnRequestHandler`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Handler {
-    pub(super) ask: Ask,
+pub(super) struct TxnRequestHandler {
+    pub(super) kind: TxnRequestKind,
     pub(super) result: ResultId,
     /// Whether this is a retry, which waits for `retry.backoff.ms` before it is sent.
     pub(super) is_retry: bool,
@@ -99,17 +99,17 @@ pub(super) struct Handler {
 
 /// The transactional state of a producer with a `transactional.id` (`TransactionManager`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Transactions {
+pub struct TransactionManager {
     pub id: Rc<str>,
     pub status: TransactionStatus,
     /// The exception that caused the current error status.
     pub last_error: Option<Exception>,
     pub(super) coordinator: Option<NodeId>,
     pub(super) group_coordinator: Option<NodeId>,
-    queue: Vec<Handler>,
+    queue: Vec<TxnRequestHandler>,
     /// The next request, and when to send it.
-    pub(super) next: Option<(Micros, Handler)>,
-    pub(super) in_flight: Option<(CallId, NodeId, Handler)>,
+    pub(super) next: Option<(Micros, TxnRequestHandler)>,
+    pub(super) in_flight: Option<(CallId, NodeId, TxnRequestHandler)>,
     partitions: BTreeSet<TopicPartition>,
     /// Whether any record or offset was added to the transaction, so that the coordinator may know about it.
     started: bool,
@@ -122,9 +122,9 @@ pub struct Transactions {
     last_number: u64,
 }
 
-impl Transactions {
+impl TransactionManager {
     pub(super) fn new(id: Rc<str>) -> Self {
-        Transactions {
+        TransactionManager {
             id,
             status: TransactionStatus::Uninitialized,
             last_error: None,
@@ -145,13 +145,13 @@ impl Transactions {
 
     // ---- calls from the application
 
-    fn number(&mut self) -> u64 {
+    fn next_id(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number
     }
 
     pub(super) fn enqueue_call(&mut self, call: TransactionCall) -> u64 {
-        let number = self.number();
+        let number = self.next_id();
         self.calls.push_back((number, call));
         number
     }
@@ -169,22 +169,26 @@ impl Transactions {
     /// Starts a call. It completes immediately unless it has to queue a request to a coordinator.
     pub(super) fn begin_call(&mut self, number: u64, call: TransactionCall) {
         let result = match call {
-            TransactionCall::Init => self.change(TransactionStatus::Initializing, Ask::InitProducerId),
+            TransactionCall::Init => self.begin_transition(TransactionStatus::Initializing, TxnRequestKind::InitProducerId),
             TransactionCall::Begin => self.begin().map(|()| None),
             TransactionCall::SendOffsets(offsets) => self.send_offsets(offsets),
-            TransactionCall::End { commit: true } => self.change(TransactionStatus::Committing, Ask::End { commit: true }),
-            TransactionCall::End { commit: false } => self.change(TransactionStatus::Aborting, Ask::End { commit: false }),
+            TransactionCall::End { commit: true } => {
+                self.begin_transition(TransactionStatus::Committing, TxnRequestKind::End { commit: true })
+            }
+            TransactionCall::End { commit: false } => {
+                self.begin_transition(TransactionStatus::Aborting, TxnRequestKind::End { commit: false })
+            }
         };
         let waits_for = match result {
             Ok(Some(result)) => result,
-            Ok(None) => self.ended(None),
-            Err(exception) => self.ended(Some(exception)),
+            Ok(None) => self.completed_result(None),
+            Err(exception) => self.completed_result(Some(exception)),
         };
         self.waits.insert(number, waits_for);
     }
 
-    fn ended(&mut self, exception: Option<Exception>) -> ResultId {
-        let result = self.number();
+    fn completed_result(&mut self, exception: Option<Exception>) -> ResultId {
+        let result = self.next_id();
         self.results.insert(result, exception);
         result
     }
@@ -192,7 +196,7 @@ impl Transactions {
     fn begin(&mut self) -> Result<(), Exception> {
         self.require_no_transition()?;
         self.fail_with_error()?;
-        self.change_to(TransactionStatus::InTransaction)
+        self.transition_to(TransactionStatus::InTransaction)
     }
 
     fn send_offsets(&mut self, offsets: GroupOffsets) -> Result<Option<ResultId>, Exception> {
@@ -208,11 +212,11 @@ impl Transactions {
             return Err(Exception::IllegalState);
         }
         self.started = true;
-        Ok(Some(self.enqueue(Ask::CommitOffsets(offsets))))
+        Ok(Some(self.enqueue(TxnRequestKind::CommitOffsets(offsets))))
     }
 
     /// Begins a call that changes the status and then waits for a coordinator (`handleCachedTransactionRequestResult`).
-    fn change(&mut self, to: TransactionStatus, ask: Ask) -> Result<Option<ResultId>, Exception> {
+    fn begin_transition(&mut self, to: TransactionStatus, ask: TxnRequestKind) -> Result<Option<ResultId>, Exception> {
         match self.transition {
             // The application is retrying a call that timed out.
             Some((result, status)) if status == to => return Ok(Some(result)),
@@ -222,7 +226,7 @@ impl Transactions {
         if to != TransactionStatus::Aborting || self.status != TransactionStatus::AbortableError {
             self.fail_with_error()?;
         }
-        self.change_to(to)?;
+        self.transition_to(to)?;
         let result = self.enqueue(ask);
         self.transition = Some((result, to));
         Ok(Some(result))
@@ -243,8 +247,8 @@ impl Transactions {
         }
     }
 
-    fn change_to(&mut self, to: TransactionStatus) -> Result<(), Exception> {
-        if !to.may_follow(self.status) {
+    fn transition_to(&mut self, to: TransactionStatus) -> Result<(), Exception> {
+        if !to.can_transition_from(self.status) {
             return Err(Exception::IllegalState);
         }
         self.status = to;
@@ -269,7 +273,7 @@ impl Transactions {
     // ---- getters
 
     /// The exception that `send` throws before it buffers the record, if the producer is in an error state.
-    pub(super) fn error_of_send(&self) -> Option<Exception> {
+    pub(super) fn send_error(&self) -> Option<Exception> {
         self.fail_with_error().err()
     }
 
@@ -294,7 +298,7 @@ impl Transactions {
 
     /// Whether there is a transaction that can fail.
     pub(super) fn can_fail(&self) -> bool {
-        self.status == TransactionStatus::Aborting || TransactionStatus::AbortableError.may_follow(self.status)
+        self.status == TransactionStatus::Aborting || TransactionStatus::AbortableError.can_transition_from(self.status)
     }
 
     // ---- errors
@@ -306,7 +310,7 @@ impl Transactions {
         }
         if !self.can_fail() {
             // An invalid state transition on the sender thread is fatal (KAFKA-14831).
-            return self.fail_for_good(Exception::IllegalState);
+            return self.fail_fatally(Exception::IllegalState);
         }
         let is_new = self.status != TransactionStatus::AbortableError;
         self.status = TransactionStatus::AbortableError;
@@ -315,7 +319,7 @@ impl Transactions {
     }
 
     /// Makes the producer unusable (`transitionToFatalError`). Returns whether the status changed.
-    pub(super) fn fail_for_good(&mut self, exception: Exception) -> bool {
+    pub(super) fn fail_fatally(&mut self, exception: Exception) -> bool {
         let is_new = self.status != TransactionStatus::FatalError;
         self.status = TransactionStatus::FatalError;
         self.last_error = Some(exception);
@@ -329,7 +333,7 @@ impl Transactions {
     pub(super) fn on_failure(&mut self, error: ErrorCode) -> bool {
         match error {
             ErrorCode::ProducerFenced | ErrorCode::InvalidProducerIdMapping | ErrorCode::UnsupportedVersion => {
-                self.fail_for_good(error.into())
+                self.fail_fatally(error.into())
             }
             // A retriable error gets here only when the batch can no longer be retried.
             error if error.is_retriable() || error == ErrorCode::InvalidTxnState => {
@@ -341,41 +345,41 @@ impl Transactions {
 
     // ---- requests
 
-    fn enqueue(&mut self, ask: Ask) -> ResultId {
-        let result = self.number();
-        self.queue.push(Handler { ask, result, is_retry: false });
+    fn enqueue(&mut self, ask: TxnRequestKind) -> ResultId {
+        let result = self.next_id();
+        self.queue.push(TxnRequestHandler { kind: ask, result, is_retry: false });
         result
     }
 
-    pub(super) fn retry(&mut self, handler: Handler) {
-        self.queue.push(Handler { is_retry: true, ..handler });
+    pub(super) fn retry(&mut self, handler: TxnRequestHandler) {
+        self.queue.push(TxnRequestHandler { is_retry: true, ..handler });
     }
 
-    pub(super) fn finish(&mut self, handler: &Handler, exception: Option<Exception>) {
-        if !matches!(handler.ask, Ask::FindCoordinator | Ask::FindGroupCoordinator(_)) {
+    pub(super) fn finish(&mut self, handler: &TxnRequestHandler, exception: Option<Exception>) {
+        if !matches!(handler.kind, TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_)) {
             self.results.entry(handler.result).or_insert(exception);
         }
     }
 
     /// Clears the cached coordinator and queues a FindCoordinator request, which is sent before any other request.
-    pub(super) fn find_coordinator(&mut self, ask: Ask) {
+    pub(super) fn find_coordinator(&mut self, ask: TxnRequestKind) {
         match &ask {
-            Ask::FindCoordinator => self.coordinator = None,
+            TxnRequestKind::FindCoordinator => self.coordinator = None,
             _ => self.group_coordinator = None,
         }
         self.enqueue(ask);
     }
 
     /// Dequeues the next request to send (`nextRequest`). EndTxn waits until all batches have completed.
-    pub(super) fn next_request(&mut self, has_batches: bool) -> Option<Handler> {
+    pub(super) fn next_request(&mut self, has_batches: bool) -> Option<TxnRequestHandler> {
         loop {
-            let first = (0..self.queue.len()).min_by_key(|at| self.queue.get(*at).map(|handler| handler.ask.priority()))?;
-            let is_end = matches!(self.queue.get(first)?.ask, Ask::End { .. });
+            let first = (0..self.queue.len()).min_by_key(|at| self.queue.get(*at).map(|handler| handler.kind.priority()))?;
+            let is_end = matches!(self.queue.get(first)?.kind, TxnRequestKind::End { .. });
             if is_end && has_batches {
                 return None;
             }
             let handler = self.queue.remove(first);
-            let may_look = self.status == TransactionStatus::AbortableError && handler.ask.priority() == 0;
+            let may_look = self.status == TransactionStatus::AbortableError && handler.kind.priority() == 0;
             if self.has_error() && !may_look {
                 self.finish(&handler, self.last_error);
             } else if is_end && !self.started {
@@ -390,8 +394,8 @@ impl Transactions {
 
     /// Returns to `Ready` after the producer got its id or a transaction ended (`resetTransactionState`).
     pub(super) fn reset(&mut self) {
-        if self.change_to(TransactionStatus::Ready).is_err() {
-            self.fail_for_good(Exception::IllegalState);
+        if self.transition_to(TransactionStatus::Ready).is_err() {
+            self.fail_fatally(Exception::IllegalState);
         }
         self.started = false;
         self.partitions.clear();

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// Consumer settings that a share consumer rejects (ShareConsumerConfig.SHARE_GROUP_UNSUPPORTED_CONFIGS).
-const UNSUPPORTED: &[&str] = &[
+const UNSUPPORTED_CONFIGS: &[&str] = &[
     "auto.offset.reset",
     "enable.auto.commit",
     "group.instance.id",
@@ -47,7 +47,7 @@ impl ShareConsumerConfig {
     ///
     /// Fails, as Kafka does, if a setting is present that share consumers do not support.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
-        if let Some(name) = UNSUPPORTED.iter().find(|name| config.is_set(name)) {
+        if let Some(name) = UNSUPPORTED_CONFIGS.iter().find(|name| config.is_set(name)) {
             let expected = Expectation::Rule("nothing: share consumers don't have it".into());
             return Err(ConfigError { name: Rc::from(*name), found: Rc::from(config.text(name)), expected });
         }

@@ -2,7 +2,7 @@
 //! (ShareMembershipManager, ShareHeartbeatRequestManager).
 
 use super::ShareConsumer;
-use crate::clients::coordinator::CoordinatorSearch;
+use crate::clients::coordinator::CoordinatorLookup;
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The epoch of a member that leaves (ShareGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH).
-const LEAVE: i32 = -1;
+const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Membership {
+pub(super) struct ShareMembership {
     client_id: Rc<str>,
     group: Rc<str>,
     /// Chosen by the member itself.
@@ -28,7 +28,7 @@ pub(super) struct Membership {
     epoch: i32,
     pub(super) assignment: Vec<TopicPartition>,
     coordinator: Option<NodeId>,
-    search: CoordinatorSearch,
+    coordinator_lookup: CoordinatorLookup,
     /// The in-flight heartbeat and the epoch that it carries.
     heartbeat: Option<(CallId, i32)>,
     heartbeat_at: Micros,
@@ -39,16 +39,16 @@ pub(super) struct Membership {
     left: bool,
 }
 
-impl Membership {
-    pub(super) fn new(client_id: Rc<str>, group: Rc<str>) -> Membership {
-        Membership {
+impl ShareMembership {
+    pub(super) fn new(client_id: Rc<str>, group: Rc<str>) -> ShareMembership {
+        ShareMembership {
             client_id,
             group,
             member_id: "".into(),
             epoch: 0,
             assignment: Vec::new(),
             coordinator: None,
-            search: CoordinatorSearch::default(),
+            coordinator_lookup: CoordinatorLookup::default(),
             heartbeat: None,
             heartbeat_at: 0,
             stale: false,
@@ -57,7 +57,7 @@ impl Membership {
         }
     }
 
-    pub(super) fn begin(&mut self, rng: &mut Rng) {
+    pub(super) fn generate_member_id(&mut self, rng: &mut Rng) {
         self.member_id = format!("{}-{}", self.client_id, java::uuid(rng)).into();
     }
 
@@ -70,7 +70,7 @@ impl Membership {
     }
 
     /// Makes the next heartbeat due immediately.
-    pub(super) fn hurry(&mut self, now: Micros) {
+    pub(super) fn request_heartbeat(&mut self, now: Micros) {
         self.heartbeat_at = now;
     }
 
@@ -84,7 +84,7 @@ impl Membership {
 impl ShareConsumer {
     /// Finds the coordinator and sends heartbeats. Returns when to poll again.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
-        let closes = self.close_by.is_some();
+        let closes = self.close_deadline.is_some();
         if closes && self.has_sessions() {
             return None;
         }
@@ -98,14 +98,14 @@ impl ShareConsumer {
             return None;
         }
         let Some(coordinator) = m.coordinator else {
-            return m.search.poll(now, &m.group, &mut self.metadata, &self.config.client, out);
+            return m.coordinator_lookup.poll(now, &m.group, &mut self.metadata, &self.config.client, out);
         };
         if m.heartbeat.is_some() {
             return None;
         }
         let is_idle = now >= idle_until;
         let epoch = match (closes || is_idle && !m.stale, m.stale && is_idle) {
-            (true, _) => LEAVE,
+            (true, _) => LEAVE_GROUP_MEMBER_EPOCH,
             (_, true) => return None,
             _ if m.heartbeat_at > now => return Some(m.heartbeat_at.min(idle_until)),
             _ => m.epoch,
@@ -120,7 +120,7 @@ impl ShareConsumer {
 
     pub(super) fn on_coordinator(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let m = &mut self.membership;
-        if let Some(Ok(broker)) = m.search.on_reply(now, reply, &self.config.client, out) {
+        if let Some(Ok(broker)) = m.coordinator_lookup.on_reply(now, reply, &self.config.client, out) {
             m.coordinator = Some(broker);
         }
     }
@@ -130,8 +130,8 @@ impl ShareConsumer {
         let m = &mut self.membership;
         let Some((_, asked)) = m.heartbeat.filter(|(call, _)| *call == reply.call) else { return };
         m.heartbeat = None;
-        if asked == LEAVE {
-            m.left = self.close_by.is_some();
+        if asked == LEAVE_GROUP_MEMBER_EPOCH {
+            m.left = self.close_deadline.is_some();
             return self.lose_membership(out);
         }
         let retry_at = now + self.config.client.retry_backoff;

@@ -5,19 +5,19 @@ mod config;
 mod membership;
 mod records;
 
-use super::consumer::Received;
+use super::consumer::ReceivedRecords;
 use super::metadata::ClientMetadata;
 use crate::effect::{Effects, Reply};
 use crate::errors::Exception;
 use crate::fact::Fact;
 use crate::protocol::share::{Acknowledgement, ShareRequest};
-use crate::protocol::{Broken, Request};
+use crate::protocol::{CallError, Request};
 use crate::record::{Topic, TopicPartition};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::timer::{Alarm, ConsumerTimer, Timer};
 pub use config::ShareConsumerConfig;
-use membership::Membership;
-use records::{Commit, Delivered, Leader};
+use membership::ShareMembership;
+use records::{AcknowledgementCommit, FetchedRecord, LeaderSession};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -31,52 +31,52 @@ pub struct ShareConsumer {
     config: ShareConsumerConfig,
     topics: Vec<Topic>,
     metadata: ClientMetadata,
-    membership: Membership,
+    membership: ShareMembership,
     /// The share session with each partition leader.
-    leaders: SortedMap<NodeId, Leader>,
+    leaders: SortedMap<NodeId, LeaderSession>,
     /// A counter that rotates which leader is fetched from first.
-    turn: usize,
+    fetch_rotation: usize,
     /// Records that the application hasn't polled yet.
-    fetched: VecDeque<Delivered>,
+    fetched: VecDeque<FetchedRecord>,
     /// Records that the application has received and must acknowledge, each with the leader that delivered it.
     held: SortedMap<(TopicPartition, i64), NodeId>,
     /// Records whose acquisition lock was renewed. They can be acknowledged again once `poll()` has returned them
     /// (ShareInFlightBatch.renewedRecords).
     renewed: SortedMap<(TopicPartition, i64), NodeId>,
-    received: Received,
+    received: ReceivedRecords,
     errors: BTreeSet<Exception>,
     /// Whether the application calls `poll()`.
     polling: bool,
     polled_at: Micros,
     /// The progress of the application's latest explicit acknowledgements.
-    commit: Option<Commit>,
+    commit: Option<AcknowledgementCommit>,
     alarm: Alarm,
     /// The deadline for closing, once `close` has been called.
-    close_by: Option<Micros>,
+    close_deadline: Option<Micros>,
     closed: bool,
 }
 
 impl ShareConsumer {
     pub fn new(client_id: Rc<str>, group: Rc<str>, config: ShareConsumerConfig, topics: Vec<Topic>, bootstrap: Vec<NodeId>) -> Self {
         let mut metadata = ClientMetadata::new(config.client.clone(), bootstrap);
-        topics.iter().for_each(|topic| metadata.want(topic));
+        topics.iter().for_each(|topic| metadata.track_topic(topic));
         ShareConsumer {
             config,
             topics,
             metadata,
-            membership: Membership::new(client_id, group),
+            membership: ShareMembership::new(client_id, group),
             leaders: SortedMap::new(),
-            turn: 0,
+            fetch_rotation: 0,
             fetched: VecDeque::new(),
             held: SortedMap::new(),
             renewed: SortedMap::new(),
-            received: Received::default(),
+            received: ReceivedRecords::default(),
             errors: BTreeSet::new(),
             polling: true,
             polled_at: 0,
             commit: None,
             alarm: Alarm::default(),
-            close_by: None,
+            close_deadline: None,
             closed: false,
         }
     }
@@ -93,7 +93,7 @@ impl ShareConsumer {
         &self.membership.member_id
     }
 
-    pub fn received(&self) -> &Received {
+    pub fn received(&self) -> &ReceivedRecords {
         &self.received
     }
 
@@ -113,7 +113,7 @@ impl ShareConsumer {
     }
 
     /// The number of records that await an explicit acknowledgement; 0 in implicit mode.
-    pub fn unanswered(&self) -> usize {
+    pub fn unacknowledged(&self) -> usize {
         if self.config.explicit { self.held() } else { 0 }
     }
 
@@ -125,13 +125,13 @@ impl ShareConsumer {
     // ---- calls from the application
 
     /// Takes the records received since the last call, ordered by partition and offset, and the exceptions thrown meanwhile.
-    pub fn take_read(&mut self) -> (Vec<super::consumer::ReadRecord>, Vec<Exception>) {
+    pub fn take_records_and_errors(&mut self) -> (Vec<super::consumer::ConsumedRecord>, Vec<Exception>) {
         (self.received.take(), std::mem::take(&mut self.errors).into_iter().collect())
     }
 
     /// Takes the exceptions with which the last acknowledgements failed.
-    pub fn take_refusals(&mut self) -> Vec<Exception> {
-        self.commit.take().map(|commit| commit.refusals.into_iter().collect()).unwrap_or_default()
+    pub fn take_acknowledgement_errors(&mut self) -> Vec<Exception> {
+        self.commit.take().map(|commit| commit.errors.into_iter().collect()).unwrap_or_default()
     }
 
     /// Acknowledges the given records, or all held records if `records` is `None`. Use [`ShareConsumer::is_acknowledging`] to wait for
@@ -168,15 +168,15 @@ impl ShareConsumer {
 
     /// Replaces the subscribed topics.
     pub fn subscribe(&mut self, now: Micros, topics: Vec<Topic>, out: &mut Effects) {
-        self.metadata.want_only(topics.iter().cloned().collect());
+        self.metadata.set_tracked_topics(topics.iter().cloned().collect());
         self.topics = topics;
-        self.membership.hurry(now);
+        self.membership.request_heartbeat(now);
         self.poll(now, out);
     }
 
     /// Closes the share sessions, which releases the held records, then leaves the group and ends the process.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
-        self.close_by.get_or_insert(now + CLOSE_TIMEOUT);
+        self.close_deadline.get_or_insert(now + CLOSE_TIMEOUT);
         self.poll(now, out);
     }
 
@@ -184,27 +184,27 @@ impl ShareConsumer {
 
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
         self.polled_at = now;
-        self.membership.begin(out.rng);
+        self.membership.generate_member_id(out.rng);
         self.poll(now, out);
     }
 
     pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         match &*reply.request {
             Request::Group(_) => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.on_coordinator(now, &reply, out);
             }
             Request::Metadata { .. } => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.metadata.on_reply(now, &reply, out);
             }
             Request::Share(ShareRequest::Heartbeat { .. }) => self.on_heartbeat(now, &reply, out),
             Request::Share(ShareRequest::Fetch(_)) => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.on_fetched(now, &reply);
             }
             Request::Share(ShareRequest::Acknowledge { session_epoch, acknowledgements, .. }) => {
-                self.metadata.note(now, &reply);
+                self.metadata.update_connection(now, &reply);
                 self.on_acknowledged(*session_epoch, acknowledgements, &reply);
             }
             _ => {}
@@ -213,7 +213,7 @@ impl ShareConsumer {
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.membership.on_lost(peer);
         self.metadata.on_lost(now, peer, why);
         self.poll(now, out);
@@ -221,7 +221,7 @@ impl ShareConsumer {
 
     pub fn on_timer(&mut self, now: Micros, timer: ConsumerTimer, out: &mut Effects) {
         let ConsumerTimer::Poll = timer;
-        self.alarm.fired(now);
+        self.alarm.on_fired(now);
         self.poll(now, out);
     }
 
@@ -238,7 +238,7 @@ impl ShareConsumer {
         self.poll_application(now, out);
         let records_at = self.poll_leaders(now, out);
         let group_at = self.poll_group(now, out);
-        if let Some(at) = self.close_by
+        if let Some(at) = self.close_deadline
             && (self.membership.has_left() || now >= at)
         {
             self.closed = true;
@@ -246,11 +246,11 @@ impl ShareConsumer {
             return;
         }
         let metadata_at = self.metadata.poll(now, out);
-        let next = [records_at, group_at, self.close_by, metadata_at].into_iter().flatten().min();
+        let next = [records_at, group_at, self.close_deadline, metadata_at].into_iter().flatten().min();
         if let Some(at) = next.map(|at| at.max(now + 1))
             && self.alarm.set(at)
         {
-            out.wake(at, Timer::Consumer(ConsumerTimer::Poll));
+            out.set_timer(at, Timer::Consumer(ConsumerTimer::Poll));
         }
     }
 }

@@ -17,24 +17,24 @@ use std::collections::BTreeSet;
 
 /// The consumer's share session with one broker.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Leader {
+pub(super) struct LeaderSession {
     /// The epoch of the next request; 0 begins a session.
     epoch: i32,
     /// The partitions in the session.
     partitions: Vec<IdPartition>,
     /// The in-flight request. A session has at most one.
-    busy: Option<CallId>,
+    in_flight: Option<CallId>,
     /// The end of the backoff after a failed fetch.
     pause_until: Micros,
     /// Acknowledgements to piggyback on the next fetch. In explicit mode these are only gaps: offsets without a record.
-    answers: Acknowledgements,
+    piggybacked_acks: Acknowledgements,
     /// Acknowledgements that the application waits for. They are sent in a separate ShareAcknowledge request.
-    urgent: Acknowledgements,
+    sync_acks: Acknowledgements,
 }
 
 /// A record that was fetched.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub(super) struct Delivered {
+pub(super) struct FetchedRecord {
     partition: TopicPartition,
     offset: i64,
     record: Record,
@@ -44,28 +44,28 @@ pub(super) struct Delivered {
 
 /// The progress of a `commitSync` of acknowledgements.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub(super) struct Commit {
+pub(super) struct AcknowledgementCommit {
     /// How many partitions have no result yet.
     pub(super) waiting: usize,
-    pub(super) refusals: BTreeSet<Exception>,
+    pub(super) errors: BTreeSet<Exception>,
 }
 
-fn answer(answers: &mut Acknowledgements, partition: &TopicPartition, offset: i64, answer: Option<Acknowledgement>) {
+fn add_acknowledgement(answers: &mut Acknowledgements, partition: &TopicPartition, offset: i64, answer: Option<Acknowledgement>) {
     let index = answers.iter().position(|(of, _)| of == partition).unwrap_or_else(|| {
         answers.push((partition.clone(), Vec::new()));
         answers.len() - 1
     });
     let batches = &mut answers[index].1;
     match batches.last_mut() {
-        Some(last) if last.answer == answer && last.last + 1 == offset => last.last = offset,
-        _ => batches.push(AcknowledgementBatch { first: offset, last: offset, answer }),
+        Some(last) if last.acknowledge_type == answer && last.last + 1 == offset => last.last = offset,
+        _ => batches.push(AcknowledgementBatch { first: offset, last: offset, acknowledge_type: answer }),
     }
 }
 
 impl ShareConsumer {
     /// Simulates the application's `poll()`: delivers the fetched records, unless earlier ones are still unacknowledged.
     pub(super) fn poll_application(&mut self, now: Micros, out: &mut Effects) {
-        if !self.polls() {
+        if !self.is_in_poll() {
             return;
         }
         self.polled_at = now;
@@ -81,7 +81,7 @@ impl ShareConsumer {
                 out.fact(Fact::RecordsRead { partition, first_offset, last_offset, records });
             }
         };
-        for Delivered { partition, offset, record, deliveries, from } in std::mem::take(&mut self.fetched) {
+        for FetchedRecord { partition, offset, record, deliveries, from } in std::mem::take(&mut self.fetched) {
             match &mut read {
                 Some((of, _, last)) if *of == partition && *last + 1 == offset => *last = offset,
                 _ => tell(read.replace((partition.clone(), offset, offset))),
@@ -91,57 +91,57 @@ impl ShareConsumer {
                 self.held.insert((partition, offset), from);
             } else if let Some(leader) = self.leaders.get_mut(&from) {
                 // In implicit mode the next poll, which follows immediately, accepts the record.
-                answer(&mut leader.answers, &partition, offset, Some(Acknowledgement::Accept));
+                add_acknowledgement(&mut leader.piggybacked_acks, &partition, offset, Some(Acknowledgement::Accept));
             }
         }
         tell(read);
     }
 
     /// Whether the application calls `poll()` now.
-    fn polls(&self) -> bool {
-        self.polling && self.close_by.is_none() && self.held.is_empty() && !self.is_acknowledging()
+    fn is_in_poll(&self) -> bool {
+        self.polling && self.close_deadline.is_none() && self.held.is_empty() && !self.is_acknowledging()
     }
 
     /// Queues the application's acknowledgements for their leaders. Renewed records are returned again by the next `poll()`.
     pub(super) fn start_commit(&mut self, records: &[(TopicPartition, i64)], with: Acknowledgement) {
-        let mut commit = Commit::default();
+        let mut commit = AcknowledgementCommit::default();
         for record in records {
             let Some(from) = self.held.remove(record) else { continue };
             let has_moved = self.metadata.leader(&record.0).is_some_and(|(leader, _)| leader != from);
             match self.leaders.get_mut(&from).filter(|leader| leader.epoch > 0 && !has_moved) {
                 Some(leader) => {
-                    answer(&mut leader.urgent, &record.0, record.1, Some(with));
+                    add_acknowledgement(&mut leader.sync_acks, &record.0, record.1, Some(with));
                     if with == Acknowledgement::Renew {
                         self.renewed.insert(record.clone(), from);
                     }
                 }
                 None => {
                     // The leader has changed or the session is gone, so the member's records can no longer be acknowledged.
-                    commit.refusals.insert(ErrorCode::NotLeaderOrFollower.into());
+                    commit.errors.insert(ErrorCode::NotLeaderOrFollower.into());
                 }
             }
         }
         // Send the pending gap acknowledgements in the same request (ShareConsumerImpl.acknowledgementsToSend).
         for (_, leader) in self.leaders.iter_mut().filter(|(_, leader)| leader.epoch > 0) {
-            for (partition, batches) in std::mem::take(&mut leader.answers) {
-                let offsets = batches.iter().flat_map(|batch| (batch.first..=batch.last).map(|offset| (offset, batch.answer)));
-                offsets.for_each(|(offset, with)| answer(&mut leader.urgent, &partition, offset, with));
+            for (partition, batches) in std::mem::take(&mut leader.piggybacked_acks) {
+                let offsets = batches.iter().flat_map(|batch| (batch.first..=batch.last).map(|offset| (offset, batch.acknowledge_type)));
+                offsets.for_each(|(offset, with)| add_acknowledgement(&mut leader.sync_acks, &partition, offset, with));
             }
         }
-        commit.waiting = self.leaders.values().map(|leader| leader.urgent.len()).sum();
+        commit.waiting = self.leaders.values().map(|leader| leader.sync_acks.len()).sum();
         self.commit = Some(commit);
     }
 
     /// Whether any share session is still open or has a request in flight.
     pub(super) fn has_sessions(&self) -> bool {
-        self.leaders.values().any(|leader| leader.epoch > 0 || leader.busy.is_some())
+        self.leaders.values().any(|leader| leader.epoch > 0 || leader.in_flight.is_some())
     }
 
     /// Sends acknowledgements, and fetches more records if the application is polling. Returns when to poll again.
     pub(super) fn poll_leaders(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
         let mut leaderless = false;
-        for partition in self.membership.assignment.iter().filter(|_| self.close_by.is_none()) {
+        for partition in self.membership.assignment.iter().filter(|_| self.close_deadline.is_none()) {
             match (self.metadata.leader(partition), self.metadata.topic(&partition.topic)) {
                 (Some((leader, _)), Some(topic)) => {
                     self.leaders.entry(leader).or_default();
@@ -153,11 +153,11 @@ impl ShareConsumer {
         if leaderless {
             self.metadata.request_update();
         }
-        let polls = self.polls() && self.fetched.is_empty();
+        let polls = self.is_in_poll() && self.fetched.is_empty();
         let nodes: Vec<NodeId> = self.leaders.keys().copied().collect();
         let mut next: Option<Micros> = None;
         for place in 0..nodes.len() {
-            let node = nodes[(self.turn + place) % nodes.len()];
+            let node = nodes[(self.fetch_rotation + place) % nodes.len()];
             let partitions = wanted.get(&node).cloned().unwrap_or_default();
             let at = self.poll_leader(now, node, partitions, polls, out);
             next = at.into_iter().chain(next).min();
@@ -175,29 +175,30 @@ impl ShareConsumer {
     ) -> Option<Micros> {
         let (group, member_id) = (self.membership.group().clone(), self.membership.member_id.clone());
         // With `share.acquire.mode=record_limit`, fetch from only one leader at a time.
-        let others_busy = self.config.record_limit && self.leaders.iter().any(|(other, leader)| *other != node && leader.busy.is_some());
-        let leader = self.leaders.get_mut(&node).filter(|leader| leader.busy.is_none())?;
+        let others_busy =
+            self.config.record_limit && self.leaders.iter().any(|(other, leader)| *other != node && leader.in_flight.is_some());
+        let leader = self.leaders.get_mut(&node).filter(|leader| leader.in_flight.is_none())?;
         let timeout = self.config.client.request_timeout;
-        let closes = self.close_by.is_some();
-        if leader.epoch > 0 && (closes || !leader.urgent.is_empty()) {
-            let mut acknowledgements = std::mem::take(&mut leader.urgent);
+        let closes = self.close_deadline.is_some();
+        if leader.epoch > 0 && (closes || !leader.sync_acks.is_empty()) {
+            let mut acknowledgements = std::mem::take(&mut leader.sync_acks);
             let session_epoch = if closes { -1 } else { leader.epoch };
             if closes {
-                acknowledgements.append(&mut leader.answers);
+                acknowledgements.append(&mut leader.piggybacked_acks);
             }
             let request = ShareRequest::Acknowledge { group, member_id, session_epoch, acknowledgements };
-            leader.busy = Some(self.metadata.call(out, node, Request::Share(request), timeout));
+            leader.in_flight = Some(self.metadata.call(out, node, Request::Share(request), timeout));
             return None;
         }
         let fetches = polls && !partitions.is_empty() && !others_busy;
-        if closes || !fetches && (self.config.explicit || leader.answers.is_empty() || leader.epoch == 0) {
+        if closes || !fetches && (self.config.explicit || leader.piggybacked_acks.is_empty() || leader.epoch == 0) {
             return None;
         }
         let at = leader.pause_until.max(self.metadata.ready_at(node));
         if at > now {
             return Some(at);
         }
-        let acknowledgements = std::mem::take(&mut leader.answers);
+        let acknowledgements = std::mem::take(&mut leader.piggybacked_acks);
         let former = std::mem::replace(&mut leader.partitions, partitions.clone());
         let forgotten = former.into_iter().filter(|former| leader.epoch > 0 && !partitions.contains(former)).collect();
         let request = ShareFetchRequest {
@@ -213,15 +214,15 @@ impl ShareConsumer {
             forgotten,
             acknowledgements: if leader.epoch > 0 { acknowledgements } else { Vec::new() },
         };
-        leader.busy = Some(self.metadata.call(out, node, Request::Share(ShareRequest::Fetch(Box::new(request))), timeout));
-        self.turn = self.turn.wrapping_add(1);
+        leader.in_flight = Some(self.metadata.call(out, node, Request::Share(ShareRequest::Fetch(Box::new(request))), timeout));
+        self.fetch_rotation = self.fetch_rotation.wrapping_add(1);
         None
     }
 
     /// Completes the session's in-flight request. Advances the session epoch on success, and resets the session on failure.
-    fn end_request(&mut self, reply: &Reply) -> Option<&mut Leader> {
-        let leader = self.leaders.get_mut(&reply.from).filter(|leader| leader.busy == Some(reply.call))?;
-        leader.busy = None;
+    fn end_request(&mut self, reply: &Reply) -> Option<&mut LeaderSession> {
+        let leader = self.leaders.get_mut(&reply.from).filter(|leader| leader.in_flight == Some(reply.call))?;
+        leader.in_flight = None;
         leader.epoch = match &reply.result {
             Ok(Response::Share(_)) => leader.epoch.checked_add(1).unwrap_or(1),
             _ => 0,
@@ -248,13 +249,13 @@ impl ShareConsumer {
             self.metadata.request_update();
         }
         for got in records {
-            self.take_records(reply.from, got);
+            self.buffer_records(reply.from, got);
         }
     }
 
     /// Buffers the acquired records for the next poll. Acquired offsets without a record, such as transaction markers, are acknowledged as
     /// gaps.
-    fn take_records(&mut self, from: NodeId, got: &SharedRecords) {
+    fn buffer_records(&mut self, from: NodeId, got: &SharedRecords) {
         let Some(leader) = self.leaders.get_mut(&from) else { return };
         let data = got.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
         let mut records = data.flat_map(|batch| batch.iter()).peekable();
@@ -262,14 +263,14 @@ impl ShareConsumer {
             for offset in acquired.first..=acquired.last {
                 while records.next_if(|(at, _)| *at < offset).is_some() {}
                 match records.next_if(|(at, _)| *at == offset) {
-                    Some((_, record)) => self.fetched.push_back(Delivered {
+                    Some((_, record)) => self.fetched.push_back(FetchedRecord {
                         partition: got.partition.clone(),
                         offset,
                         record: record.clone(),
                         deliveries: acquired.delivery_count,
                         from,
                     }),
-                    None => answer(&mut leader.answers, &got.partition, offset, None),
+                    None => add_acknowledgement(&mut leader.piggybacked_acks, &got.partition, offset, None),
                 }
             }
         }
@@ -296,12 +297,12 @@ impl ShareConsumer {
         for (partition, error) in results.iter().filter(|(_, error)| !error.is_none()) {
             // Records whose renewal failed are no longer held.
             let answers = acknowledgements.iter().filter(|(of, _)| of == partition).flat_map(|(_, batches)| batches);
-            for batch in answers.filter(|batch| batch.answer == Some(Acknowledgement::Renew)) {
+            for batch in answers.filter(|batch| batch.acknowledge_type == Some(Acknowledgement::Renew)) {
                 self.renewed.retain(|(of, offset), _| of != partition || !(batch.first..=batch.last).contains(offset));
             }
             if let Some(commit) = &mut self.commit {
                 // The client cannot distinguish a broken connection from an error in the broker.
-                commit.refusals.insert(error.seen());
+                commit.errors.insert(error.to_exception());
             }
         }
         if let Some(commit) = &mut self.commit {

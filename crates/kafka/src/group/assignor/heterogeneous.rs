@@ -1,6 +1,6 @@
 //! The uniform assignor for members with different subscriptions (UniformHeterogeneousAssignmentBuilder).
 
-use super::{Assignment, GroupSpec, SubscribedTopic};
+use super::{GroupSpec, SubscribedTopic, TargetAssignment};
 use crate::record::TopicPartition;
 use std::cmp::Ordering;
 
@@ -8,16 +8,16 @@ use std::cmp::Ordering;
 const MAX_ITERATION_COUNT: usize = 16;
 
 /// A topic's subscribers and the owner of each of its partitions. Members are identified by their index in the group.
-struct Topic<'a> {
+struct TopicOwners<'a> {
     topic: &'a SubscribedTopic,
     subscribers: Vec<usize>,
     owners: Vec<Option<usize>>,
 }
 
-impl Topic<'_> {
+impl TopicOwners<'_> {
     /// Topics with many partitions for each subscriber come first, then those with few subscribers.
-    fn compare(&self, other: &Topic) -> Ordering {
-        let per_subscriber = |one: &Topic, other: &Topic| one.owners.len() * other.subscribers.len();
+    fn compare(&self, other: &TopicOwners) -> Ordering {
+        let per_subscriber = |one: &TopicOwners, other: &TopicOwners| one.owners.len() * other.subscribers.len();
         per_subscriber(other, self)
             .cmp(&per_subscriber(self, other))
             .then(self.subscribers.len().cmp(&other.subscribers.len()))
@@ -25,15 +25,15 @@ impl Topic<'_> {
     }
 }
 
-pub(super) fn assign(group: &GroupSpec) -> Assignment {
+pub(super) fn assign(group: &GroupSpec) -> TargetAssignment {
     let subscribers = |topic: &SubscribedTopic| {
         let subscribes = |(_, member): &(usize, &super::MemberSpec)| member.topics.contains(&topic.name);
         group.members.iter().enumerate().filter(subscribes).map(|(index, _)| index).collect::<Vec<_>>()
     };
-    let read = |topic| Topic { topic, subscribers: subscribers(topic), owners: Vec::new() };
-    let mut topics: Vec<Topic> = group.topics.iter().map(read).filter(|topic| !topic.subscribers.is_empty()).collect();
+    let read = |topic| TopicOwners { topic, subscribers: subscribers(topic), owners: Vec::new() };
+    let mut topics: Vec<TopicOwners> = group.topics.iter().map(read).filter(|topic| !topic.subscribers.is_empty()).collect();
     if topics.is_empty() {
-        return Assignment::new();
+        return TargetAssignment::new();
     }
     let mut sizes = vec![0; group.members.len()];
     for topic in &mut topics {
@@ -46,7 +46,7 @@ pub(super) fn assign(group: &GroupSpec) -> Assignment {
             sizes[*owner] += 1;
         }
     }
-    topics.sort_by(Topic::compare);
+    topics.sort_by(TopicOwners::compare);
     for topic in &mut topics {
         let mut balancer = Balancer::new(&topic.subscribers, &sizes);
         for owner in topic.owners.iter_mut().filter(|owner| owner.is_none()) {
@@ -57,7 +57,7 @@ pub(super) fn assign(group: &GroupSpec) -> Assignment {
     }
     balance(&mut topics, &mut sizes);
 
-    let mut assignment: Assignment = group.members.iter().map(|member| (member.id.clone(), Vec::new())).collect();
+    let mut assignment: TargetAssignment = group.members.iter().map(|member| (member.id.clone(), Vec::new())).collect();
     for topic in &topics {
         for (partition, owner) in (0..).zip(&topic.owners) {
             if let Some(partitions) = owner.and_then(|owner| assignment.get_mut(&group.members.get(owner)?.id)) {
@@ -69,7 +69,7 @@ pub(super) fn assign(group: &GroupSpec) -> Assignment {
 }
 
 /// Moves partitions, topic by topic, until a whole round has moved none.
-fn balance(topics: &mut [Topic], sizes: &mut [usize]) {
+fn balance(topics: &mut [TopicOwners], sizes: &mut [usize]) {
     let mut last = None;
     for _ in 0..MAX_ITERATION_COUNT {
         for (index, topic) in topics.iter_mut().enumerate().filter(|(_, topic)| topic.subscribers.len() >= 2) {
@@ -84,7 +84,7 @@ fn balance(topics: &mut [Topic], sizes: &mut [usize]) {
 }
 
 /// Moves partitions of a topic from the subscribers with the most partitions to those with the fewest. Returns whether any moved.
-fn balance_topic(topic: &mut Topic, sizes: &mut [usize]) -> bool {
+fn balance_topic(topic: &mut TopicOwners, sizes: &mut [usize]) -> bool {
     let mut balancer = Balancer::new(&topic.subscribers, sizes);
     if balancer.imbalance(sizes) <= 1 {
         return false;

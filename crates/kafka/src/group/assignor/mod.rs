@@ -48,7 +48,7 @@ pub struct GroupSpec {
 }
 
 /// The partitions of each member. The map may be empty if there is nothing to assign.
-pub type Assignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
+pub type TargetAssignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
 
 impl ServerAssignor {
     pub fn from_name(name: &str) -> Option<ServerAssignor> {
@@ -66,7 +66,7 @@ impl ServerAssignor {
         }
     }
 
-    pub fn assign(self, group: &GroupSpec) -> Assignment {
+    pub fn assign(self, group: &GroupSpec) -> TargetAssignment {
         let mut assignment = match self {
             _ if group.members.is_empty() => SortedMap::new(),
             ServerAssignor::Range => range::assign(group),

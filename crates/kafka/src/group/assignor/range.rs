@@ -1,6 +1,6 @@
 //! The range assignor: splits each topic's partitions into equal ranges, using the same member order for every topic (RangeAssignor).
 
-use super::{Assignment, GroupSpec, MemberSpec};
+use super::{GroupSpec, MemberSpec, TargetAssignment};
 use crate::java;
 use crate::record::TopicPartition;
 use std::cmp::Ordering;
@@ -15,10 +15,10 @@ fn compare(a: &MemberSpec, b: &MemberSpec) -> Ordering {
     }
 }
 
-pub(super) fn assign(group: &GroupSpec) -> Assignment {
+pub(super) fn assign(group: &GroupSpec) -> TargetAssignment {
     let mut members: Vec<&MemberSpec> = group.members.iter().collect();
     members.sort_by(|a, b| compare(a, b));
-    let mut assignment: Assignment = members.iter().map(|member| (member.id.clone(), Vec::new())).collect();
+    let mut assignment: TargetAssignment = members.iter().map(|member| (member.id.clone(), Vec::new())).collect();
     for topic in &group.topics {
         let subscribed: Vec<&MemberSpec> = members.iter().copied().filter(|member| member.topics.contains(&topic.name)).collect();
         let Ok(count) = i32::try_from(subscribed.len()) else { continue };

@@ -1,12 +1,12 @@
 //! The uniform assignor for members with equal subscriptions (UniformHomogeneousAssignmentBuilder).
 
-use super::{Assignment, GroupSpec, in_set_order};
+use super::{GroupSpec, TargetAssignment, in_set_order};
 use crate::record::TopicPartition;
 use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 
 /// Each member keeps its current partitions up to its quota. The remaining partitions go to members that are below their quota.
-pub(super) fn assign(group: &GroupSpec) -> Assignment {
+pub(super) fn assign(group: &GroupSpec) -> TargetAssignment {
     let wanted = group.members.first().map(|member| member.topics.as_slice()).unwrap_or_default();
     let topics = || group.topics.iter().filter(|topic| wanted.contains(&topic.name));
     let total: usize = topics().map(|topic| usize::try_from(topic.partitions).unwrap_or(0)).sum();

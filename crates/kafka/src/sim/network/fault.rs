@@ -1,8 +1,8 @@
 //! Fault injection for single messages. TCP never loses a message: either it is delayed, along with all later ones, or its connection
 //! breaks.
 
-use super::connection::State;
-use super::{Body, Delivery, Failure, Flight, Network, NetworkEvent, Ticket};
+use super::connection::ConnectionPhase;
+use super::{Flight, FlightBody, Network, NetworkDelivery, NetworkEvent, NetworkFailure, Ticket};
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId};
 use std::rc::Rc;
@@ -13,20 +13,21 @@ impl<Q, A> Network<Q, A> {
         self.flights().filter(move |flight| !flight.held && (flight.from, flight.to) == (client, server)).filter_map(|flight| match &flight
             .body
         {
-            Body::Request { request, .. } => Some((flight.id, request)),
+            FlightBody::Request { request, .. } => Some((flight.id, request)),
             _ => None,
         })
     }
 
     /// The calls for which a client awaits a server's response, each identified by (connection id, call id).
     pub fn calls(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = ((u64, u64), &Rc<Q>)> {
-        let open = self.connections.iter().filter(move |(_, c)| (c.client, c.server) == (client, server) && c.state == State::Open);
+        let open =
+            self.connections.iter().filter(move |(_, c)| (c.client, c.server) == (client, server) && c.state == ConnectionPhase::Open);
         open.flat_map(|(id, c)| c.in_flight.iter().map(|call| ((*id, call.call), &call.request)))
     }
 
     /// Delays a request in flight. If `delay` is `None`, breaks the connection at the client's end instead, so the server never gets the
     /// request.
-    pub fn disturb_request(&mut self, now: Micros, rng: &mut Rng, flight: u64, delay: Option<Micros>) {
+    pub fn inject_request_fault(&mut self, now: Micros, rng: &mut Rng, flight: u64, delay: Option<Micros>) {
         let Some(at) = self.wire.position(flight) else { return };
         match delay {
             Some(by) => self.delay(at, by),
@@ -34,15 +35,15 @@ impl<Q, A> Network<Q, A> {
                 let Flight { connection, from, .. } = self.wire.flights[at];
                 // Messages sent earlier still arrive.
                 self.wire.flights.retain(|f| (f.connection, f.from) != (connection, from) || f.id < flight);
-                self.break_client(connection, Failure::Disconnected);
+                self.fail_calls(connection, NetworkFailure::Disconnected);
                 self.close_client(now, rng, connection);
             }
         }
     }
 
     /// Delays the response to a call. If `delay` is `None`, breaks the connection at the server's end instead.
-    pub fn disturb_response(&mut self, now: Micros, rng: &mut Rng, (connection, call): (u64, u64), delay: Option<Micros>) {
-        let is_it = |f: &Flight<Q, A>| f.connection == connection && matches!(f.body, Body::Response { call: of, .. } if of == call);
+    pub fn inject_response_fault(&mut self, now: Micros, rng: &mut Rng, (connection, call): (u64, u64), delay: Option<Micros>) {
+        let is_it = |f: &Flight<Q, A>| f.connection == connection && matches!(f.body, FlightBody::Response { call: of, .. } if of == call);
         match (self.wire.flights.iter().position(is_it), delay) {
             (Some(at), Some(by)) => self.delay(at, by),
             (Some(at), None) => {
@@ -52,18 +53,18 @@ impl<Q, A> Network<Q, A> {
             }
             (None, _) => {
                 if let Some(c) = self.connections.get_mut(&connection) {
-                    c.disturbed.push((call, delay));
+                    c.response_faults.push((call, delay));
                 }
             }
         }
     }
 
     /// Like `inject_response_fault`, for the request that the server is about to process.
-    pub fn disturb_response_to(&mut self, ticket: Ticket, delay: Option<Micros>) {
+    pub fn inject_response_fault_for_ticket(&mut self, ticket: Ticket, delay: Option<Micros>) {
         if let Some(c) = self.connections.get_mut(&ticket.connection)
             && let Some(serving) = c.serving.as_ref().filter(|serving| serving.flight == ticket.flight)
         {
-            c.disturbed.push((serving.call, delay));
+            c.response_faults.push((serving.call, delay));
         }
     }
 
@@ -76,7 +77,7 @@ impl<Q, A> Network<Q, A> {
     pub fn reset(&mut self, now: Micros, rng: &mut Rng, connection: u64) {
         let Some(server) = self.connections.get(&connection).map(|c| c.server) else { return };
         self.close_server(now, rng, connection);
-        self.deliveries.push_back((self.wire.origin, Delivery::Closed { to: server, connection }));
+        self.deliveries.push_back((self.wire.origin, NetworkDelivery::Closed { to: server, connection }));
     }
 
     /// Delays the flight at index `at`, and the later flights in the same direction of its connection, to preserve TCP's ordering.
@@ -91,7 +92,7 @@ impl<Q, A> Network<Q, A> {
             earliest = flight.arrives_at + 1;
         }
         if let Some(c) = self.connections.get_mut(&connection) {
-            let floor = c.floor_of(from);
+            let floor = c.earliest_arrival_mut(from);
             *floor = (*floor).max(earliest);
         }
     }

@@ -10,16 +10,16 @@ mod wire;
 use super::rng::Rng;
 use super::{MILLISECOND, Micros, NodeId, Origin, SECOND};
 use crate::sim::SortedMap;
-use connection::{Arrived, Call, Connection, Peer, State};
+use connection::{Connection, ConnectionKey, ConnectionPhase, OutboundCall, ReceivedRequest};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
-use wire::{End, OPEN_RETRANSMIT, RETRANSMIT, RETRANSMIT_MAX, Wire};
-pub use wire::{FOREVER, Link};
+use wire::{ConnectionEnd, MAX_RETRANSMIT_TIMEOUT, RETRANSMIT_TIMEOUT, SYN_RETRANSMIT_TIMEOUT, Wire};
+pub use wire::{NO_TIMEOUT, NetworkLink};
 
 /// The reason why a call ended without a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Failure {
+pub enum NetworkFailure {
     /// The request was never sent.
     Unreachable,
     /// The peer closed the connection after the request was sent.
@@ -30,7 +30,7 @@ pub enum Failure {
 
 /// The payload of a [`Flight`]. `Q` is the request type and `A` the response type.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub enum Body<Q, A> {
+pub enum FlightBody<Q, A> {
     /// Opens a connection (SYN).
     Open,
     /// Accepts a connection.
@@ -38,7 +38,7 @@ pub enum Body<Q, A> {
     /// Refuses a connection because no process is listening.
     Refuse,
     /// A request. `expects_response` is false for a one-way request.
-    Request { call: u64, request: Rc<Q>, answered: bool },
+    Request { call: u64, request: Rc<Q>, expects_response: bool },
     /// A response, together with the request that it belongs to.
     Response { call: u64, request: Rc<Q>, response: A },
     /// Closes the connection.
@@ -60,7 +60,7 @@ pub struct Flight<Q, A> {
     pub held: bool,
     /// The command or fact that caused the message to be sent.
     pub origin: Origin,
-    pub body: Body<Q, A>,
+    pub body: FlightBody<Q, A>,
 }
 
 /// Identifies a request at its server until the server responds. Earlier requests sort first.
@@ -79,7 +79,7 @@ pub enum NetworkEvent {
     /// The oldest in-flight request on a connection may have timed out.
     Deadline(u64),
     /// Opening a connection may have timed out.
-    SetUp(u64),
+    SetupTimeout(u64),
     /// The backoff before opening a connection has elapsed.
     Dial(u64),
     /// A held-back request on this connection is delivered to the server.
@@ -88,31 +88,34 @@ pub enum NetworkEvent {
 
 /// A request, reply or connection event that the network delivers to a node.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub enum Delivery<Q, A> {
+pub enum NetworkDelivery<Q, A> {
     /// A request to serve.
     Request { to: NodeId, from: NodeId, ticket: Ticket, request: Rc<Q> },
     /// The result of a call. `Ok(None)` means that a one-way request has been written to the socket.
-    Reply { to: NodeId, from: NodeId, number: u64, call: u64, request: Rc<Q>, result: Result<Option<A>, Failure> },
+    Reply { to: NodeId, from: NodeId, number: u64, call: u64, request: Rc<Q>, result: Result<Option<A>, NetworkFailure> },
     /// The client lost a connection. Each of its calls gets a separate failed `Reply`.
-    Lost { to: NodeId, peer: NodeId, number: u64, why: Failure },
+    Lost { to: NodeId, peer: NodeId, number: u64, why: NetworkFailure },
     /// The server learns that a client has closed a connection.
     Closed { to: NodeId, connection: u64 },
 }
 
 // The defaults of `reconnect.backoff.ms`, `reconnect.backoff.max.ms`, `socket.connection.setup.timeout.ms` and its `.max.ms`.
-const BACKOFF: Micros = 50 * MILLISECOND;
-const BACKOFF_MAX: Micros = SECOND;
-const SET_UP: Micros = 10 * SECOND;
-const SET_UP_MAX: Micros = 30 * SECOND;
+const RECONNECT_BACKOFF: Micros = 50 * MILLISECOND;
+const MAX_RECONNECT_BACKOFF: Micros = SECOND;
+const SETUP_TIMEOUT: Micros = 10 * SECOND;
+const MAX_SETUP_TIMEOUT: Micros = 30 * SECOND;
 
 /// How long the kernel retransmits for a process that has closed its connection (8 `tcp_orphan_retries` in Linux).
-const ORPHANED: Micros = 102 * SECOND + 200 * MILLISECOND;
+const ORPHAN_TIMEOUT: Micros = 102 * SECOND + 200 * MILLISECOND;
 
-impl<Q, A> Delivery<Q, A> {
+impl<Q, A> NetworkDelivery<Q, A> {
     /// The receiving node.
     pub fn to(&self) -> NodeId {
         match self {
-            Delivery::Request { to, .. } | Delivery::Reply { to, .. } | Delivery::Lost { to, .. } | Delivery::Closed { to, .. } => *to,
+            NetworkDelivery::Request { to, .. }
+            | NetworkDelivery::Reply { to, .. }
+            | NetworkDelivery::Lost { to, .. }
+            | NetworkDelivery::Closed { to, .. } => *to,
         }
     }
 }
@@ -125,12 +128,12 @@ pub struct Network<Q, A> {
     /// Paused processes. Their kernels still accept connections.
     paused: BTreeSet<NodeId>,
     connections: SortedMap<u64, Connection<Q>>,
-    by_peer: SortedMap<Peer, u64>,
-    failures: SortedMap<Peer, (u32, Micros)>,
+    by_peer: SortedMap<ConnectionKey, u64>,
+    failures: SortedMap<ConnectionKey, (u32, Micros)>,
     /// Clients that check for request timeouts only when they wake up, each with the time when it last went to sleep.
     sleepers: SortedMap<NodeId, Micros>,
     /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
-    pub deliveries: VecDeque<(Origin, Delivery<Q, A>)>,
+    pub deliveries: VecDeque<(Origin, NetworkDelivery<Q, A>)>,
 }
 
 impl<Q, A> Default for Network<Q, A> {
@@ -138,11 +141,11 @@ impl<Q, A> Default for Network<Q, A> {
         Network {
             wire: Wire {
                 local: BTreeSet::new(),
-                local_link: Link::LOCAL,
-                busy: 0,
+                local_link: NetworkLink::LOCAL,
+                max_processing_delay: 0,
                 outside: BTreeSet::new(),
                 links: SortedMap::new(),
-                dark: BTreeSet::new(),
+                powered_off: BTreeSet::new(),
                 flights: VecDeque::new(),
                 next_id: 0,
                 schedule: Vec::new(),
@@ -167,13 +170,13 @@ impl<Q, A> Network<Q, A> {
         self.wire.flights.iter()
     }
 
-    pub fn link(&self, from: NodeId, to: NodeId) -> Link {
-        self.wire.links.get(&(from, to)).copied().unwrap_or_else(|| self.usual_link(from, to))
+    pub fn link(&self, from: NodeId, to: NodeId) -> NetworkLink {
+        self.wire.links.get(&(from, to)).copied().unwrap_or_else(|| self.default_link(from, to))
     }
 
     /// The link's properties when no command has changed them.
-    pub fn usual_link(&self, from: NodeId, to: NodeId) -> Link {
-        self.wire.usual_link(from, to)
+    pub fn default_link(&self, from: NodeId, to: NodeId) -> NetworkLink {
+        self.wire.default_link(from, to)
     }
 
     /// Whether the receiver still has its end of the connection open, so that the flight will be read.
@@ -182,31 +185,31 @@ impl<Q, A> Network<Q, A> {
     }
 
     /// The server, if any, whose machine lost power while `client` had a request in flight to it, and when that request times out.
-    pub fn silent_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
+    pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
         let stale = self.connections.values().filter(|c| c.client == client && c.client_open && c.stale);
         let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline)));
-        waiting.filter(|(_, deadline)| *deadline < FOREVER).min_by_key(|(_, deadline)| *deadline)
+        waiting.filter(|(_, deadline)| *deadline < NO_TIMEOUT).min_by_key(|(_, deadline)| *deadline)
     }
 
     /// When the next retransmitted message between two nodes arrives, or `None` if there is none.
-    pub fn resent_at(&self, a: NodeId, b: NodeId) -> Option<Micros> {
+    pub fn next_retransmission_arrival(&self, a: NodeId, b: NodeId) -> Option<Micros> {
         let between = self.wire.flights.iter().filter(|f| [(a, b), (b, a)].contains(&(f.from, f.to)) && !f.held);
-        let is_late = |f: &&Flight<Q, A>| f.arrives_at - f.sent_at >= self.link(f.from, f.to).latency + RETRANSMIT;
+        let is_late = |f: &&Flight<Q, A>| f.arrives_at - f.sent_at >= self.link(f.from, f.to).latency + RETRANSMIT_TIMEOUT;
         between.filter(is_late).map(|f| f.arrives_at).min()
     }
 
     /// The links that a command has changed, keyed by (sender, receiver).
-    pub fn changed_links(&self) -> impl Iterator<Item = (&(NodeId, NodeId), &Link)> {
+    pub fn changed_links(&self) -> impl Iterator<Item = (&(NodeId, NodeId), &NetworkLink)> {
         self.wire.links.iter()
     }
 
     /// The client and server of a connection.
-    pub fn ends(&self, connection: u64) -> Option<(NodeId, NodeId)> {
+    pub fn endpoints(&self, connection: u64) -> Option<(NodeId, NodeId)> {
         self.connections.get(&connection).map(|c| (c.client, c.server))
     }
 
     /// The in-flight and queued requests on one of a client's connections.
-    pub fn unanswered(&self, client: NodeId, server: NodeId, number: u64) -> impl Iterator<Item = &Rc<Q>> {
+    pub fn pending_requests(&self, client: NodeId, server: NodeId, number: u64) -> impl Iterator<Item = &Rc<Q>> {
         let connection = self.by_peer.get(&(client, server, number)).and_then(|id| self.connections.get(id));
         connection.into_iter().flat_map(|c| c.in_flight.iter().chain(&c.queued)).map(|call| &call.request)
     }
@@ -215,7 +218,9 @@ impl<Q, A> Network<Q, A> {
     pub fn owner(&self, event: NetworkEvent) -> Option<NodeId> {
         match event {
             NetworkEvent::Arrive(_) | NetworkEvent::Serve(_) => None,
-            NetworkEvent::Deadline(id) | NetworkEvent::SetUp(id) | NetworkEvent::Dial(id) => self.connections.get(&id).map(|c| c.client),
+            NetworkEvent::Deadline(id) | NetworkEvent::SetupTimeout(id) | NetworkEvent::Dial(id) => {
+                self.connections.get(&id).map(|c| c.client)
+            }
         }
     }
 
@@ -232,9 +237,9 @@ impl<Q, A> Network<Q, A> {
     // ---- links
 
     /// Changes one direction of a link.
-    pub fn set_link(&mut self, now: Micros, from: NodeId, to: NodeId, link: Link) {
+    pub fn set_link(&mut self, now: Micros, from: NodeId, to: NodeId, link: NetworkLink) {
         let before = self.link(from, to);
-        if link == self.usual_link(from, to) {
+        if link == self.default_link(from, to) {
             self.wire.links.remove(&(from, to));
         } else {
             self.wire.links.insert((from, to), link);
@@ -250,7 +255,7 @@ impl<Q, A> Network<Q, A> {
 
     /// Releases held flights if the link is no longer blocked. They arrive after TCP's next retransmission.
     fn release(&mut self, now: Micros, from: NodeId, to: NodeId) {
-        if self.wire.holds(from, to) {
+        if self.wire.is_blocked(from, to) {
             return;
         }
         let link = self.link(from, to);
@@ -259,16 +264,16 @@ impl<Q, A> Network<Q, A> {
             first.entry(flight.connection).or_insert(flight.sent_at);
         }
         for (connection, since) in first {
-            let opening = self.connections.get(&connection).is_some_and(|c| c.state == State::Opening);
+            let opening = self.connections.get(&connection).is_some_and(|c| c.state == ConnectionPhase::Opening);
             let closed = self.connections.get(&connection).is_some_and(|c| from == c.client && !c.client_open);
-            if closed && now > since + ORPHANED {
+            if closed && now > since + ORPHAN_TIMEOUT {
                 self.wire.flights.retain(|f| !(f.connection == connection && f.from == from));
                 continue;
             }
-            let mut pause = if opening { OPEN_RETRANSMIT } else { RETRANSMIT };
+            let mut pause = if opening { SYN_RETRANSMIT_TIMEOUT } else { RETRANSMIT_TIMEOUT };
             let mut retry = since + pause;
             while retry < now {
-                pause = (pause * 2).min(RETRANSMIT_MAX);
+                pause = (pause * 2).min(MAX_RETRANSMIT_TIMEOUT);
                 retry += pause;
             }
             let arrives_at = retry + link.latency;
@@ -278,7 +283,7 @@ impl<Q, A> Network<Q, A> {
                 self.wire.schedule.push((arrives_at, NetworkEvent::Arrive(flight.id)));
             }
             if let Some(c) = self.connections.get_mut(&connection) {
-                let floor = c.floor_of(from);
+                let floor = c.earliest_arrival_mut(from);
                 *floor = (*floor).max(arrives_at);
             }
         }
@@ -293,12 +298,12 @@ impl<Q, A> Network<Q, A> {
 
     /// Sets the latency within the data centre. Jitter adds up to a quarter of it.
     pub fn set_local_latency(&mut self, latency: Micros) {
-        self.wire.local_link = Link { latency, jitter: latency / 4, ..Link::LOCAL };
+        self.wire.local_link = NetworkLink { latency, jitter: latency / 4, ..NetworkLink::LOCAL };
     }
 
     /// Sets the maximum random delay before a receiver handles a message.
-    pub fn set_busy(&mut self, busy: Micros) {
-        self.wire.busy = busy;
+    pub fn set_max_processing_delay(&mut self, busy: Micros) {
+        self.wire.max_processing_delay = busy;
     }
 
     /// Marks whether a node is a program outside of the simulation. Must be called before the node connects.
@@ -313,7 +318,7 @@ impl<Q, A> Network<Q, A> {
     /// Marks a process as listening. If its machine had lost power, power is restored and its stale connections are reset.
     pub fn set_up(&mut self, now: Micros, node: NodeId) {
         self.up.insert(node);
-        if !self.wire.dark.remove(&node) {
+        if !self.wire.powered_off.remove(&node) {
             return;
         }
         let senders: BTreeSet<NodeId> = self.wire.flights.iter().filter(|f| f.held && f.to == node).map(|f| f.from).collect();
@@ -323,8 +328,8 @@ impl<Q, A> Network<Q, A> {
         let forgotten: Vec<(u64, NodeId)> =
             self.connections.iter().filter(|(_, c)| c.stale && c.client == node).map(|(id, c)| (*id, c.server)).collect();
         for (connection, server) in forgotten {
-            self.forget(connection);
-            self.deliveries.push_back((self.wire.origin, Delivery::Closed { to: server, connection }));
+            self.remove_connection(connection);
+            self.deliveries.push_back((self.wire.origin, NetworkDelivery::Closed { to: server, connection }));
         }
     }
 
@@ -337,57 +342,57 @@ impl<Q, A> Network<Q, A> {
     /// `Unreachable`, and may retry.
     pub fn resume(&mut self, node: NodeId) {
         self.paused.remove(&node);
-        let waiting: Vec<u64> = self.connections.iter().filter(|(_, c)| c.server == node && !c.greeted).map(|(id, _)| *id).collect();
+        let waiting: Vec<u64> = self.connections.iter().filter(|(_, c)| c.server == node && !c.handshake_done).map(|(id, _)| *id).collect();
         for id in waiting {
             if let Some(c) = self.connections.get_mut(&id) {
-                c.greeted = true;
+                c.handshake_done = true;
                 let unsent = std::mem::take(&mut c.in_flight);
-                let is_unsent = |arrived: &Arrived<Q>| !c.client_open || unsent.iter().any(|call| call.call == arrived.call);
+                let is_unsent = |arrived: &ReceivedRequest<Q>| !c.client_open || unsent.iter().any(|call| call.call == arrived.call);
                 c.inbox.retain(|arrived| !is_unsent(arrived));
                 if c.serving.take_if(|arrived| is_unsent(arrived)).is_some() {
                     c.serve(&mut self.deliveries);
                 }
-                for Call { call, request, origin, .. } in unsent {
-                    let result = Err(Failure::Unreachable);
-                    let unsent = Delivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result };
+                for OutboundCall { call, request, origin, .. } in unsent {
+                    let result = Err(NetworkFailure::Unreachable);
+                    let unsent = NetworkDelivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result };
                     self.deliveries.push_back((origin, unsent));
                 }
             }
-            self.tidy(id);
+            self.remove_if_unused(id);
         }
     }
 
     /// Whether the server is still processing the request of `ticket`.
-    pub fn serves(&self, ticket: Ticket) -> bool {
-        self.connections.get(&ticket.connection).is_some_and(|c| c.serves(ticket))
+    pub fn is_serving(&self, ticket: Ticket) -> bool {
+        self.connections.get(&ticket.connection).is_some_and(|c| c.is_serving(ticket))
     }
 
     /// Marks a process as stopped and closes its connections. Messages that it has already sent still arrive, unless a cut link holds them.
     pub fn set_down(&mut self, now: Micros, rng: &mut Rng, node: NodeId) {
-        for (id, end) in self.leave(node) {
+        for (id, end) in self.drop_process(node) {
             if let Some(c) = self.connections.get_mut(&id) {
-                self.wire.send(now, rng, c, end, Body::Close);
+                self.wire.send(now, rng, c, end, FlightBody::Close);
             }
-            self.tidy(id);
+            self.remove_if_unused(id);
         }
     }
 
     /// Cuts a machine's power, which kills its process. Peers are not notified, and nothing reaches the machine until [`Network::set_up`].
     pub fn lose_power(&mut self, node: NodeId) {
-        self.wire.dark.insert(node);
+        self.wire.powered_off.insert(node);
         for flight in self.wire.flights.iter_mut().filter(|f| f.to == node) {
             flight.held = true;
         }
-        for (id, _) in self.leave(node) {
+        for (id, _) in self.drop_process(node) {
             if let Some(c) = self.connections.get_mut(&id) {
                 c.stale = true;
             }
-            self.tidy(id);
+            self.remove_if_unused(id);
         }
     }
 
     /// Drops a process's connection state, and returns the connections whose other end has not been notified yet.
-    fn leave(&mut self, node: NodeId) -> Vec<(u64, End)> {
+    fn drop_process(&mut self, node: NodeId) -> Vec<(u64, ConnectionEnd)> {
         self.up.remove(&node);
         self.paused.remove(&node);
         self.failures.retain(|(client, _, _), _| *client != node);
@@ -400,17 +405,17 @@ impl<Q, A> Network<Q, A> {
                 c.client_open = false;
                 c.queued.clear();
                 c.in_flight.clear();
-                self.by_peer.remove(&c.peer());
-                if c.state == State::Open { left.push((*id, End::Client)) } else { unopened.push(*id) }
+                self.by_peer.remove(&c.key());
+                if c.state == ConnectionPhase::Open { left.push((*id, ConnectionEnd::Client)) } else { unopened.push(*id) }
             }
             if c.server == node && c.server_open {
                 c.server_open = false;
                 c.inbox.clear();
                 c.serving = None;
-                left.push((*id, End::Server));
+                left.push((*id, ConnectionEnd::Server));
             }
         }
-        unopened.into_iter().for_each(|id| self.forget(id));
+        unopened.into_iter().for_each(|id| self.remove_connection(id));
         left
     }
 
@@ -419,7 +424,7 @@ impl<Q, A> Network<Q, A> {
     /// Whether a node refuses connections because no process is listening. A machine without power doesn't refuse them; it doesn't respond
     /// at all.
     pub fn refuses(&self, node: NodeId) -> bool {
-        !self.up.contains(&node) && !self.wire.dark.contains(&node)
+        !self.up.contains(&node) && !self.wire.powered_off.contains(&node)
     }
 
     /// Adds a connection from outside the simulation, which the real kernel has already accepted. Returns false if the node refuses it.
@@ -427,14 +432,14 @@ impl<Q, A> Network<Q, A> {
         if self.refuses(to) {
             return false;
         }
-        let has_power = !self.wire.dark.contains(&to);
+        let has_power = !self.wire.powered_off.contains(&to);
         let peer = (from, to, number);
         self.wire.next_id += 1;
         let id = self.wire.next_id;
         // Only simulated clients wait for an implicit `ApiVersions` exchange before they send requests.
-        let (state, greeted) = (State::Open, true);
-        let connection = Connection::new(id, peer, self.wire.usual_link(from, to));
-        self.connections.insert(id, Connection { state, greeted, server_open: has_power, stale: !has_power, ..connection });
+        let (state, greeted) = (ConnectionPhase::Open, true);
+        let connection = Connection::new(id, peer, self.wire.default_link(from, to));
+        self.connections.insert(id, Connection { state, handshake_done: greeted, server_open: has_power, stale: !has_power, ..connection });
         self.by_peer.insert(peer, id);
         true
     }
@@ -458,10 +463,16 @@ impl<Q, A> Network<Q, A> {
             Some(id) => *id,
             None => self.dial(now, rng, peer),
         };
-        let entry =
-            Call { call, request, timeout: timeout.unwrap_or(0), answered: timeout.is_some(), deadline: 0, origin: self.wire.origin };
+        let entry = OutboundCall {
+            call,
+            request,
+            timeout: timeout.unwrap_or(0),
+            expects_response: timeout.is_some(),
+            deadline: 0,
+            origin: self.wire.origin,
+        };
         let Some(c) = self.connections.get_mut(&id) else { return };
-        if c.state == State::Open {
+        if c.state == ConnectionPhase::Open {
             self.wire.transmit(now, rng, c, entry, &mut self.deliveries);
         } else {
             c.queued.push_back(entry);
@@ -479,10 +490,10 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    fn dial(&mut self, now: Micros, rng: &mut Rng, peer: Peer) -> u64 {
+    fn dial(&mut self, now: Micros, rng: &mut Rng, peer: ConnectionKey) -> u64 {
         self.wire.next_id += 1;
         let id = self.wire.next_id;
-        let connection = Connection::new(id, peer, self.wire.usual_link(peer.0, peer.1));
+        let connection = Connection::new(id, peer, self.wire.default_link(peer.0, peer.1));
         self.connections.insert(id, connection);
         self.by_peer.insert(peer, id);
         let not_before = self.failures.get(&peer).map_or(now, |(_, at)| *at);
@@ -496,26 +507,26 @@ impl<Q, A> Network<Q, A> {
 
     fn open(&mut self, now: Micros, rng: &mut Rng, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
-        c.state = State::Opening;
-        let failures = self.failures.get(&c.peer()).map_or(0, |(n, _)| *n);
-        let set_up = (SET_UP << failures.min(2)).min(SET_UP_MAX);
-        self.wire.schedule.push((now + set_up, NetworkEvent::SetUp(id)));
-        self.wire.send(now, rng, c, End::Client, Body::Open);
+        c.state = ConnectionPhase::Opening;
+        let failures = self.failures.get(&c.key()).map_or(0, |(n, _)| *n);
+        let set_up = (SETUP_TIMEOUT << failures.min(2)).min(MAX_SETUP_TIMEOUT);
+        self.wire.schedule.push((now + set_up, NetworkEvent::SetupTimeout(id)));
+        self.wire.send(now, rng, c, ConnectionEnd::Client, FlightBody::Open);
     }
 
     // ---- server side
 
     /// Sends the response to a request, unless its connection is gone.
-    pub fn answer(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, response: A) {
-        let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.serves(ticket)) else { return };
-        let Some(Arrived { call, request, .. }) = c.serving.take() else { return };
-        let disturbed = c.disturbed.iter().position(|(of, _)| *of == call).map(|at| c.disturbed.remove(at).1);
+    pub fn respond(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, response: A) {
+        let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.is_serving(ticket)) else { return };
+        let Some(ReceivedRequest { call, request, .. }) = c.serving.take() else { return };
+        let disturbed = c.response_faults.iter().position(|(of, _)| *of == call).map(|at| c.response_faults.remove(at).1);
         if disturbed == Some(None) {
             return self.reset(now, rng, ticket.connection);
         }
         let is_sent = c.client_open;
         if is_sent {
-            self.wire.send(now, rng, c, End::Server, Body::Response { call, request, response });
+            self.wire.send(now, rng, c, ConnectionEnd::Server, FlightBody::Response { call, request, response });
         }
         c.serve(&mut self.deliveries);
         match disturbed {
@@ -523,19 +534,19 @@ impl<Q, A> Network<Q, A> {
             _ => {}
         }
         if !is_sent {
-            self.tidy(ticket.connection);
+            self.remove_if_unused(ticket.connection);
         }
     }
 
     /// Ends a request without a response. With `close`, also closes its connection.
-    pub fn hang_up(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, close: bool) {
-        let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.serves(ticket)) else { return };
+    pub fn end_without_response(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, close: bool) {
+        let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.is_serving(ticket)) else { return };
         if close {
             return self.close_server(now, rng, ticket.connection);
         }
         c.serving = None;
         c.serve(&mut self.deliveries);
-        self.tidy(ticket.connection);
+        self.remove_if_unused(ticket.connection);
     }
 
     /// Closes the server's end. Requests that have no response yet are dropped.
@@ -544,22 +555,22 @@ impl<Q, A> Network<Q, A> {
         c.server_open = false;
         c.serving = None;
         c.inbox.clear();
-        self.wire.send(now, rng, c, End::Server, Body::Close);
-        self.tidy(id);
+        self.wire.send(now, rng, c, ConnectionEnd::Server, FlightBody::Close);
+        self.remove_if_unused(id);
     }
 
     // ---- time
 
     /// Makes a client check for request timeouts only when it wakes up: on its next event, or else after sleeping for the request's
     /// timeout.
-    pub fn let_sleep(&mut self, now: Micros, client: NodeId) {
+    pub fn check_timeouts_on_wake(&mut self, now: Micros, client: NodeId) {
         self.sleepers.insert(client, now);
     }
 
     /// Times out the overdue calls of a client that has woken up (`NetworkClient.poll`).
-    pub fn woke(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
+    pub fn on_client_wake(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
         let Some(asleep) = self.sleepers.get_mut(&client) else { return };
-        *asleep = now + rng.mostly_short(self.wire.busy);
+        *asleep = now + rng.mostly_short(self.wire.max_processing_delay);
         let is_overdue = |c: &Connection<Q>| c.client == client && c.in_flight.front().is_some_and(|call| call.deadline < now);
         let overdue: Vec<u64> = self.connections.iter().filter(|(_, c)| is_overdue(c)).map(|(id, _)| *id).collect();
         overdue.into_iter().for_each(|id| self.time_out(now, rng, id));
@@ -577,15 +588,15 @@ impl<Q, A> Network<Q, A> {
                 }
             }
             NetworkEvent::Dial(id) => {
-                if self.connections.get(&id).is_some_and(|c| c.state == State::Waiting) {
-                    self.blame_oldest_call(id);
+                if self.connections.get(&id).is_some_and(|c| c.state == ConnectionPhase::Waiting) {
+                    self.use_origin_of_oldest_call(id);
                     self.open(now, rng, id);
                 }
             }
             NetworkEvent::Serve(id) => self.deliveries.extend(self.connections.get(&id).and_then(Connection::request)),
-            NetworkEvent::SetUp(id) => {
-                if self.connections.get(&id).is_some_and(|c| c.state == State::Opening && c.client_open) {
-                    self.blame_oldest_call(id);
+            NetworkEvent::SetupTimeout(id) => {
+                if self.connections.get(&id).is_some_and(|c| c.state == ConnectionPhase::Opening && c.client_open) {
+                    self.use_origin_of_oldest_call(id);
                     self.connection_failed(now, id);
                 }
             }
@@ -607,13 +618,13 @@ impl<Q, A> Network<Q, A> {
 
     /// The oldest call on a connection has timed out, so the client closes it.
     fn time_out(&mut self, now: Micros, rng: &mut Rng, id: u64) {
-        self.blame_oldest_call(id);
-        self.break_client(id, Failure::TimedOut);
+        self.use_origin_of_oldest_call(id);
+        self.fail_calls(id, NetworkFailure::TimedOut);
         self.close_client(now, rng, id);
     }
 
     /// Attributes the effects of a connection's timer to the origin of its oldest call.
-    fn blame_oldest_call(&mut self, id: u64) {
+    fn use_origin_of_oldest_call(&mut self, id: u64) {
         if let Some(call) = self.connections.get(&id).and_then(|c| c.in_flight.front().or(c.queued.front())) {
             self.wire.origin = call.origin;
         }
@@ -623,57 +634,57 @@ impl<Q, A> Network<Q, A> {
         let id = flight.connection;
         let Some(c) = self.connections.get_mut(&id) else { return };
         match flight.body {
-            Body::Open => {
+            FlightBody::Open => {
                 c.server_open = self.up.contains(&c.server);
-                c.greeted = !self.paused.contains(&c.server);
-                let answer = if c.server_open { Body::Accept } else { Body::Refuse };
-                self.wire.send(now, rng, c, End::Server, answer);
+                c.handshake_done = !self.paused.contains(&c.server);
+                let answer = if c.server_open { FlightBody::Accept } else { FlightBody::Refuse };
+                self.wire.send(now, rng, c, ConnectionEnd::Server, answer);
             }
-            Body::Accept => {
+            FlightBody::Accept => {
                 if !c.client_open {
                     return;
                 }
-                c.state = State::Open;
-                self.failures.remove(&c.peer());
+                c.state = ConnectionPhase::Open;
+                self.failures.remove(&c.key());
                 for call in std::mem::take(&mut c.queued) {
                     self.wire.origin = call.origin;
                     self.wire.transmit(now, rng, c, call, &mut self.deliveries);
                 }
             }
-            Body::Refuse => self.connection_failed(now, id),
-            Body::Request { call, request, .. } => {
+            FlightBody::Refuse => self.connection_failed(now, id),
+            FlightBody::Request { call, request, .. } => {
                 if c.server_open {
-                    c.inbox.push_back(Arrived { flight: flight.id, origin: flight.origin, call, request });
+                    c.inbox.push_back(ReceivedRequest { flight: flight.id, origin: flight.origin, call, request });
                     c.serve(&mut self.deliveries);
                 } else if c.stale {
-                    self.wire.send(now, rng, c, End::Server, Body::Close);
+                    self.wire.send(now, rng, c, ConnectionEnd::Server, FlightBody::Close);
                 }
             }
-            Body::Response { call, request, response } => {
+            FlightBody::Response { call, request, response } => {
                 if c.client_open && c.in_flight.front().is_some_and(|f| f.call == call) {
                     c.in_flight.pop_front();
                     let result = Ok(Some(response));
-                    let reply = Delivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result };
+                    let reply = NetworkDelivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result };
                     self.deliveries.push_back((flight.origin, reply));
                 }
             }
             // A connection of a node to itself closes at both ends at once.
-            Body::Close if flight.from == c.client && c.client != c.server => {
+            FlightBody::Close if flight.from == c.client && c.client != c.server => {
                 // The server still handles the requests it has received, but its responses are discarded.
                 c.client_open = false;
                 if c.server_open {
-                    self.deliveries.push_back((flight.origin, Delivery::Closed { to: c.server, connection: id }));
+                    self.deliveries.push_back((flight.origin, NetworkDelivery::Closed { to: c.server, connection: id }));
                 }
-                self.tidy(id);
+                self.remove_if_unused(id);
             }
-            Body::Close => {
+            FlightBody::Close => {
                 if c.client_open {
-                    let peer = c.peer();
-                    self.back_off(peer, 0, now + BACKOFF);
-                    self.break_client(id, Failure::Disconnected);
+                    let peer = c.key();
+                    self.back_off(peer, 0, now + RECONNECT_BACKOFF);
+                    self.fail_calls(id, NetworkFailure::Disconnected);
                     self.by_peer.remove(&peer);
                 }
-                self.forget(id);
+                self.remove_connection(id);
             }
         }
     }
@@ -681,34 +692,35 @@ impl<Q, A> Network<Q, A> {
     /// Opening a connection failed: calls waiting for it were never sent, and the next attempt backs off longer.
     fn connection_failed(&mut self, now: Micros, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
-        let peer = c.peer();
+        let peer = c.key();
         let failures = self.failures.get(&peer).map_or(0, |(n, _)| *n) + 1;
-        let backoff = (BACKOFF << (failures - 1).min(6)).min(BACKOFF_MAX);
+        let backoff = (RECONNECT_BACKOFF << (failures - 1).min(6)).min(MAX_RECONNECT_BACKOFF);
         self.back_off(peer, failures, now + backoff);
-        self.break_client(id, Failure::Unreachable);
+        self.fail_calls(id, NetworkFailure::Unreachable);
         self.by_peer.remove(&peer);
-        self.forget(id);
+        self.remove_connection(id);
     }
 
     /// Makes a client wait before it reconnects. Programs outside the simulation are exempt: they back off themselves, and use a new
     /// connection number.
-    fn back_off(&mut self, peer: Peer, failures: u32, until: Micros) {
+    fn back_off(&mut self, peer: ConnectionKey, failures: u32, until: Micros) {
         if !self.wire.outside.contains(&peer.0) {
             self.failures.insert(peer, (failures, until));
         }
     }
 
     /// Fails all of the client's calls on a connection.
-    fn break_client(&mut self, id: u64, why: Failure) {
+    fn fail_calls(&mut self, id: u64, why: NetworkFailure) {
         let Some(c) = self.connections.get_mut(&id) else { return };
-        let (client, server, number) = c.peer();
+        let (client, server, number) = c.key();
         let sent = std::mem::take(&mut c.in_flight);
         let unsent = std::mem::take(&mut c.queued);
         let origin = self.wire.origin;
-        self.deliveries.push_back((origin, Delivery::Lost { to: client, peer: server, number, why }));
-        let ended = sent.into_iter().map(|call| (call, why)).chain(unsent.into_iter().map(|call| (call, Failure::Unreachable)));
+        self.deliveries.push_back((origin, NetworkDelivery::Lost { to: client, peer: server, number, why }));
+        let ended = sent.into_iter().map(|call| (call, why)).chain(unsent.into_iter().map(|call| (call, NetworkFailure::Unreachable)));
         for (call, why) in ended {
-            let reply = Delivery::Reply { to: client, from: server, number, call: call.call, request: call.request, result: Err(why) };
+            let reply =
+                NetworkDelivery::Reply { to: client, from: server, number, call: call.call, request: call.request, result: Err(why) };
             self.deliveries.push_back((origin, reply));
         }
     }
@@ -716,20 +728,20 @@ impl<Q, A> Network<Q, A> {
     /// Closes the client's end. Its kernel keeps retransmitting messages that a cut link holds.
     fn close_client(&mut self, now: Micros, rng: &mut Rng, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
-        let peer = c.peer();
+        let peer = c.key();
         c.client_open = false;
-        let was_open = c.state == State::Open;
+        let was_open = c.state == ConnectionPhase::Open;
         if was_open {
-            self.wire.send(now, rng, c, End::Client, Body::Close);
+            self.wire.send(now, rng, c, ConnectionEnd::Client, FlightBody::Close);
         }
         self.by_peer.remove(&peer);
         let failures = self.failures.get(&peer).map_or(0, |(n, _)| *n);
-        self.back_off(peer, failures, now + BACKOFF);
-        if was_open { self.tidy(id) } else { self.forget(id) }
+        self.back_off(peer, failures, now + RECONNECT_BACKOFF);
+        if was_open { self.remove_if_unused(id) } else { self.remove_connection(id) }
     }
 
     /// Removes a connection once neither end needs it.
-    fn tidy(&mut self, id: u64) {
+    fn remove_if_unused(&mut self, id: u64) {
         let done = self.connections.get(&id).is_some_and(|c| {
             !c.client_open
                 && (!c.server_open
@@ -739,16 +751,16 @@ impl<Q, A> Network<Q, A> {
                         && !self.wire.flights.iter().any(|f| f.connection == id && f.to == c.server)))
         });
         if done {
-            self.forget(id);
+            self.remove_connection(id);
         }
     }
 
-    fn forget(&mut self, id: u64) {
+    fn remove_connection(&mut self, id: u64) {
         if let Some(c) = self.connections.remove(&id)
             && c.client_open
-            && self.by_peer.get(&c.peer()) == Some(&id)
+            && self.by_peer.get(&c.key()) == Some(&id)
         {
-            self.by_peer.remove(&c.peer());
+            self.by_peer.remove(&c.key());
         }
         self.wire.flights.retain(|f| f.connection != id);
     }

@@ -1,23 +1,23 @@
 //! The links between nodes, and the messages in flight on them.
 
-use super::connection::{Call, Connection};
-use super::{Body, Delivery, Flight, NetworkEvent};
+use super::connection::{Connection, OutboundCall};
+use super::{Flight, FlightBody, NetworkDelivery, NetworkEvent};
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, Origin, SECOND, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 
 /// The timeout value for a call that never times out.
-pub const FOREVER: Micros = Micros::MAX;
+pub const NO_TIMEOUT: Micros = Micros::MAX;
 
 // TCP's retransmission timeouts: the initial one, the maximum, and the initial one while opening a connection.
-pub(super) const RETRANSMIT: Micros = 200 * MILLISECOND;
-pub(super) const RETRANSMIT_MAX: Micros = 120 * SECOND;
-pub(super) const OPEN_RETRANSMIT: Micros = SECOND;
+pub(super) const RETRANSMIT_TIMEOUT: Micros = 200 * MILLISECOND;
+pub(super) const MAX_RETRANSMIT_TIMEOUT: Micros = 120 * SECOND;
+pub(super) const SYN_RETRANSMIT_TIMEOUT: Micros = SECOND;
 
 /// One direction of the link between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Link {
+pub struct NetworkLink {
     /// The one-way latency.
     pub latency: Micros,
     /// The maximum random delay added to the latency.
@@ -28,17 +28,17 @@ pub struct Link {
     pub cut: bool,
 }
 
-impl Default for Link {
+impl Default for NetworkLink {
     fn default() -> Self {
-        Link { latency: 3 * MILLISECOND, jitter: MILLISECOND / 2, loss: (0, 1), cut: false }
+        NetworkLink { latency: 3 * MILLISECOND, jitter: MILLISECOND / 2, loss: (0, 1), cut: false }
     }
 }
 
-impl Link {
+impl NetworkLink {
     /// The link between two nodes of one data centre.
-    pub(super) const LOCAL: Link = Link { latency: 2 * MILLISECOND, jitter: MILLISECOND / 2, loss: (0, 1), cut: false };
+    pub(super) const LOCAL: NetworkLink = NetworkLink { latency: 2 * MILLISECOND, jitter: MILLISECOND / 2, loss: (0, 1), cut: false };
     /// The link to a program outside of the simulation. It has no latency, because its messages have already crossed a real network.
-    const OUTSIDE: Link = Link { latency: 0, jitter: 0, loss: (0, 1), cut: false };
+    const OUTSIDE: NetworkLink = NetworkLink { latency: 0, jitter: 0, loss: (0, 1), cut: false };
 }
 
 /// The links, and the flights on them.
@@ -47,14 +47,14 @@ pub(super) struct Wire<Q, A> {
     /// The nodes that share a data centre.
     pub(super) local: BTreeSet<NodeId>,
     /// The link between any two nodes in `local`.
-    pub(super) local_link: Link,
+    pub(super) local_link: NetworkLink,
     /// The maximum random delay before a busy receiver handles a message. Not applied to programs outside the simulation.
-    pub(super) busy: Micros,
+    pub(super) max_processing_delay: Micros,
     /// Programs outside of the simulation.
     pub(super) outside: BTreeSet<NodeId>,
-    pub(super) links: SortedMap<(NodeId, NodeId), Link>,
+    pub(super) links: SortedMap<(NodeId, NodeId), NetworkLink>,
     /// Machines without power.
-    pub(super) dark: BTreeSet<NodeId>,
+    pub(super) powered_off: BTreeSet<NodeId>,
     /// The messages in flight, ordered by id. The next to arrive is almost always near the front.
     pub(super) flights: VecDeque<Flight<Q, A>>,
     pub(super) next_id: u64,
@@ -64,13 +64,13 @@ pub(super) struct Wire<Q, A> {
 }
 
 impl<Q, A> Wire<Q, A> {
-    pub(super) fn usual_link(&self, from: NodeId, to: NodeId) -> Link {
+    pub(super) fn default_link(&self, from: NodeId, to: NodeId) -> NetworkLink {
         if self.outside.contains(&from) || self.outside.contains(&to) {
-            Link::OUTSIDE
+            NetworkLink::OUTSIDE
         } else if self.local.contains(&from) && self.local.contains(&to) {
             self.local_link
         } else {
-            Link::default()
+            NetworkLink::default()
         }
     }
 
@@ -79,28 +79,28 @@ impl<Q, A> Wire<Q, A> {
     }
 
     /// Whether messages from `from` to `to` are currently blocked.
-    pub(super) fn holds(&self, from: NodeId, to: NodeId) -> bool {
-        self.dark.contains(&to) || self.links.get(&(from, to)).is_some_and(|link| link.cut)
+    pub(super) fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
+        self.powered_off.contains(&to) || self.links.get(&(from, to)).is_some_and(|link| link.cut)
     }
 
     /// Sends a message from one end of a connection to the other.
-    pub(super) fn send(&mut self, now: Micros, rng: &mut Rng, c: &mut Connection<Q>, sender: End, body: Body<Q, A>) {
+    pub(super) fn send(&mut self, now: Micros, rng: &mut Rng, c: &mut Connection<Q>, sender: ConnectionEnd, body: FlightBody<Q, A>) {
         let (from, to) = match sender {
-            End::Client => (c.client, c.server),
-            End::Server => (c.server, c.client),
+            ConnectionEnd::Client => (c.client, c.server),
+            ConnectionEnd::Server => (c.server, c.client),
         };
-        let held = self.holds(from, to);
-        let link = self.links.get(&(from, to)).unwrap_or(&c.usual);
+        let held = self.is_blocked(from, to);
+        let link = self.links.get(&(from, to)).unwrap_or(&c.default_link);
         let mut delay = link.latency + rng.up_to(link.jitter);
-        let mut pause = RETRANSMIT;
-        while rng.ratio(u64::from(link.loss.0), u64::from(link.loss.1)) && pause < RETRANSMIT_MAX {
+        let mut pause = RETRANSMIT_TIMEOUT;
+        while rng.ratio(u64::from(link.loss.0), u64::from(link.loss.1)) && pause < MAX_RETRANSMIT_TIMEOUT {
             delay += pause;
             pause *= 2;
         }
-        if self.busy > 0 && !self.outside.contains(&to) {
-            delay += rng.mostly_short(self.busy);
+        if self.max_processing_delay > 0 && !self.outside.contains(&to) {
+            delay += rng.mostly_short(self.max_processing_delay);
         }
-        let floor = c.floor_of(from);
+        let floor = c.earliest_arrival_mut(from);
         let arrives_at = (now + delay).max(*floor);
         self.next_id += 1;
         if !held {
@@ -126,28 +126,28 @@ impl<Q, A> Wire<Q, A> {
         now: Micros,
         rng: &mut Rng,
         c: &mut Connection<Q>,
-        mut entry: Call<Q>,
-        deliveries: &mut VecDeque<(Origin, Delivery<Q, A>)>,
+        mut entry: OutboundCall<Q>,
+        deliveries: &mut VecDeque<(Origin, NetworkDelivery<Q, A>)>,
     ) {
-        let body = Body::Request { call: entry.call, request: entry.request.clone(), answered: entry.answered };
-        if entry.answered {
+        let body = FlightBody::Request { call: entry.call, request: entry.request.clone(), expects_response: entry.expects_response };
+        if entry.expects_response {
             entry.deadline = now.saturating_add(entry.timeout);
-            if !c.deadline_set && entry.deadline < FOREVER {
+            if !c.deadline_set && entry.deadline < NO_TIMEOUT {
                 c.deadline_set = true;
                 self.schedule.push((entry.deadline, NetworkEvent::Deadline(c.id)));
             }
             c.in_flight.push_back(entry);
         } else {
-            let Call { call, request, .. } = entry;
-            let written = Delivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result: Ok(None) };
+            let OutboundCall { call, request, .. } = entry;
+            let written = NetworkDelivery::Reply { to: c.client, from: c.server, number: c.number, call, request, result: Ok(None) };
             deliveries.push_back((self.origin, written));
         }
-        self.send(now, rng, c, End::Client, body);
+        self.send(now, rng, c, ConnectionEnd::Client, body);
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum End {
+pub(super) enum ConnectionEnd {
     Client,
     Server,
 }

@@ -1,22 +1,22 @@
 //! Identifies records across two runs, to find records that were reordered or resent.
 
-use super::{Contrast, Difference, Side};
+use super::{DifferenceKind, RunDifference, Side};
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId};
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use crate::world::{World, canon};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// How many lost records are looked up in the other run.
-const MOST_LOST: usize = 10;
+const MAX_LOST_RECORDS: usize = 10;
 
 /// Why one run has a record that the other lost after its ack: here the record was still unacknowledged when the leader changed, so the
 /// producer resent it to the new leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SentAgain {
+pub struct ResentRecord {
     pub partition: TopicPartition,
     /// The record's offset in the other run.
     pub offset: i64,
@@ -27,30 +27,30 @@ pub struct SentAgain {
 
 /// A record that a leader has appended.
 #[derive(Clone, Debug)]
-struct Append {
+struct AppendedRecord {
     name: Rc<str>,
     record: RecordId,
     position: OffsetAndEpoch,
     number: u64,
-    entry: Rc<Entry>,
+    entry: Rc<TraceEntry>,
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Records {
+pub(super) struct RecordIndex {
     /// A name for each record that is the same in both runs: its producer, its key, and a count of that producer's records with that key.
     /// Record numbers are not stable, because with concurrent send commands they depend on how fast acks arrive.
     names: BTreeMap<String, Rc<str>>,
     sent_at: BTreeMap<RecordId, Micros>,
     counts: BTreeMap<(NodeId, Option<Rc<str>>), u64>,
-    appends: BTreeMap<(TopicPartition, NodeId), Vec<Append>>,
+    appends: BTreeMap<(TopicPartition, NodeId), Vec<AppendedRecord>>,
     /// For each partition, the start of each leader epoch and the `BecameLeader` fact.
-    leaders: BTreeMap<TopicPartition, Vec<(OffsetAndEpoch, Rc<Entry>)>>,
+    leaders: BTreeMap<TopicPartition, Vec<(OffsetAndEpoch, Rc<TraceEntry>)>>,
     /// The first records that were lost after being acknowledged.
     lost: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 
-impl Records {
-    pub(super) fn hear(&mut self, world: &World, number: u64, entry: &Rc<Entry>) {
+impl RecordIndex {
+    pub(super) fn on_fact(&mut self, world: &World, number: u64, entry: &Rc<TraceEntry>) {
         match &entry.fact {
             Fact::RecordSent { record, key, .. } => {
                 let count = self.counts.entry((entry.node, key.clone())).or_default();
@@ -63,7 +63,7 @@ impl Records {
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
                     let name = self.name(&canon::record(world, record));
                     let position = OffsetAndEpoch { epoch: *epoch, offset };
-                    let append = Append { name, record: *record, position, number, entry: entry.clone() };
+                    let append = AppendedRecord { name, record: *record, position, number, entry: entry.clone() };
                     self.appends.entry((partition.clone(), NodeId(record.producer))).or_default().push(append);
                 }
             }
@@ -75,8 +75,8 @@ impl Records {
         }
     }
 
-    pub(super) fn look(&mut self, world: &World) {
-        self.lost = world.ledger.lost().take(MOST_LOST).map(|(partition, position)| (partition.clone(), position)).collect();
+    pub(super) fn update_lost(&mut self, world: &World) {
+        self.lost = world.ledger.lost().take(MAX_LOST_RECORDS).map(|(partition, position)| (partition.clone(), position)).collect();
     }
 
     /// The cross-run name of a record whose canonical name is `record`, such as `p1#7`.
@@ -85,37 +85,38 @@ impl Records {
     }
 
     /// The first leader after an epoch.
-    fn successor(&self, partition: &TopicPartition, epoch: i32) -> Option<&(OffsetAndEpoch, Rc<Entry>)> {
+    fn successor(&self, partition: &TopicPartition, epoch: i32) -> Option<&(OffsetAndEpoch, Rc<TraceEntry>)> {
         self.leaders.get(partition)?.iter().find(|(began, _)| began.epoch > epoch)
     }
 
-    fn of<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = &'a Append> {
+    fn appends_to<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = &'a AppendedRecord> {
         self.appends.iter().filter(move |((of, _), _)| of == partition).flat_map(|(_, appends)| appends)
     }
 }
 
 /// Finds the first record that one run lost after its ack, while the next leader stored it in the other run.
-pub(super) fn sent_again(runs: [&Records; 2]) -> Option<Difference> {
+pub(super) fn find_resent(runs: [&RecordIndex; 2]) -> Option<RunDifference> {
     [Side::A, Side::B].into_iter().find_map(|side| {
         let (here, there) = (runs[side as usize], runs[side.other() as usize]);
         there.lost.iter().find_map(|(partition, position)| {
-            let lost = there.of(partition).find(|append| append.position == *position)?;
+            let lost = there.appends_to(partition).find(|append| append.position == *position)?;
             let (began, successor) = there.successor(partition, position.epoch)?;
-            let again = here.of(partition).filter(|append| append.name == lost.name).last()?;
+            let again = here.appends_to(partition).filter(|append| append.name == lost.name).last()?;
             let (_, next) = here.successor(partition, position.epoch)?;
             // The record was still in flight when the leader changed.
             let was_open =
                 again.position.epoch > position.epoch && here.sent_at.get(&again.record).is_some_and(|sent_at| *sent_at < next.at);
             let is_kept = was_open && began.offset <= position.offset && !here.lost.contains(&(partition.clone(), again.position));
             let (producer, successor) = (NodeId(lost.record.producer), successor.node);
-            let contrast = Contrast::SentAgain(SentAgain { partition: partition.clone(), offset: position.offset, producer, successor });
-            is_kept.then(|| Difference { side, number: again.number, entry: again.entry.clone(), contrast, instead: None })
+            let contrast =
+                DifferenceKind::SentAgain(ResentRecord { partition: partition.clone(), offset: position.offset, producer, successor });
+            is_kept.then(|| RunDifference { side, number: again.number, entry: again.entry.clone(), kind: contrast, instead: None })
         })
     })
 }
 
 /// Finds the first place where a producer's records are in a different order in the two runs.
-pub(super) fn order(runs: [&Records; 2]) -> Option<Difference> {
+pub(super) fn find_reordered(runs: [&RecordIndex; 2]) -> Option<RunDifference> {
     let all = runs[0].appends.iter().filter_map(|(of, a)| {
         let b = runs[1].appends.get(of)?;
         let same = a.iter().zip(b).take_while(|(a, b)| a.name == b.name).count();
@@ -126,16 +127,16 @@ pub(super) fn order(runs: [&Records; 2]) -> Option<Difference> {
             let mut seen = BTreeSet::new();
             rest.iter().filter(|append| in_a.contains(&append.name) && in_b.contains(&append.name) && seen.insert(&append.name)).collect()
         });
-        let [a, b]: [Vec<&Append>; 2] = both;
+        let [a, b]: [Vec<&AppendedRecord>; 2] = both;
         let (one, other) = a.iter().zip(&b).find(|(one, other)| one.name != other.name)?;
-        let is_sent_first = |of: &[&Append]| {
+        let is_sent_first = |of: &[&AppendedRecord]| {
             let number = |name| of.iter().find(|append| append.name == name).map(|append| append.record.number);
             number(one.name.clone()) < number(other.name.clone())
         };
         let (side, later) = if one.entry.at > other.entry.at { (Side::A, one) } else { (Side::B, other) };
         let (producer, offset) = (NodeId(later.record.producer), later.position.offset);
-        let contrast = Contrast::Order { producer, offset, is_sent_so: is_sent_first(&a) != is_sent_first(&b) };
-        Some(Difference { side, number: later.number, entry: later.entry.clone(), contrast, instead: None })
+        let contrast = DifferenceKind::Order { producer, offset, is_send_order_different: is_sent_first(&a) != is_sent_first(&b) };
+        Some(RunDifference { side, number: later.number, entry: later.entry.clone(), kind: contrast, instead: None })
     });
     all.min_by_key(|difference| difference.entry.at)
 }

@@ -1,17 +1,17 @@
 //! The targets of "Why?", and the facts that can change their explanation.
 
-use super::{changes_record, joins, settles, state_of};
-use crate::kafka::fact::{Fact, Subject};
+use super::{changes_record, is_link_between, node_with_state_change, resolves_send};
+use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{NodeId, Origin};
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
 /// The thing that the user asks "Why?" about.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Question {
+pub enum WhyTarget {
     /// A fact, by its number in the run.
     Fact(u64),
     /// Why a node sent a message.
@@ -33,32 +33,33 @@ pub enum Question {
     Link(NodeId, NodeId),
 }
 
-impl Question {
+impl WhyTarget {
     /// Whether a fact can change the explanation, so that the caller knows when to recompute it.
-    pub fn may_change_by(&self, entry: &Entry) -> bool {
+    pub fn is_affected_by(&self, entry: &TraceEntry) -> bool {
         let fact = &entry.fact;
         match self {
-            Question::Fact(_) | Question::Origin(_) => false,
-            Question::Record(partition, position) => changes_record(fact, partition, position.offset),
-            Question::Send(record) => {
-                let is_trouble = state_of(entry).is_some() || matches!(fact, Fact::LeaderElected { .. } | Fact::LinkCut { .. });
-                settles(fact, *record) || is_trouble
+            WhyTarget::Fact(_) | WhyTarget::Origin(_) => false,
+            WhyTarget::Record(partition, position) => changes_record(fact, partition, position.offset),
+            WhyTarget::Send(record) => {
+                let is_trouble =
+                    node_with_state_change(entry).is_some() || matches!(fact, Fact::LeaderElected { .. } | Fact::LinkCut { .. });
+                resolves_send(fact, *record) || is_trouble
             }
-            Question::Refusal(partition) => matches!(fact, Fact::ProduceRefused { partition: p, .. } if p == partition),
-            Question::Ack(node) => match fact {
+            WhyTarget::Refusal(partition) => matches!(fact, Fact::ProduceRefused { partition: p, .. } if p == partition),
+            WhyTarget::Ack(node) => match fact {
                 Fact::BatchAcknowledged { .. } | Fact::RequestFailed { .. } => entry.node == *node,
                 Fact::Appended { client, .. } => client == &Some(*node),
-                _ => state_of(entry).is_some() || matches!(fact, Fact::LeaderElected { .. } | Fact::LinkCut { .. }),
+                _ => node_with_state_change(entry).is_some() || matches!(fact, Fact::LeaderElected { .. } | Fact::LinkCut { .. }),
             },
-            Question::Node(node) => state_of(entry) == Some(*node),
-            Question::Partition(partition) => {
+            WhyTarget::Node(node) => node_with_state_change(entry) == Some(*node),
+            WhyTarget::Partition(partition) => {
                 matches!(fact, Fact::LeaderElected { partition: p, .. } | Fact::IsrChanged { partition: p, .. } if p == partition)
             }
-            Question::Topic(topic) => entry.subject() == Subject::Topic(topic),
-            Question::Group(group) => entry.subject() == Subject::Group(group) && !matches!(fact, Fact::OffsetsCommitted { .. }),
-            Question::Link(a, b) => match fact {
+            WhyTarget::Topic(topic) => entry.subject() == FactSubject::Topic(topic),
+            WhyTarget::Group(group) => entry.subject() == FactSubject::Group(group) && !matches!(fact, Fact::OffsetsCommitted { .. }),
+            WhyTarget::Link(a, b) => match fact {
                 Fact::LinkCut { from, to, .. } | Fact::LinkSlowed { from, to, .. } | Fact::LinkHealed { from, to } => {
-                    joins(*from, *to, *a, *b)
+                    is_link_between(*from, *to, *a, *b)
                 }
                 _ => false,
             },
@@ -66,10 +67,10 @@ impl Question {
     }
 
     /// Converts a `Send` target to a `Record` target once a leader has appended the record, because the log position explains more.
-    pub fn settled(self, world: &World) -> Question {
-        let Question::Send(record) = self else { return self };
+    pub fn resolved(self, world: &World) -> WhyTarget {
+        let WhyTarget::Send(record) = self else { return self };
         let sent = world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
         let position = sent.and_then(|sent| Some((&sent.partition, sent.appended?)));
-        position.map_or(self, |(partition, position)| Question::Record(partition.clone(), position))
+        position.map_or(self, |(partition, position)| WhyTarget::Record(partition.clone(), position))
     }
 }

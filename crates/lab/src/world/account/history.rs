@@ -5,7 +5,7 @@ use crate::world::fate::OffsetAndEpoch;
 use std::collections::VecDeque;
 
 /// How many stored batches, and how many lost batches, are kept per partition.
-const MOST: usize = 10_000;
+const MAX_TRACKED_BATCHES: usize = 10_000;
 
 /// A fact of the run, by its number, and when it happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(super) struct FactAt {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Batch {
+struct BatchHistory {
     epoch: i32,
     first: i64,
     last: i64,
@@ -27,26 +27,26 @@ struct Batch {
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     /// The batches in the leader's log, in offset order.
-    log: VecDeque<Batch>,
-    gone: VecDeque<Batch>,
+    log: VecDeque<BatchHistory>,
+    gone: VecDeque<BatchHistory>,
 }
 
 impl History {
     /// Records a batch that the leader appended.
     pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
-        push(&mut self.log, Batch { epoch, first, last, stored, gone: stored });
+        push(&mut self.log, BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
     /// Records a batch that a deposed leader appended, and that the current leader will never have.
-    pub(super) fn append_in_vain(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
-        push(&mut self.gone, Batch { epoch, first, last, stored, gone: stored });
+    pub(super) fn append_lost(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
+        push(&mut self.gone, BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
     /// Marks the batches that reach `end`, a new leader's log end offset, as lost.
-    pub(super) fn end_at(&mut self, end: i64, gone: FactAt) {
+    pub(super) fn truncate_to(&mut self, end: i64, gone: FactAt) {
         while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
             self.log.pop_back();
-            push(&mut self.gone, Batch { gone, ..batch });
+            push(&mut self.gone, BatchHistory { gone, ..batch });
         }
     }
 
@@ -58,13 +58,13 @@ impl History {
 
     /// When a record was lost.
     pub(super) fn lost(&self, record: OffsetAndEpoch) -> Option<FactAt> {
-        let is_it = |batch: &&Batch| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);
+        let is_it = |batch: &&BatchHistory| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);
         self.gone.iter().find(is_it).map(|batch| batch.gone)
     }
 }
 
-fn push(batches: &mut VecDeque<Batch>, batch: Batch) {
-    if batches.len() == MOST {
+fn push(batches: &mut VecDeque<BatchHistory>, batch: BatchHistory) {
+    if batches.len() == MAX_TRACKED_BATCHES {
         batches.pop_front();
     }
     batches.push_back(batch);

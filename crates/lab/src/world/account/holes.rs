@@ -4,18 +4,18 @@
 //! key count as one key.
 
 use super::history::FactAt;
-use super::report::Case;
+use super::report::WorstCase;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::NodeId;
 use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The maximum number of failed records that are tracked. Further ones are ignored.
-const MOST: usize = 1_000;
+const MAX_FAILED_RECORDS: usize = 1_000;
 
 /// A record without an ack.
 #[derive(Clone, Debug)]
@@ -37,7 +37,7 @@ pub(super) struct Holes {
 
 impl Holes {
     /// Processes the next fact of the run. `number` is its number in the run.
-    pub(super) fn hear(&mut self, number: u64, entry: &Entry) {
+    pub(super) fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
                 let (partition, key) = (partition.clone(), key.clone());
@@ -50,7 +50,7 @@ impl Holes {
                     }
                 }
             }
-            Fact::RecordFailed { record, .. } if self.given_up == MOST => _ = self.records.remove(record),
+            Fact::RecordFailed { record, .. } if self.given_up == MAX_FAILED_RECORDS => _ = self.records.remove(record),
             Fact::RecordFailed { record, .. } => {
                 if let Some(known) = self.records.get_mut(record) {
                     known.given_up = Some(FactAt { at: entry.at, fact: number });
@@ -72,14 +72,14 @@ impl Holes {
     }
 
     /// For each hole, the record that follows it.
-    pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = Case> {
+    pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
         self.records.iter().filter_map(|(record, of)| {
             let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;
             let is_stored = of.appended.is_some_and(|position| !world.ledger.fate(&of.partition, position).lost);
             // A transaction with a failed record can only be aborted, which also discards the later records.
             let aborts =
                 world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());
-            (!is_stored && !aborts).then(|| Case {
+            (!is_stored && !aborts).then(|| WorstCase {
                 partition: of.partition.clone(),
                 offset,
                 reader: None,

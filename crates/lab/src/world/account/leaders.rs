@@ -6,7 +6,7 @@ use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Leader {
@@ -35,7 +35,7 @@ impl Leaders {
         leaders
     }
 
-    pub(super) fn hear(&mut self, Entry { at, node, fact, .. }: &Entry) {
+    pub(super) fn on_fact(&mut self, TraceEntry { at, node, fact, .. }: &TraceEntry) {
         let resign = |(_, leader): &mut (i32, Leader)| {
             if *leader == Leader::Broker(*node) {
                 *leader = Leader::NoneSince(*at);

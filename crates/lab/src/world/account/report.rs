@@ -1,13 +1,13 @@
 //! The report of an account: the statistics of each client and each partition.
 
-use super::lane::Lane;
+use super::lane::ActivityTimeline;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
 
 /// A producer, group or consumer in a report. A group member's reads count both for the group and for the member.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Client {
+pub enum ReportedClient {
     Producer(NodeId),
     Group(Rc<str>),
     Consumer(NodeId),
@@ -15,28 +15,28 @@ pub enum Client {
 
 /// An interval during which a client waited.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wait {
+pub struct ClientWait {
     /// `None` while a record has no partition, because its producer has no metadata yet.
     pub partition: Option<TopicPartition>,
     pub from: Micros,
     pub to: Micros,
 }
 
-impl Wait {
-    pub fn lasts(&self) -> Micros {
+impl ClientWait {
+    pub fn duration(&self) -> Micros {
         self.to - self.from
     }
 }
 
 /// Records that a group read a second time because their offsets were not committed after the first read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Again {
+pub struct Reread {
     pub partition: TopicPartition,
     pub first: i64,
     pub last: i64,
-    pub before: NodeId,
-    pub before_at: Micros,
-    pub by: NodeId,
+    pub previous_reader: NodeId,
+    pub previous_read_at: Micros,
+    pub reader: NodeId,
     pub at: Micros,
     /// Whether the second reader owned the partition at the time. A member that was paused keeps reading until it learns that it lost the
     /// partition.
@@ -47,20 +47,20 @@ pub struct Again {
 
 /// The worst instance of one kind of problem: the affected record or partition, and the time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Case {
+pub struct WorstCase {
     pub partition: TopicPartition,
     /// The offset of the first affected record, or -1 if the whole partition is affected.
     pub offset: i64,
     /// The client that read the record, or should have read it.
-    pub reader: Option<Client>,
+    pub reader: Option<ReportedClient>,
     pub from: Micros,
     pub to: Micros,
     /// The number of the fact that shows the problem.
     pub fact: Option<u64>,
 }
 
-impl Case {
-    pub fn lasts(&self) -> Micros {
+impl WorstCase {
+    pub fn duration(&self) -> Micros {
         self.to - self.from
     }
 
@@ -70,15 +70,15 @@ impl Case {
     }
 
     /// Keeps whichever of `known` and `new` ended first.
-    pub(super) fn keep_first(known: &mut Option<Case>, new: Case) {
+    pub(super) fn keep_first(known: &mut Option<WorstCase>, new: WorstCase) {
         if known.as_ref().is_none_or(|known| new.to < known.to) {
             *known = Some(new);
         }
     }
 
     /// Keeps whichever of `known` and `new` lasted longer.
-    pub(super) fn keep_longest(known: &mut Option<Case>, new: Case) {
-        if new.lasts() > known.as_ref().map_or(0, Case::lasts) {
+    pub(super) fn keep_longest(known: &mut Option<WorstCase>, new: WorstCase) {
+        if new.duration() > known.as_ref().map_or(0, WorstCase::duration) {
             *known = Some(new);
         }
     }
@@ -86,28 +86,28 @@ impl Case {
 
 /// The worst instance of each kind of problem, over all partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Worst {
+pub struct WorstCases {
     /// The first acknowledged record that was lost, and when.
-    pub lost: Option<Case>,
+    pub lost: Option<WorstCase>,
     /// The first record that was lost after being read, and when.
-    pub lost_after_read: Option<Case>,
+    pub lost_after_read: Option<WorstCase>,
     /// The record after the first hole, and when the producer failed the missing record.
-    pub hole: Option<Case>,
+    pub hole: Option<WorstCase>,
     /// The first record that was stored a second time.
-    pub stored_twice: Option<Case>,
+    pub stored_twice: Option<WorstCase>,
     /// The first record that was stored or read after a later one.
-    pub out_of_order: Option<Case>,
+    pub out_of_order: Option<WorstCase>,
     /// The longest time from storing a record until a group, or a consumer without one, had read it.
-    pub unread: Option<Case>,
+    pub unread: Option<WorstCase>,
     /// The longest time that a partition was offline.
-    pub offline: Option<Case>,
+    pub offline: Option<WorstCase>,
     /// The largest range of records that was read twice.
-    pub read_twice: Option<Again>,
+    pub read_twice: Option<Reread>,
 }
 
 /// How often a client received an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seen {
+pub struct ClientErrorCount {
     pub error: &'static str,
     pub client: Rc<str>,
     pub count: u64,
@@ -115,14 +115,14 @@ pub struct Seen {
 
 /// The statistics of one client, or of all clients of one partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct ClientStats {
     /// The longest time that a record waited for its ack or its failure.
-    pub unanswered: Option<Wait>,
+    pub longest_ack_wait: Option<ClientWait>,
     /// The longest time in which nothing was read although records were available.
-    pub unread: Option<Wait>,
+    pub unread: Option<ClientWait>,
     pub acknowledged: u64,
     /// Records that were sent with acks=0.
-    pub unasked: u64,
+    pub sent_without_ack: u64,
     pub read: u64,
     /// The number of records retried after a rejection or a missing response, by error.
     pub retried: SortedMap<&'static str, u64>,
@@ -140,33 +140,33 @@ pub struct Tally {
     pub stored_twice: u64,
     pub read_twice: u64,
     /// Records that have been neither acknowledged nor failed yet.
-    pub open: u64,
+    pub unacked: u64,
     /// For a producer, the records stored after later ones. For a reader, the records read after a later one with the same key.
     pub out_of_order: u64,
     /// The most recent range of records that was read twice.
-    pub again: Option<Again>,
+    pub last_reread: Option<Reread>,
 }
 
-impl Tally {
+impl ClientStats {
     pub(super) fn add(counts: &mut SortedMap<&'static str, u64>, error: &'static str, count: u64) {
         *counts.entry(error).or_default() += count;
     }
 }
 
-pub(super) fn longest(known: &mut Option<Wait>, partition: Option<&TopicPartition>, from: Micros, to: Micros) {
-    if from < to && known.as_ref().is_none_or(|wait| wait.lasts() < to - from) {
-        *known = Some(Wait { partition: partition.cloned(), from, to });
+pub(super) fn keep_longest_wait(known: &mut Option<ClientWait>, partition: Option<&TopicPartition>, from: Micros, to: Micros) {
+    if from < to && known.as_ref().is_none_or(|wait| wait.duration() < to - from) {
+        *known = Some(ClientWait { partition: partition.cloned(), from, to });
     }
 }
 
 /// The client impact over an interval of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Report {
+pub struct AccountReport {
     pub since: Micros,
     pub until: Micros,
     /// Producers, groups, and consumers, in this order.
     pub clients: Vec<ClientReport>,
-    pub partitions: Vec<(TopicPartition, Tally)>,
+    pub partitions: Vec<(TopicPartition, ClientStats)>,
     /// The partitions without a leader at the end of the interval.
     pub offline: Vec<TopicPartition>,
     /// The longest time in which no broker led a partition, from the death or resignation of one leader until the next took over.
@@ -174,30 +174,30 @@ pub struct Report {
     /// The brokers whose session timed out.
     pub expired: Vec<i32>,
     /// Whether a host lost power or a link was cut. Peers are not notified of such a failure.
-    pub is_untold: bool,
-    pub worst: Worst,
+    pub has_silent_failure: bool,
+    pub worst: WorstCases,
     /// Sorted by error, then by client.
-    pub errors: Vec<Seen>,
-    pub acks: Lane,
-    pub reads: Lane,
+    pub errors: Vec<ClientErrorCount>,
+    pub acks: ActivityTimeline,
+    pub reads: ActivityTimeline,
 }
 
 /// The statistics of one producer, group or consumer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientReport {
-    pub client: Client,
+    pub client: ReportedClient,
     pub name: Rc<str>,
     /// Whether the client is a member of a group, which has a report of its own.
     pub is_member: bool,
-    pub tally: Tally,
+    pub tally: ClientStats,
 }
 
-impl Report {
-    pub fn client(&self, client: &Client) -> Option<&Tally> {
+impl AccountReport {
+    pub fn client(&self, client: &ReportedClient) -> Option<&ClientStats> {
         self.clients.iter().find(|report| report.client == *client).map(|report| &report.tally)
     }
 
-    pub fn partition(&self, partition: &TopicPartition) -> Option<&Tally> {
+    pub fn partition(&self, partition: &TopicPartition) -> Option<&ClientStats> {
         self.partitions.iter().find(|(other, _)| other == partition).map(|(_, tally)| tally)
     }
 
@@ -208,11 +208,11 @@ impl Report {
 
     /// The number of acknowledged records that were lost.
     pub fn lost(&self) -> u64 {
-        self.all(|tally| tally.lost)
+        self.total(|tally| tally.lost)
     }
 
     /// The sum of `count` over all partitions.
-    pub fn all(&self, count: impl Fn(&Tally) -> u64) -> u64 {
+    pub fn total(&self, count: impl Fn(&ClientStats) -> u64) -> u64 {
         self.partitions.iter().map(|(_, tally)| count(tally)).sum()
     }
 }

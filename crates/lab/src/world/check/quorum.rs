@@ -1,6 +1,6 @@
 //! Invariants of the controllers' quorum: one leader per epoch, and committed metadata stays on a majority.
 
-use super::{Found, Invariant};
+use super::{CheckResult, Invariant};
 use crate::kafka::controller::Controller;
 use crate::kafka::controller::quorum::QuorumRole;
 use crate::kafka::fact::Fact;
@@ -10,20 +10,20 @@ use crate::world::Cluster;
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct QuorumMemory {
+pub(super) struct QuorumCheckState {
     /// The leader of each epoch.
     leaders: SortedMap<i32, i32>,
     /// All metadata batches that have ever been committed.
     committed: Vec<MetadataBatch>,
 }
 
-impl QuorumMemory {
+impl QuorumCheckState {
     fn committed_to(&self) -> i64 {
         self.committed.last().map_or(0, MetadataBatch::next_offset)
     }
 
     /// Checks the quorum after a step.
-    pub(super) fn check(&mut self, cluster: &Cluster) -> Found {
+    pub(super) fn check(&mut self, cluster: &Cluster) -> CheckResult {
         for c in cluster.controllers.values() {
             if c.quorum.role == QuorumRole::Leader {
                 let leader = *self.leaders.entry(c.quorum.epoch).or_insert(c.id);
@@ -45,7 +45,7 @@ impl QuorumMemory {
     }
 
     /// Checks the quorum after a fact that may have lost metadata.
-    pub(super) fn check_fact(&self, cluster: &Cluster, controller: Option<&Controller>, fact: &Fact) -> Found {
+    pub(super) fn check_fact(&self, cluster: &Cluster, controller: Option<&Controller>, fact: &Fact) -> CheckResult {
         match (fact, controller) {
             (Fact::MetadataTruncated { .. }, _) => self.check_majority(cluster, 0),
             (Fact::ControllerActivated { epoch }, Some(c)) if !self.holds(c, 0) => {
@@ -55,7 +55,7 @@ impl QuorumMemory {
         }
     }
 
-    fn check_majority(&self, cluster: &Cluster, from: i64) -> Found {
+    fn check_majority(&self, cluster: &Cluster, from: i64) -> CheckResult {
         let holders = cluster.controllers.values().filter(|c| self.holds(c, from)).count();
         if holders * 2 > cluster.controllers.len() {
             return Ok(());

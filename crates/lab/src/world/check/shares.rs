@@ -4,22 +4,22 @@ use super::Invariant;
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::record::TopicPartition;
 use crate::sim::SortedMap;
-use crate::world::trace::Entry;
+use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// A leader, a partition and a share group.
-type Shared = (i32, TopicPartition, Rc<str>);
+type LeaderShareKey = (i32, TopicPartition, Rc<str>);
 
 /// The records that members hold, according to each leader's facts.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ShareMemory {
+pub(super) struct ShareCheckState {
     /// The member that holds each offset.
-    held: SortedMap<Shared, BTreeMap<i64, Rc<str>>>,
+    held: SortedMap<LeaderShareKey, BTreeMap<i64, Rc<str>>>,
 }
 
-impl ShareMemory {
-    pub(super) fn check_fact(&mut self, entry: &Entry) -> Result<(), (Invariant, TopicPartition, String)> {
+impl ShareCheckState {
+    pub(super) fn check_fact(&mut self, entry: &TraceEntry) -> Result<(), (Invariant, TopicPartition, String)> {
         let node = entry.node.0;
         match &entry.fact {
             Fact::RecordsShared { group, partition, first_offset, last_offset, member, change } => {

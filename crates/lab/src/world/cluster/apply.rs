@@ -2,7 +2,7 @@
 
 use super::node::Node;
 use super::{
-    ADMIN, ClientNode, Cluster, ConsumerNode, Event, FIRST_CONTROLLER, Process, ProducerNode, ShareNode, Stream, settings, uneven,
+    ADMIN, ClientNode, Cluster, ConsumerNode, Event, FIRST_CONTROLLER, Process, ProducerNode, RateStream, ShareNode, settings, uneven,
 };
 use crate::kafka::broker::Broker;
 use crate::kafka::clients::consumer::{self, Consumer, ConsumerConfig};
@@ -11,32 +11,32 @@ use crate::kafka::clients::share_consumer::ShareConsumer;
 use crate::kafka::config::nearest::nearest;
 use crate::kafka::config::{self, Config, ConfigError, Configs, Expectation, Scope};
 use crate::kafka::controller::Controller;
-use crate::kafka::controller::configs::say_not_simulated;
+use crate::kafka::controller::configs::report_not_simulated;
 use crate::kafka::effect::Effects;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{AdminRequest, AlterConfigOp, CreatableTopic};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::zookeeper::{ZOOKEEPER, ZooKeeper};
-use crate::sim::network::Link;
+use crate::sim::network::NetworkLink;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, Origin, SECOND};
-use crate::world::answers::Pending;
-use crate::world::command::{Command, NO_LEADER, NewCluster, NodeName, PartitionRegistration, Placement, Send, Subscription};
-use crate::world::store::Unreadable;
-use crate::world::trace::Cause;
+use crate::world::answers::PendingCommand;
+use crate::world::command::{Command, NO_LEADER, NewCluster, NodeName, PartitionRegistration, Placement, Send, SubscriptionSpec};
+use crate::world::store::LoadWorldError;
+use crate::world::trace::TraceCause;
 use std::rc::Rc;
 
 // How long `start` waits for a broker to be unfenced, and for a controller.
-const START_LIMIT: Micros = 20 * SECOND;
-const CONTROLLER_START: Micros = 5 * SECOND;
+const BROKER_START_TIMEOUT: Micros = 20 * SECOND;
+const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
 /// The time between a command's result and the next command, because a user of a real cluster could not react faster.
-const MOMENT: Micros = 20 * MILLISECOND;
+const REACTION_DELAY: Micros = 20 * MILLISECOND;
 /// How long a restarted broker takes to load before it registers with ZooKeeper. Five seconds after an election the controller moves
 /// leadership back to preferred replicas, and a broker restarted in the meantime must not have registered by then.
-const LOADING: Micros = 3 * SECOND;
+const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
-const REGISTRATION_LAG: Micros = 20 * MILLISECOND;
+const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
 
 /// Why a command was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub enum Refusal {
     /// Kafka refuses this configuration.
     Config(ConfigError),
     /// The argument of `world` cannot be loaded.
-    World(Unreadable),
+    World(LoadWorldError),
 }
 
 /// The condition that a command requires of a node, a partition or a log directory.
@@ -91,24 +91,24 @@ pub struct CommandId(pub u64);
 impl Cluster {
     /// Makes the command with this id the origin of subsequent facts and messages.
     pub(in crate::world) fn attribute_to(&mut self, id: u64) {
-        (self.cause, self.origin) = (Cause::Command, Origin::Command(id));
+        (self.cause, self.origin) = (TraceCause::Command, Origin::Command(id));
         self.network.set_origin(self.origin);
     }
 
     /// Schedules an event at `at`, so that pending and deferred commands are checked then.
     pub(in crate::world) fn set_alarm(&mut self, at: Micros) {
-        self.queue.put(at, Event::Alarm { origin: self.origin });
+        self.queue.push(at, Event::Alarm { origin: self.origin });
     }
 
     /// Delays a command's known output by [`REACTION_DELAY`].
-    pub(in crate::world) fn answer_later(&mut self, answer: Vec<String>) -> Pending {
-        let at = self.now + MOMENT;
+    pub(in crate::world) fn answer_later(&mut self, answer: Vec<String>) -> PendingCommand {
+        let at = self.now + REACTION_DELAY;
         self.set_alarm(at);
-        Pending::Answered { answer, at }
+        PendingCommand::Answered { answer, at }
     }
 
     /// Executes a command, and returns its completion condition if it has one.
-    pub(in crate::world) fn apply(&mut self, command: &Command) -> Result<Option<Pending>, Refusal> {
+    pub(in crate::world) fn apply(&mut self, command: &Command) -> Result<Option<PendingCommand>, Refusal> {
         match command {
             Command::Cluster(cluster) => self.make_cluster(cluster).map(Some),
             // `World` handles this command by replacing itself.
@@ -119,18 +119,18 @@ impl Cluster {
                 if let Placement::Existing(partitions) = placement {
                     return Ok(Some(self.adopt_topic(&topic, partitions)));
                 }
-                Ok(Some(self.ask(AdminRequest::CreateTopics(vec![topic]))))
+                Ok(Some(self.send_admin_request(AdminRequest::CreateTopics(vec![topic]))))
             }
             Command::Partitions { topic, count } => {
-                Ok(Some(self.ask(AdminRequest::CreatePartitions { topic: topic.clone(), count: *count, replicas: None })))
+                Ok(Some(self.send_admin_request(AdminRequest::CreatePartitions { topic: topic.clone(), count: *count, replicas: None })))
             }
-            Command::Delete { topic } => Ok(Some(self.ask(AdminRequest::DeleteTopics(vec![topic.clone()])))),
+            Command::Delete { topic } => Ok(Some(self.send_admin_request(AdminRequest::DeleteTopics(vec![topic.clone()])))),
             Command::Config { resource, configs } => {
                 let configs = configs.iter().map(|(name, value)| (name.clone(), AlterConfigOp::Set(value.clone()))).collect();
-                Ok(Some(self.ask(AdminRequest::AlterConfigs { resource: resource.clone(), configs })))
+                Ok(Some(self.send_admin_request(AdminRequest::AlterConfigs { resource: resource.clone(), configs })))
             }
             Command::DeleteRecords { partition, offset } => {
-                Ok(Some(self.ask(AdminRequest::DeleteRecords { partition: partition.clone(), offset: *offset })))
+                Ok(Some(self.send_admin_request(AdminRequest::DeleteRecords { partition: partition.clone(), offset: *offset })))
             }
             Command::Reset { group, partition, offset } => {
                 let (group, partition, offset) = (group.clone(), partition.clone(), *offset);
@@ -138,16 +138,16 @@ impl Cluster {
                     Some(_) => AdminRequest::AlterShareGroupOffsets { group, partition, offset },
                     None => AdminRequest::AlterConsumerGroupOffsets { group, partition, offset },
                 };
-                Ok(Some(self.ask(request)))
+                Ok(Some(self.send_admin_request(request)))
             }
             Command::Elect { election, partition } => {
-                Ok(Some(self.ask(AdminRequest::ElectLeaders { election: *election, partition: partition.clone() })))
+                Ok(Some(self.send_admin_request(AdminRequest::ElectLeaders { election: *election, partition: partition.clone() })))
             }
             Command::Reassign { partition, replicas } => {
                 let request = AdminRequest::AlterPartitionReassignments { partition: partition.clone(), replicas: replicas.clone() };
-                Ok(Some(self.ask(request)))
+                Ok(Some(self.send_admin_request(request)))
             }
-            Command::Unregister { broker } => Ok(Some(self.ask(AdminRequest::UnregisterBroker { broker: *broker }))),
+            Command::Unregister { broker } => Ok(Some(self.send_admin_request(AdminRequest::UnregisterBroker { broker: *broker }))),
             Command::Producer { producer, configs } => self.add_producer(producer, configs),
             Command::Consumer { consumer, subscription, group, process, configs } => {
                 self.add_consumer(consumer, subscription, group.clone(), *process, configs)
@@ -157,26 +157,26 @@ impl Cluster {
                 let node = self.running_producer(producer)?;
                 self.require_unpaused(node)?;
                 let records = self.send(node, send, 0).map(|record| (record, None)).into_iter().collect();
-                Ok(Some(Pending::Produce { node, send: send.clone(), count: send.count.unwrap_or(1), records }))
+                Ok(Some(PendingCommand::Produce { node, send: send.clone(), count: send.count.unwrap_or(1), records }))
             }
             Command::Send { producer, send } => {
                 let node = self.running_producer(producer)?;
                 self.require_unpaused(node)?;
                 let records = (0..send.count.unwrap_or(1)).filter_map(|number| Some((self.send(node, send, number)?, None))).collect();
-                Ok(Some(Pending::Sent { node, records }))
+                Ok(Some(PendingCommand::Sent { node, records }))
             }
             Command::Await { producer } => {
                 let node = self.running_producer(producer)?;
-                Ok(Some(Pending::Await { node, records: Vec::new() }))
+                Ok(Some(PendingCommand::Await { node, records: Vec::new() }))
             }
             Command::Rate { producer, rate, send } => {
                 let node = self.running_producer(producer)?;
                 let topic = self.topic_name(&send.topic);
                 if let Some(p) = self.producer_mut(node) {
                     let keys = send.key.iter().flat_map(|keys| keys.split(',')).map(Rc::from).collect();
-                    p.set_rate(Some(Stream { rate: *rate, send: Send { topic, ..send.clone() }, keys }));
+                    p.set_rate(Some(RateStream { rate: *rate, send: Send { topic, ..send.clone() }, keys }));
                     let number = p.rate_number;
-                    self.queue.put(self.now, Event::Rate { node, number, origin: self.origin });
+                    self.queue.push(self.now, Event::Rate { node, number, origin: self.origin });
                 }
                 Ok(None)
             }
@@ -187,7 +187,7 @@ impl Cluster {
                 }
                 Ok(None)
             }
-            Command::Read { consumer } => self.reader(consumer).map(|_| None),
+            Command::Read { consumer } => self.any_consumer(consumer).map(|_| None),
             Command::Seek { consumer, partition, offset } => {
                 let node = self.group_consumer(consumer)?;
                 self.require_unpaused(node)?;
@@ -201,15 +201,15 @@ impl Cluster {
                 Ok(if assigned { None } else { Some(self.answer_later(vec!["IllegalStateException".into()])) })
             }
             Command::Subscribe { consumer, topics } => {
-                let node = self.reader(consumer)?;
-                self.require_attentive(node)?;
+                let node = self.any_consumer(consumer)?;
+                self.require_responsive_consumer(node)?;
                 let names = topics.iter().map(|topic| self.topic_name(topic)).collect();
                 let done = self.act(node, |cluster, now, out| match cluster.clients.get_mut(&node)? {
                     ClientNode::Producer(_) | ClientNode::Outside(_) => None,
                     ClientNode::Consumer(consumer) => {
                         let done = consumer.client.subscribe(now, names, out);
                         if done.is_ok() {
-                            consumer.subscription = Subscription::Topics(topics.clone());
+                            consumer.subscription = SubscriptionSpec::Topics(topics.clone());
                         }
                         done.err()
                     }
@@ -222,8 +222,8 @@ impl Cluster {
                 Ok(done.map(|error| self.answer_later(vec![error.to_string()])))
             }
             Command::Poll { consumer, on } => {
-                let node = self.reader(consumer)?;
-                self.require_attentive(node)?;
+                let node = self.any_consumer(consumer)?;
+                self.require_responsive_consumer(node)?;
                 self.act(node, |cluster, now, out| match cluster.clients.get_mut(&node) {
                     Some(ClientNode::Consumer(consumer)) => consumer.client.set_polling(now, *on, out),
                     Some(ClientNode::Share(share)) => share.client.set_polling(now, *on, out),
@@ -236,13 +236,13 @@ impl Cluster {
                 if self.share_consumer(node).is_none() {
                     return Err(self.unexpected(node, Requirement::Consumer));
                 }
-                self.require_attentive(node)?;
+                self.require_responsive_consumer(node)?;
                 let done = self.act(node, |cluster, now, out| {
                     Some(cluster.share_consumer_mut(node)?.client.acknowledge(now, records.as_deref(), *answer, out))
                 });
                 Ok(Some(match done {
                     Some(Err(error)) => self.answer_later(vec![error.to_string()]),
-                    _ => Pending::Acknowledge { node },
+                    _ => PendingCommand::Acknowledge { node },
                 }))
             }
             Command::Begin { producer } => self.transact(producer, TransactionCall::Begin),
@@ -259,13 +259,13 @@ impl Cluster {
                         c.client.commit(now, out);
                     }
                 });
-                Ok(Some(Pending::Commit { node }))
+                Ok(Some(PendingCommand::Commit { node }))
             }
             Command::Close { client } => {
                 let node = self.client(client).ok_or_else(|| self.unknown(client))?;
                 self.require_unpaused(node)?;
                 self.with_node(node, |node, now, out| node.stop(now, out));
-                Ok(Some(Pending::Stop { node }))
+                Ok(Some(PendingCommand::Stop { node }))
             }
             Command::Kill { node } => {
                 let node = self.node(node)?;
@@ -278,7 +278,7 @@ impl Cluster {
                 self.require_up(node)?;
                 self.require_unpaused(node)?;
                 self.with_node(node, |node, now, out| node.stop(now, out));
-                Ok(Some(Pending::Stop { node }))
+                Ok(Some(PendingCommand::Stop { node }))
             }
             Command::Start { node, configs } => {
                 let node = self.node(node)?;
@@ -288,14 +288,14 @@ impl Cluster {
                 self.reconfigure(node, configs)?;
                 let starts_at = self.now + self.boot_time();
                 if starts_at > self.now {
-                    self.queue.put(starts_at, Event::Start { node, origin: self.origin });
+                    self.queue.push(starts_at, Event::Start { node, origin: self.origin });
                 } else {
                     self.start(node);
                 }
                 Ok(Some(if self.brokers.contains_key(&node.0) {
-                    Pending::Active { brokers: vec![node.0], since: self.now, deadline: Some(starts_at + START_LIMIT) }
+                    PendingCommand::Active { brokers: vec![node.0], since: self.now, deadline: Some(starts_at + BROKER_START_TIMEOUT) }
                 } else {
-                    Pending::Wait { until: starts_at + CONTROLLER_START }
+                    PendingCommand::Wait { until: starts_at + CONTROLLER_START_DELAY }
                 }))
             }
             Command::Pause { node } => {
@@ -339,7 +339,7 @@ impl Cluster {
             Command::Slow { from, to, latency, jitter, loss } => {
                 let (a, b) = self.link_ends(from, to)?;
                 let loss = loss.map_or((0, 1), |l| (l.part, l.of));
-                self.change_link(a, b, false, |link| *link = Link { latency: *latency, jitter: *jitter, loss, cut: link.cut });
+                self.change_link(a, b, false, |link| *link = NetworkLink { latency: *latency, jitter: *jitter, loss, cut: link.cut });
                 self.add_fact(a, Fact::LinkSlowed { from: a, to: b, latency: *latency });
                 Ok(None)
             }
@@ -350,8 +350,8 @@ impl Cluster {
                 }
                 Ok(None)
             }
-            Command::Wait { duration } => Ok(Some(Pending::Wait { until: self.now + *duration })),
-            Command::Fault { fault, call: Some(call) } => self.disturb(*fault, call).map(|()| None),
+            Command::Wait { duration } => Ok(Some(PendingCommand::Wait { until: self.now + *duration })),
+            Command::Fault { fault, call: Some(call) } => self.inject_in_flight(*fault, call).map(|()| None),
             // `World` handles these commands itself.
             Command::After { .. }
             | Command::On { .. }
@@ -402,7 +402,7 @@ impl Cluster {
     }
 
     /// Requires an unpaused consumer. A share consumer must also be running, while a closed regular consumer ignores the command.
-    fn require_attentive(&self, node: NodeId) -> Result<(), Refusal> {
+    fn require_responsive_consumer(&self, node: NodeId) -> Result<(), Refusal> {
         if self.share_consumer(node).is_some() {
             self.require_up(node)?;
         }
@@ -410,7 +410,7 @@ impl Cluster {
     }
 
     /// Looks up a regular consumer or a share consumer by name.
-    fn reader(&self, name: &str) -> Result<NodeId, Refusal> {
+    fn any_consumer(&self, name: &str) -> Result<NodeId, Refusal> {
         match self.client(name) {
             Some(node) if matches!(self.clients.get(&node), Some(ClientNode::Consumer(_) | ClientNode::Share(_))) => Ok(node),
             Some(node) => Err(self.unexpected(node, Requirement::Consumer)),
@@ -420,7 +420,7 @@ impl Cluster {
 
     /// Looks up a regular consumer by name. Share consumers are rejected, because they have no positions of their own.
     fn group_consumer(&self, name: &str) -> Result<NodeId, Refusal> {
-        let node = self.reader(name)?;
+        let node = self.any_consumer(name)?;
         if self.consumer(node).is_some() { Ok(node) } else { Err(self.unexpected(node, Requirement::Consumer)) }
     }
 
@@ -483,12 +483,12 @@ impl Cluster {
     pub(super) fn start(&mut self, node: NodeId) {
         self.new_process(node);
         if let Some(zk) = self.brokers.get_mut(&node.0).and_then(|b| b.zk.as_mut()).filter(|zk| zk.delay == 0) {
-            zk.delay = LOADING;
+            zk.delay = ZK_BROKER_LOAD_DELAY;
         }
         self.with_node(node, |node, now, out| node.start(now, out));
     }
 
-    pub(super) fn down(&mut self, node: NodeId) {
+    pub(super) fn take_down(&mut self, node: NodeId) {
         if let Some(process) = self.processes.get_mut(&node) {
             process.up = false;
             process.deferred.clear();
@@ -503,16 +503,16 @@ impl Cluster {
 
     pub(super) fn kill(&mut self, node: NodeId) {
         self.add_fact(node, Fact::Killed);
-        self.down(node);
+        self.take_down(node);
     }
 
     /// Handles a process that exited on its own.
     pub(super) fn process_ended(&mut self, node: NodeId) {
         self.add_fact(node, Fact::Stopped);
-        self.down(node);
+        self.take_down(node);
     }
 
-    fn set_paused(&mut self, node: NodeId, paused: bool) -> Result<Option<Pending>, Refusal> {
+    fn set_paused(&mut self, node: NodeId, paused: bool) -> Result<Option<PendingCommand>, Refusal> {
         self.require_up(node)?;
         if self.is_paused(node) == paused {
             return Err(self.unexpected(node, if paused { Requirement::Unpaused } else { Requirement::Paused }));
@@ -530,7 +530,7 @@ impl Cluster {
         Ok(None)
     }
 
-    fn change_link(&mut self, a: NodeId, b: NodeId, one_way: bool, change: impl Fn(&mut Link)) {
+    fn change_link(&mut self, a: NodeId, b: NodeId, one_way: bool, change: impl Fn(&mut NetworkLink)) {
         for (from, to) in [(a, b), (b, a)].into_iter().take(if one_way { 1 } else { 2 }) {
             let mut link = self.network.link(from, to);
             change(&mut link);
@@ -540,7 +540,7 @@ impl Cluster {
 
     // ---- the cluster
 
-    fn make_cluster(&mut self, cluster: &NewCluster) -> Result<Pending, Refusal> {
+    fn make_cluster(&mut self, cluster: &NewCluster) -> Result<PendingCommand, Refusal> {
         let is_unknown = |name: &str| config::lookup(Scope::Broker, name).is_some_and(|key| !cluster.profile.knows(key));
         if let Some((name, value)) = cluster.configs.iter().find(|(name, _)| is_unknown(name)) {
             let expected = Expectation::Name { scope: Scope::Broker, nearest: None };
@@ -567,14 +567,14 @@ impl Cluster {
             self.network.set_local_latency(latency);
         }
         if cluster.uneven {
-            self.network.set_busy(uneven::MESSAGE);
+            self.network.set_max_processing_delay(uneven::MAX_MESSAGE_DELAY);
         }
         self.new_process(ADMIN);
         let first = if cluster.profile.is_zookeeper() { ZOOKEEPER } else { NodeId(FIRST_CONTROLLER) };
         let mut nodes = vec![first];
         if cluster.profile.is_zookeeper() {
             self.zookeeper = Some(ZooKeeper::default());
-            self.admin.ask_controller();
+            self.admin.route_to_controller();
         } else {
             let voters: Vec<i32> = (FIRST_CONTROLLER..FIRST_CONTROLLER + cluster.controllers).collect();
             nodes = voters.iter().map(|id| NodeId(*id)).collect();
@@ -589,14 +589,14 @@ impl Cluster {
         for node in nodes {
             self.start(node);
         }
-        self.act(first, |_, _, out| say_not_simulated(Scope::Broker, &cluster.configs, out));
+        self.act(first, |_, _, out| report_not_simulated(Scope::Broker, &cluster.configs, out));
         let ids = cluster.broker_ids();
         for (at, id) in ids.iter().enumerate() {
             // Brokers register last to first, and the first to register becomes the controller.
-            self.new_broker(*id, cluster.rack(at), (ids.len() - 1 - at) as Micros * REGISTRATION_LAG);
+            self.new_broker(*id, cluster.rack(at), (ids.len() - 1 - at) as Micros * ZK_REGISTRATION_INTERVAL);
         }
         self.admin.set_brokers(self.bootstrap());
-        Ok(Pending::Active { brokers: ids, since: self.now, deadline: None })
+        Ok(PendingCommand::Active { brokers: ids, since: self.now, deadline: None })
     }
 
     fn new_broker(&mut self, id: i32, rack: Option<Rc<str>>, delay: Micros) {
@@ -611,7 +611,7 @@ impl Cluster {
         self.start(NodeId(id));
     }
 
-    fn add_broker(&mut self, id: i32, rack: Option<Rc<str>>) -> Result<Option<Pending>, Refusal> {
+    fn add_broker(&mut self, id: i32, rack: Option<Rc<str>>) -> Result<Option<PendingCommand>, Refusal> {
         if !(0..FIRST_CONTROLLER).contains(&id) {
             return Err(Refusal::Unexpected { found: id.to_string(), expected: Requirement::BrokerId });
         }
@@ -620,12 +620,12 @@ impl Cluster {
         }
         self.new_broker(id, rack, 0);
         self.admin.set_brokers(self.bootstrap());
-        Ok(Some(Pending::Active { brokers: vec![id], since: self.now, deadline: Some(self.now + START_LIMIT) }))
+        Ok(Some(PendingCommand::Active { brokers: vec![id], since: self.now, deadline: Some(self.now + BROKER_START_TIMEOUT) }))
     }
 
     /// Creates a topic in the state that it has in another cluster. Running followers outside the ISR stop fetching, because with empty
     /// logs they would rejoin it at once.
-    fn adopt_topic(&mut self, topic: &CreatableTopic, partitions: &[PartitionRegistration]) -> Pending {
+    fn adopt_topic(&mut self, topic: &CreatableTopic, partitions: &[PartitionRegistration]) -> PendingCommand {
         let Some(controller) = self.active_controller().map(|controller| controller.id) else {
             return self.answer_later(vec![ErrorCode::NotController.name().into()]);
         };
@@ -641,20 +641,20 @@ impl Cluster {
                 if self.is_up(NodeId(*id))
                     && let Some(broker) = self.brokers.get_mut(id)
                 {
-                    broker.give_up(TopicPartition::new(&topic.topic, number));
+                    broker.fail_partition_later(TopicPartition::new(&topic.topic, number));
                 }
             }
         }
-        Pending::Wait { until: self.now + SECOND }
+        PendingCommand::Wait { until: self.now + SECOND }
     }
 
     pub(super) fn bootstrap(&self) -> Vec<NodeId> {
         self.brokers.keys().map(|id| NodeId(*id)).collect()
     }
 
-    pub(super) fn ask(&mut self, request: AdminRequest) -> Pending {
-        let id = self.act(ADMIN, |cluster, now, out| cluster.admin.ask(now, request, out));
-        Pending::Admin { id }
+    pub(super) fn send_admin_request(&mut self, request: AdminRequest) -> PendingCommand {
+        let id = self.act(ADMIN, |cluster, now, out| cluster.admin.submit(now, request, out));
+        PendingCommand::Admin { id }
     }
 
     /// Edits the `server.properties` of a stopped node.
@@ -683,15 +683,15 @@ impl Cluster {
 
     // ---- clients
 
-    pub(super) fn free_name(&self, name: &Rc<str>) -> Result<(), Refusal> {
+    pub(super) fn require_free_name(&self, name: &Rc<str>) -> Result<(), Refusal> {
         match self.client(name) {
             Some(node) if self.is_up(node) => Err(Refusal::Taken { found: name.to_string() }),
             _ => Ok(()),
         }
     }
 
-    fn add_producer(&mut self, name: &Rc<str>, configs: &Configs) -> Result<Option<Pending>, Refusal> {
-        self.free_name(name)?;
+    fn add_producer(&mut self, name: &Rc<str>, configs: &Configs) -> Result<Option<PendingCommand>, Refusal> {
+        self.require_free_name(name)?;
         let Ok(config) = settings::producer(configs) else { return Ok(Some(self.config_exception())) };
         let node = self.client_node(name);
         let first_number = self.next_records.get(&node).copied().unwrap_or(0);
@@ -702,13 +702,13 @@ impl Cluster {
         let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
         self.open(node, ClientNode::Producer(producer));
         if self.is_uneven() {
-            self.network.let_sleep(self.now, node);
+            self.network.check_timeouts_on_wake(self.now, node);
         }
         if configs.iter().any(|(name, _)| &**name == "transactional.id") { self.transact(name, TransactionCall::Init) } else { Ok(None) }
     }
 
-    fn config_exception(&self) -> Pending {
-        Pending::Answered { answer: vec![ConfigError::EXCEPTION.to_string()], at: self.now }
+    fn config_exception(&self) -> PendingCommand {
+        PendingCommand::Answered { answer: vec![ConfigError::EXCEPTION.to_string()], at: self.now }
     }
 
     /// Starts a client, replacing any earlier client with the same name.
@@ -718,12 +718,12 @@ impl Cluster {
         self.network.set_outside(node, false);
         self.start(node);
         if let Some((scope, configs)) = configs {
-            self.act(node, |_, _, out| say_not_simulated(scope, &configs, out));
+            self.act(node, |_, _, out| report_not_simulated(scope, &configs, out));
         }
     }
 
     /// Makes a transactional API call on a producer. The command completes when the call does.
-    fn transact(&mut self, name: &Rc<str>, call: TransactionCall) -> Result<Option<Pending>, Refusal> {
+    fn transact(&mut self, name: &Rc<str>, call: TransactionCall) -> Result<Option<PendingCommand>, Refusal> {
         let node = self.running_producer(name)?;
         self.require_unpaused(node)?;
         let begun = self.act(node, |cluster, now, out| {
@@ -732,7 +732,7 @@ impl Cluster {
         });
         // Without a transactional.id there are no transactions.
         let Some((call, deadline)) = begun else { return Ok(Some(self.answer_later(vec!["IllegalStateException".into()]))) };
-        Ok(Some(Pending::Transaction { node, call, deadline }))
+        Ok(Some(PendingCommand::Transaction { node, call, deadline }))
     }
 
     /// Adds a consumer's positions to a producer's transaction, using `epoch` instead of the consumer's own epoch if it is set. Like an
@@ -742,11 +742,11 @@ impl Cluster {
         producer: &Rc<str>,
         consumer: &Rc<str>,
         epoch: Option<i32>,
-    ) -> Result<Option<Pending>, Refusal> {
+    ) -> Result<Option<PendingCommand>, Refusal> {
         let node = self.group_consumer(consumer)?;
-        if let Some(until) = self.consumer(node).and_then(|c| c.client.positions_by(self.now)) {
+        if let Some(until) = self.consumer(node).and_then(|c| c.client.position_deadline(self.now)) {
             self.running_producer(producer)?;
-            return Ok(Some(Pending::Positions { node, producer: producer.clone(), consumer: consumer.clone(), epoch, until }));
+            return Ok(Some(PendingCommand::Positions { node, producer: producer.clone(), consumer: consumer.clone(), epoch, until }));
         }
         let Some(mut offsets) = self.consumer(node).and_then(|c| c.client.group_offsets()) else {
             return Ok(Some(self.answer_later(vec!["INVALID_GROUP_ID".into()])));
@@ -758,20 +758,22 @@ impl Cluster {
     fn add_consumer(
         &mut self,
         name: &Rc<str>,
-        subscription: &Subscription,
+        subscription: &SubscriptionSpec,
         group: Option<Rc<str>>,
         process: Option<Micros>,
         configs: &Configs,
-    ) -> Result<Option<Pending>, Refusal> {
-        self.free_name(name)?;
+    ) -> Result<Option<PendingCommand>, Refusal> {
+        self.require_free_name(name)?;
         let Ok(config) = settings::consumer(group.as_ref(), configs) else { return Ok(Some(self.config_exception())) };
-        let config = ConsumerConfig { process: process.unwrap_or(0), ..config };
+        let config = ConsumerConfig { processing_time: process.unwrap_or(0), ..config };
         let node = self.client_node(name);
         let reads = match subscription.clone() {
-            Subscription::Topics(topics) => consumer::Subscription::Topics(topics.iter().map(|topic| self.topic_name(topic)).collect()),
-            Subscription::Partitions(partitions) => {
+            SubscriptionSpec::Topics(topics) => {
+                consumer::ConsumerSubscription::Topics(topics.iter().map(|topic| self.topic_name(topic)).collect())
+            }
+            SubscriptionSpec::Partitions(partitions) => {
                 let shared = |p: TopicPartition| TopicPartition { topic: self.topic_name(&p.topic), ..p };
-                consumer::Subscription::Assigned(partitions.into_iter().map(shared).collect())
+                consumer::ConsumerSubscription::Assigned(partitions.into_iter().map(shared).collect())
             }
         };
         let client = Consumer::new(name.clone(), config, reads, self.bootstrap());
@@ -787,8 +789,8 @@ impl Cluster {
         topics: &[Rc<str>],
         group: &Rc<str>,
         configs: &Configs,
-    ) -> Result<Option<Pending>, Refusal> {
-        self.free_name(name)?;
+    ) -> Result<Option<PendingCommand>, Refusal> {
+        self.require_free_name(name)?;
         let Ok(config) = settings::share_consumer(configs) else { return Ok(Some(self.config_exception())) };
         let node = self.client_node(name);
         let topics: Vec<Rc<str>> = topics.iter().map(|topic| self.topic_name(topic)).collect();
@@ -827,7 +829,7 @@ impl Cluster {
         let (count, busy) = (p.rate_count as u32, p.client.pending_records() > 1_000);
         p.rate_count += 1;
         let pause = (stream.rate.per / Micros::from(stream.rate.count.max(1))).max(1);
-        self.queue.put(self.now + pause, Event::Rate { node, number, origin: self.origin });
+        self.queue.push(self.now + pause, Event::Rate { node, number, origin: self.origin });
         if !busy && !self.is_paused(node) {
             let key = stream.keys.get(count as usize % stream.keys.len().max(1)).cloned();
             self.send(node, &Send { key, count: Some(u32::MAX), ..stream.send }, count);

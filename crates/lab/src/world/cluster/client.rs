@@ -7,7 +7,7 @@ use crate::kafka::clients::share_consumer::ShareConsumer;
 use crate::kafka::config::Scope;
 use crate::kafka::group::share::ShareGroup;
 use crate::sim::{Micros, NodeId};
-use crate::world::command::{Command, Configs, Rate, Send, Subscription};
+use crate::world::command::{Command, Configs, Rate, Send, SubscriptionSpec};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -26,14 +26,14 @@ pub struct ProducerNode {
     pub name: Rc<str>,
     pub configs: Configs,
     pub client: Producer,
-    pub rate: Option<Stream>,
+    pub rate: Option<RateStream>,
     pub(super) rate_number: u64,
     pub(super) rate_count: u64,
 }
 
 /// A steady stream of records (`rate`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Stream {
+pub struct RateStream {
     pub rate: Rate,
     pub send: Send,
     /// The record keys that the stream cycles through.
@@ -46,7 +46,7 @@ pub struct ConsumerNode {
     pub name: Rc<str>,
     pub configs: Configs,
     pub group: Option<Rc<str>>,
-    pub subscription: Subscription,
+    pub subscription: SubscriptionSpec,
     /// The application's processing time per record.
     pub process: Option<Micros>,
     pub client: Consumer,
@@ -123,7 +123,7 @@ impl ClientNode {
 
 impl ProducerNode {
     /// Starts a steady stream, or stops it if `rate` is `None`.
-    pub(super) fn set_rate(&mut self, rate: Option<Stream>) {
+    pub(super) fn set_rate(&mut self, rate: Option<RateStream>) {
         self.rate = rate;
         self.rate_number += 1;
     }
@@ -186,7 +186,7 @@ impl Cluster {
     }
 
     /// Whether the client's group has the wrong type for it. Share consumers and regular consumers cannot be in the same group.
-    pub fn is_refused(&self, node: NodeId) -> bool {
+    pub fn has_group_type_conflict(&self, node: NodeId) -> bool {
         match self.clients.get(&node) {
             Some(ClientNode::Consumer(consumer)) => consumer.group.as_ref().is_some_and(|group| self.share_group(group).is_some()),
             Some(ClientNode::Share(share)) => {

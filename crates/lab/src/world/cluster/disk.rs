@@ -2,21 +2,21 @@
 
 use super::Cluster;
 use super::apply::{Refusal, Requirement};
-use super::node::Kind;
+use super::node::NodeKind;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::is_internal;
 use crate::sim::{Micros, NodeId};
-use crate::world::answers::Pending;
+use crate::world::answers::PendingCommand;
 use crate::world::command::{NodeName, TopicPartition};
 use std::rc::Rc;
 
-type Begun = Result<Option<Pending>, Refusal>;
+type ApplyResult = Result<Option<PendingCommand>, Refusal>;
 
 impl Cluster {
     /// Finds a node that has a disk: a broker or a controller.
     fn host(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         let node = self.node(name)?;
-        if matches!(Kind::of(node), Kind::Broker | Kind::Controller) {
+        if matches!(NodeKind::of(node), NodeKind::Broker | NodeKind::Controller) {
             return Ok(node);
         }
         Err(self.unexpected(node, Requirement::Disk))
@@ -24,13 +24,13 @@ impl Cluster {
 
     fn broker_host(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         let node = self.host(name)?;
-        if Kind::of(node) == Kind::Broker {
+        if NodeKind::of(node) == NodeKind::Broker {
             return Ok(node);
         }
         Err(self.unexpected(node, Requirement::Broker))
     }
 
-    pub(super) fn lose_power(&mut self, name: &NodeName, keep: Option<&[(TopicPartition, i64)]>) -> Begun {
+    pub(super) fn lose_power(&mut self, name: &NodeName, keep: Option<&[(TopicPartition, i64)]>) -> ApplyResult {
         let node = self.host(name)?;
         self.require_up(node)?;
         for (partition, _) in keep.unwrap_or_default() {
@@ -43,14 +43,14 @@ impl Cluster {
         if keep.is_none() {
             self.network.lose_power(node);
         }
-        self.down(node);
+        self.take_down(node);
         // A controller loses nothing, because it flushes its log before a record counts.
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.lose_power(keep)).unwrap_or_default();
-        self.say_lost(node, lost);
+        self.emit_data_lost(node, lost);
         Ok(None)
     }
 
-    fn say_lost(&mut self, node: NodeId, lost: Vec<(TopicPartition, i64, i64)>) {
+    fn emit_data_lost(&mut self, node: NodeId, lost: Vec<(TopicPartition, i64, i64)>) {
         for (partition, from, to) in lost {
             if !is_internal(&partition.topic) {
                 self.add_fact(node, Fact::DataLost { partition, from, to });
@@ -58,18 +58,18 @@ impl Cluster {
         }
     }
 
-    pub(super) fn lose_disk(&mut self, name: &NodeName) -> Begun {
+    pub(super) fn lose_disk(&mut self, name: &NodeName) -> ApplyResult {
         let node = self.broker_host(name)?;
         self.add_fact(node, Fact::DiskLost);
         if self.is_up(node) {
-            self.down(node);
+            self.take_down(node);
         }
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.replace(node.0)).unwrap_or_default();
-        self.say_lost(node, lost);
+        self.emit_data_lost(node, lost);
         Ok(None)
     }
 
-    pub(super) fn lose_directory(&mut self, name: &NodeName, directory: &Rc<str>) -> Begun {
+    pub(super) fn lose_directory(&mut self, name: &NodeName, directory: &Rc<str>) -> ApplyResult {
         let node = self.broker_host(name)?;
         self.require_up(node)?;
         self.require_unpaused(node)?;
@@ -79,14 +79,14 @@ impl Cluster {
             return Err(Refusal::Unexpected { found: directory.to_string(), expected: Requirement::Directory(online) });
         }
         let lives =
-            self.act(node, |cluster, now, out| cluster.brokers.get_mut(&node.0).is_none_or(|b| b.lose_directory(now, directory, out)));
+            self.act(node, |cluster, now, out| cluster.brokers.get_mut(&node.0).is_none_or(|b| b.fail_directory(now, directory, out)));
         if !lives {
             self.kill(node);
         }
         Ok(None)
     }
 
-    pub(super) fn slow_disk(&mut self, name: &NodeName, latency: Micros) -> Begun {
+    pub(super) fn slow_disk(&mut self, name: &NodeName, latency: Micros) -> ApplyResult {
         let node = self.broker_host(name)?;
         if let Some(broker) = self.brokers.get_mut(&node.0) {
             broker.disk.latency = latency;

@@ -1,19 +1,19 @@
 //! Injects faults into individual requests: the request that is delivered next, or a message in flight that the user selected.
 
 use super::apply::{Refusal, Requirement};
-use super::{Cluster, Deferred};
+use super::{Cluster, DeferredInput};
 use crate::kafka::effect::Incoming;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
-use crate::kafka::fault::{Fault, Part};
+use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::protocol::Api;
-use crate::sim::network::{Body, Delivery, Ticket};
+use crate::sim::network::{FlightBody, NetworkDelivery, Ticket};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::command::{Call, Command};
+use crate::world::command::{Command, RequestSelector};
 
 /// The commands that inject a fault into one message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InHand {
+pub struct MessageFaultCommands {
     pub lose: Command,
     pub delay: Command,
     /// Duplicates a request by dropping its response, because only the client can resend it. `None` for a response.
@@ -21,77 +21,81 @@ pub struct InHand {
 }
 
 /// The delay that [`MessageFaultCommands::delay`] adds to a message.
-const DELAY: Micros = SECOND;
+const INJECTED_DELAY: Micros = SECOND;
 
 impl Cluster {
     /// The fault commands for the message in flight with this id. `None` if a cut link holds the message, or if no command can name its
     /// client.
-    pub fn in_hand(&self, flight: u64) -> Option<InHand> {
+    pub fn fault_commands_for(&self, flight: u64) -> Option<MessageFaultCommands> {
         let flight = self.network.flights().find(|f| f.id == flight && !f.held)?;
         let (part, client, server) = match flight.body {
-            Body::Request { .. } => (Part::Request, flight.from, flight.to),
-            Body::Response { .. } => (Part::Response, flight.to, flight.from),
+            FlightBody::Request { .. } => (CallPart::Request, flight.from, flight.to),
+            FlightBody::Response { .. } => (CallPart::Response, flight.to, flight.from),
             _ => return None,
         };
         let names = (self.node_name(client), self.node_name(server));
         self.node(&names.0).ok()?;
         let command = |fault, index: usize| {
             let (client, server) = names.clone();
-            Command::Fault { fault, call: Some(Call { client, server, nth: index as u32 + 1 }) }
+            Command::Fault { fault, call: Some(RequestSelector { client, server, nth: index as u32 + 1 }) }
         };
-        let (Body::Request { call, .. } | Body::Response { call, .. }) = flight.body else { return None };
+        let (FlightBody::Request { call, .. } | FlightBody::Response { call, .. }) = flight.body else { return None };
         let response = self.network.calls(client, server).position(|(found, _)| found == (flight.connection, call));
         let index = match part {
-            Part::Request => self.network.requests(client, server).position(|(id, _)| id == flight.id),
-            Part::Response => response,
+            CallPart::Request => self.network.requests(client, server).position(|(id, _)| id == flight.id),
+            CallPart::Response => response,
         }?;
-        let duplicate = response.filter(|_| part == Part::Request).map(|index| command(Fault::Lose(Part::Response), index));
-        Some(InHand { lose: command(Fault::Lose(part), index), delay: command(Fault::Delay(part, DELAY), index), duplicate })
+        let duplicate = response.filter(|_| part == CallPart::Request).map(|index| command(RequestFault::Lose(CallPart::Response), index));
+        Some(MessageFaultCommands {
+            lose: command(RequestFault::Lose(part), index),
+            delay: command(RequestFault::Delay(part, INJECTED_DELAY), index),
+            duplicate,
+        })
     }
 
     /// Injects a fault into the request with this ticket, if it is still the next delivery.
-    pub(in crate::world) fn inject(&mut self, ticket: Ticket, fault: Fault) {
-        let Some((_, Delivery::Request { to, from, ticket: next, request })) = self.network.deliveries.front() else { return };
+    pub(in crate::world) fn inject(&mut self, ticket: Ticket, fault: RequestFault) {
+        let Some((_, NetworkDelivery::Request { to, from, ticket: next, request })) = self.network.deliveries.front() else { return };
         if *next != ticket {
             return;
         }
         let (to, from, request) = (*to, *from, request.clone());
-        self.state_fault(to, from, request.api(), fault);
-        if let Fault::Delay(Part::Response, _) | Fault::Lose(Part::Response) = fault {
-            return self.network.disturb_response_to(ticket, delay(fault));
+        self.emit_fault(to, from, request.api(), fault);
+        if let RequestFault::Delay(CallPart::Response, _) | RequestFault::Lose(CallPart::Response) = fault {
+            return self.network.inject_response_fault_for_ticket(ticket, delay(fault));
         }
         self.network.deliveries.pop_front();
         match fault {
-            Fault::Error(error) => self.refuse(to, Incoming { ticket, from, request }, error),
-            Fault::Delay(_, by) => self.network.hold_back(self.now + by, ticket),
-            Fault::Lose(_) => self.network.reset(self.now, &mut self.network_rng, ticket.connection),
+            RequestFault::Error(error) => self.refuse(to, Incoming { ticket, from, request }, error),
+            RequestFault::Delay(_, by) => self.network.hold_back(self.now + by, ticket),
+            RequestFault::Lose(_) => self.network.reset(self.now, &mut self.network_rng, ticket.connection),
         }
     }
 
     /// Injects a fault into a request in flight, or into a response that a client is waiting for.
-    pub(super) fn disturb(&mut self, fault: Fault, call: &Call) -> Result<(), Refusal> {
+    pub(super) fn inject_in_flight(&mut self, fault: RequestFault, call: &RequestSelector) -> Result<(), Refusal> {
         let (client, server) = (self.node(&call.client)?, self.node(&call.server)?);
         let index = call.nth as usize - 1;
         let none = |expected: fn(_) -> Requirement| self.unexpected(client, expected(self.name(server)));
         match fault {
-            Fault::Delay(Part::Response, _) | Fault::Lose(Part::Response) => {
+            RequestFault::Delay(CallPart::Response, _) | RequestFault::Lose(CallPart::Response) => {
                 let (found, request) = self.network.calls(client, server).nth(index).ok_or_else(|| none(Requirement::Response))?;
                 let api = request.api();
-                self.state_fault(server, client, api, fault);
-                self.network.disturb_response(self.now, &mut self.network_rng, found, delay(fault));
+                self.emit_fault(server, client, api, fault);
+                self.network.inject_response_fault(self.now, &mut self.network_rng, found, delay(fault));
             }
             _ => {
                 let (found, request) = self.network.requests(client, server).nth(index).ok_or_else(|| none(Requirement::Request))?;
                 let api = request.api();
-                self.state_fault(server, client, api, fault);
-                self.network.disturb_request(self.now, &mut self.network_rng, found, delay(fault));
+                self.emit_fault(server, client, api, fault);
+                self.network.inject_request_fault(self.now, &mut self.network_rng, found, delay(fault));
             }
         }
         Ok(())
     }
 
     /// Emits a `FaultInjected` fact and makes it the origin of what follows.
-    fn state_fault(&mut self, server: NodeId, client: NodeId, api: Api, fault: Fault) {
+    fn emit_fault(&mut self, server: NodeId, client: NodeId, api: Api, fault: RequestFault) {
         let origin = Origin::Fact(self.fact_count);
         self.add_fact(server, Fact::FaultInjected { api, client, fault });
         self.origin = origin;
@@ -100,17 +104,17 @@ impl Cluster {
 
     fn refuse(&mut self, to: NodeId, incoming: Incoming, error: ErrorCode) {
         if self.is_paused(to) {
-            self.defer(to, Deferred::Refusal(self.origin, incoming, error));
+            self.defer(to, DeferredInput::Refusal(self.origin, incoming, error));
         } else {
             self.with_node(to, |node, _, out| node.refuse(&incoming, error, out));
         }
     }
 
     /// Drops the pending deliveries to processes that have exited.
-    pub(in crate::world) fn forget_undeliverable(&mut self) {
+    pub(in crate::world) fn drop_undeliverable(&mut self) {
         let mut deliveries = std::mem::take(&mut self.network.deliveries);
         deliveries.retain(|(_, delivery)| match delivery {
-            Delivery::Request { ticket, .. } => self.network.serves(*ticket),
+            NetworkDelivery::Request { ticket, .. } => self.network.is_serving(*ticket),
             _ => self.is_up(delivery.to()),
         });
         self.network.deliveries = deliveries;
@@ -118,6 +122,6 @@ impl Cluster {
 }
 
 /// The delay that a fault adds to a message, or `None` if the message is lost.
-fn delay(fault: Fault) -> Option<Micros> {
-    if let Fault::Delay(_, by) = fault { Some(by) } else { None }
+fn delay(fault: RequestFault) -> Option<Micros> {
+    if let RequestFault::Delay(_, by) = fault { Some(by) } else { None }
 }

@@ -15,7 +15,7 @@ mod step;
 mod uneven;
 
 use super::command::{Configs, NewCluster, NodeName, Outside};
-use super::trace::{Cause, Entry};
+use super::trace::{TraceCause, TraceEntry};
 use crate::kafka::broker::Broker;
 use crate::kafka::clients::admin::Admin;
 use crate::kafka::config::{Config, Scope};
@@ -30,14 +30,14 @@ use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::TopicPartition;
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::ZooKeeper;
-use crate::sim::network::{Body, Delivery, Flight, Network, NetworkEvent};
+use crate::sim::network::{Flight, FlightBody, Network, NetworkDelivery, NetworkEvent};
 use crate::sim::queue::Queue;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, Origin, SortedMap};
-pub use client::{ClientNode, ConsumerNode, ProducerNode, ShareNode, Stream};
-pub use fault::InHand;
-use node::Kind;
-pub use outside::{Answered, OutsideNode, Reply, Trouble, Write};
+pub use client::{ClientNode, ConsumerNode, ProducerNode, RateStream, ShareNode};
+pub use fault::MessageFaultCommands;
+use node::NodeKind;
+pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -76,8 +76,8 @@ pub(super) enum Event {
 
 /// An input that is queued while a process is paused, including the actions of a paused external client.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-enum Deferred {
-    Delivery(Origin, Delivery<Request, Response>),
+enum DeferredInput {
+    Delivery(Origin, NetworkDelivery<Request, Response>),
     Timer(Origin, Timer),
     Network(NetworkEvent),
     Outside(Origin, Outside),
@@ -91,7 +91,7 @@ pub struct Process {
     pub up: bool,
     number: u64,
     rng: Rng,
-    deferred: Vec<Deferred>,
+    deferred: Vec<DeferredInput>,
 }
 
 /// A cluster with its clients at one instant.
@@ -102,7 +102,7 @@ pub struct Cluster {
     /// How many events have been handled.
     pub step: u64,
     /// How many events had been handled before the clock reached `now`.
-    now_since: u64,
+    steps_before_now: u64,
     /// Seeds all randomness.
     pub seed: u64,
     /// The command that created the cluster.
@@ -116,7 +116,7 @@ pub struct Cluster {
     pub fact_count: u64,
     /// The facts that have not been passed to the observers yet.
     #[serde(skip)]
-    untold: Vec<Entry>,
+    unreported_facts: Vec<TraceEntry>,
     pub(super) admin: Admin,
     config: Config,
     /// The configurations of nodes that were started with their own.
@@ -131,12 +131,12 @@ pub struct Cluster {
     connections: SortedMap<u64, (NodeId, NodeId)>,
     /// The replies to external clients from the current step or command.
     #[serde(skip)]
-    pub(super) replies: Vec<Reply>,
+    pub(super) replies: Vec<OutsideReply>,
     network_rng: Rng,
     next_call: u64,
     next_client: i32,
     next_process: u64,
-    cause: Cause,
+    cause: TraceCause,
     /// The origin of the input that is being handled.
     origin: Origin,
     #[serde(skip)]
@@ -149,7 +149,7 @@ impl Default for Cluster {
         Cluster {
             now: EPOCH,
             step: 0,
-            now_since: 0,
+            steps_before_now: 0,
             seed: 0,
             created: None,
             controllers: SortedMap::new(),
@@ -158,7 +158,7 @@ impl Default for Cluster {
             clients: SortedMap::new(),
             network: Network::default(),
             fact_count: 0,
-            untold: Vec::new(),
+            unreported_facts: Vec::new(),
             admin: Admin::default(),
             node_configs: SortedMap::new(),
             config: Config::defaults(Scope::Broker),
@@ -173,7 +173,7 @@ impl Default for Cluster {
             next_call: 0,
             next_client: FIRST_CLIENT,
             next_process: 0,
-            cause: Cause::Command,
+            cause: TraceCause::Command,
             origin: Origin::Command(0),
             buffer: Vec::new(),
         }
@@ -206,7 +206,7 @@ impl Cluster {
         self.queue.next_at()
     }
 
-    pub(super) fn change_chance(&mut self, number: u64) {
+    pub(super) fn reseed(&mut self, number: u64) {
         self.network_rng = Rng::stream(self.seed ^ number, "other network");
     }
 
@@ -217,12 +217,12 @@ impl Cluster {
 
     /// A node's name: `broker-1`, `controller-3001`, `p1`, `admin`.
     pub fn name(&self, node: NodeId) -> Rc<str> {
-        match Kind::of(node) {
-            Kind::Admin => "admin".into(),
-            Kind::ZooKeeper => "zk".into(),
-            Kind::Broker => format!("broker-{}", node.0).into(),
-            Kind::Controller => format!("controller-{}", node.0).into(),
-            Kind::Client => match self.names.iter().find(|(_, client)| **client == node) {
+        match NodeKind::of(node) {
+            NodeKind::Admin => "admin".into(),
+            NodeKind::ZooKeeper => "zk".into(),
+            NodeKind::Broker => format!("broker-{}", node.0).into(),
+            NodeKind::Controller => format!("controller-{}", node.0).into(),
+            NodeKind::Client => match self.names.iter().find(|(_, client)| **client == node) {
                 Some((name, _)) => name.clone(),
                 None => format!("client-{}", node.0).into(),
             },
@@ -231,10 +231,10 @@ impl Cluster {
 
     /// A node as commands name it.
     pub fn node_name(&self, node: NodeId) -> NodeName {
-        match Kind::of(node) {
-            Kind::ZooKeeper => NodeName::Zk,
-            Kind::Broker | Kind::Controller => NodeName::Node(node.0),
-            Kind::Admin | Kind::Client => NodeName::Client(self.name(node)),
+        match NodeKind::of(node) {
+            NodeKind::ZooKeeper => NodeName::Zk,
+            NodeKind::Broker | NodeKind::Controller => NodeName::Node(node.0),
+            NodeKind::Admin | NodeKind::Client => NodeName::Client(self.name(node)),
         }
     }
 
@@ -274,9 +274,9 @@ impl Cluster {
     /// The messages in flight, with the request and, for a response, the response. Connection packets are left out.
     pub fn messages(&self) -> impl Iterator<Item = (&Flight<Request, Response>, &Request, Option<&Response>)> {
         self.network.flights().filter_map(|flight| match &flight.body {
-            Body::Request { request, .. } => Some((flight, &**request, None)),
-            Body::Response { request, response, .. } => Some((flight, &**request, Some(response))),
-            Body::Open | Body::Accept | Body::Refuse | Body::Close => None,
+            FlightBody::Request { request, .. } => Some((flight, &**request, None)),
+            FlightBody::Response { request, response, .. } => Some((flight, &**request, Some(response))),
+            FlightBody::Open | FlightBody::Accept | FlightBody::Refuse | FlightBody::Close => None,
         })
     }
 

@@ -6,13 +6,13 @@ use crate::kafka::clients::admin::Admin;
 use crate::kafka::controller::Controller;
 use crate::kafka::effect::{Effects, Incoming, Reply};
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::protocol::{Broken, Response};
+use crate::kafka::protocol::{CallError, Response};
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::{ZOOKEEPER, ZooKeeper};
 use crate::sim::{Micros, NodeId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum NodeKind {
     Admin,
     ZooKeeper,
     Broker,
@@ -20,15 +20,15 @@ pub(super) enum Kind {
     Client,
 }
 
-impl Kind {
+impl NodeKind {
     /// The kind of a node, derived from its id.
-    pub(super) fn of(node: NodeId) -> Kind {
+    pub(super) fn of(node: NodeId) -> NodeKind {
         match node {
-            ADMIN => Kind::Admin,
-            ZOOKEEPER => Kind::ZooKeeper,
-            NodeId(..FIRST_CONTROLLER) => Kind::Broker,
-            NodeId(..FIRST_CLIENT) => Kind::Controller,
-            _ => Kind::Client,
+            ADMIN => NodeKind::Admin,
+            ZOOKEEPER => NodeKind::ZooKeeper,
+            NodeId(..FIRST_CONTROLLER) => NodeKind::Broker,
+            NodeId(..FIRST_CLIENT) => NodeKind::Controller,
+            _ => NodeKind::Client,
         }
     }
 }
@@ -47,12 +47,12 @@ pub(super) enum Node<'a> {
 
 impl Cluster {
     pub(super) fn node_mut(&mut self, node: NodeId) -> Option<Node<'_>> {
-        match Kind::of(node) {
-            Kind::Admin => Some(Node::Admin(&mut self.admin)),
-            Kind::ZooKeeper => self.zookeeper.as_mut().map(Node::ZooKeeper),
-            Kind::Broker => self.brokers.get_mut(&node.0).map(Node::Broker),
-            Kind::Controller => self.controllers.get_mut(&node.0).map(Node::Controller),
-            Kind::Client => self.clients.get_mut(&node).map(|client| match client {
+        match NodeKind::of(node) {
+            NodeKind::Admin => Some(Node::Admin(&mut self.admin)),
+            NodeKind::ZooKeeper => self.zookeeper.as_mut().map(Node::ZooKeeper),
+            NodeKind::Broker => self.brokers.get_mut(&node.0).map(Node::Broker),
+            NodeKind::Controller => self.controllers.get_mut(&node.0).map(Node::Controller),
+            NodeKind::Client => self.clients.get_mut(&node).map(|client| match client {
                 ClientNode::Producer(producer) => Node::Producer(producer),
                 ClientNode::Consumer(consumer) => Node::Consumer(consumer),
                 ClientNode::Share(share) => Node::Share(share),
@@ -116,7 +116,7 @@ impl Node<'_> {
     pub(super) fn refuse(self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         match self {
             Node::Broker(broker) => broker.refuse(incoming, error, out),
-            _ => out.answer(incoming.ticket, Response::Error(error)),
+            _ => out.respond(incoming.ticket, Response::Error(error)),
         }
     }
 
@@ -134,7 +134,7 @@ impl Node<'_> {
     }
 
     /// Handles a broken connection; the calls on it fail separately.
-    pub(super) fn on_lost(self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+    pub(super) fn on_lost(self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         match self {
             Node::Admin(admin) => admin.on_lost(out),
             Node::Producer(producer) => producer.client.on_lost(now, peer, why, out),
@@ -147,7 +147,7 @@ impl Node<'_> {
     /// Handles a client closing a connection to this node.
     pub(super) fn on_closed(self, now: Micros, connection: u64, out: &mut Effects) {
         if let Node::Broker(broker) = self {
-            broker.on_closed(now, connection, out);
+            broker.on_connection_closed(now, connection, out);
         }
     }
 

@@ -2,26 +2,26 @@
 
 mod node;
 
-use super::{ClientNode, Cluster, Deferred};
+use super::{ClientNode, Cluster, DeferredInput};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
 use crate::kafka::record::{BatchKind, RecordBatch, TopicPartition};
-use crate::sim::network::FOREVER;
+use crate::sim::network::NO_TIMEOUT;
 use crate::sim::{EPOCH, MILLISECOND, NodeId};
 use crate::world::command::{Command, Library, Outside};
 use crate::world::grammar::client_name;
-pub use node::{Answered, OutsideNode, Trouble, Write};
+pub use node::{OutsideFailure, OutsideNode, OutsideWrite, OutsideWriteResult};
 use std::rc::Rc;
 
 /// How many disconnected external clients are kept. Some clients use a new name each time they start.
-const MOST_ENDED: usize = 1_000;
+const MAX_DISCONNECTED_CLIENTS: usize = 1_000;
 
 /// A response or notification for an external client.
 #[derive(Clone, Debug)]
-pub enum Reply {
+pub enum OutsideReply {
     /// The broker's response to a request.
     Response { connection: u64, call: i32, response: Response },
     /// The connection was closed or could not be established.
@@ -38,25 +38,28 @@ impl Cluster {
             (Outside::Connect { client, broker, library, .. }, None) => self.accept(connection, client, NodeId(*broker), library.as_ref()),
             (Outside::Connect { .. }, Some(_)) | (_, None) => {}
             // Input from a paused client is deferred until the client resumes.
-            (_, Some((client, _))) if self.paused.contains(&client) => self.defer(client, Deferred::Outside(self.origin, input.clone())),
+            (_, Some((client, _))) if self.paused.contains(&client) => {
+                self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
+            }
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
-                let told = self.outside_mut(client).map(|node| node.asks(now, request)).unwrap_or_default();
+                let told = self.outside_mut(client).map(|node| node.on_request(now, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 // Real clients enforce their own timeouts, and close the connection when one expires.
-                let timeout = Some(FOREVER).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
+                let timeout = Some(NO_TIMEOUT).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
                 self.network.call(now, &mut self.network_rng, client, broker, connection, *call as u64, request.clone(), timeout);
             }
             (Outside::Close { .. }, Some((client, broker))) => {
-                let unanswered: Vec<Rc<Request>> = self.network.unanswered(client, broker, connection).cloned().collect();
+                let unanswered: Vec<Rc<Request>> = self.network.pending_requests(client, broker, connection).cloned().collect();
                 for request in unanswered {
-                    let told = self.outside_mut(client).map(|node| node.fails(&request, Trouble::GivenUp)).unwrap_or_default();
+                    let told =
+                        self.outside_mut(client).map(|node| node.on_request_failed(&request, OutsideFailure::GivenUp)).unwrap_or_default();
                     told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 }
                 self.network.disconnect(now, &mut self.network_rng, client, broker, connection);
                 self.connections.remove(&connection);
                 if self.connections.values().all(|(other, _)| *other != client) {
                     self.add_fact(client, Fact::Disconnected);
-                    self.down(client);
+                    self.take_down(client);
                 }
             }
         }
@@ -78,7 +81,7 @@ impl Cluster {
     }
 
     /// How many milliseconds the clocks of external clients are ahead of the cluster's clock.
-    pub fn ahead_ms(&self) -> i64 {
+    pub fn outside_clock_offset_ms(&self) -> i64 {
         self.created.as_ref().and_then(|cluster| cluster.start_ms).map_or(0, |start_ms| start_ms - EPOCH / MILLISECOND)
     }
 
@@ -98,9 +101,9 @@ impl Cluster {
     }
 
     /// The command in the form in which it is recorded: without most records of stock clients.
-    pub fn recorded(&self, command: &Command) -> Command {
+    pub fn for_recording(&self, command: &Command) -> Command {
         let Command::Outside(input) = command else { return command.clone() };
-        let recorded = self.with_batches(input, |partition, batch| batch.recorded(self.is_compacted(&partition.topic)));
+        let recorded = self.with_batches(input, |partition, batch| batch.for_recording(self.is_compacted(&partition.topic)));
         Command::Outside(recorded.unwrap_or_else(|| input.clone()))
     }
 
@@ -110,13 +113,13 @@ impl Cluster {
         let Request::Produce { batches, .. } = &**request else { return None };
         let is_kept = |partition: &TopicPartition| self.is_compacted(&partition.topic);
         let any = batches.iter().any(|(partition, _)| is_kept(partition));
-        any.then(|| self.with_batches(input, |partition, batch| if is_kept(partition) { batch.kept() } else { batch.clone() }))?
+        any.then(|| self.with_batches(input, |partition, batch| if is_kept(partition) { batch.marked_as_kept() } else { batch.clone() }))?
     }
 
     fn accept(&mut self, connection: u64, client: &str, broker: NodeId, library: Option<&Library>) {
         let name = self.name_for(client);
         if self.client(&name).is_none() {
-            self.forget_ended();
+            self.evict_disconnected_client();
         }
         let node = self.client_node(&name);
         if !self.is_up(node) {
@@ -134,16 +137,16 @@ impl Cluster {
             }
             self.connections.insert(connection, (node, broker));
         } else {
-            self.replies.push(Reply::Closed { connection });
+            self.replies.push(OutsideReply::Closed { connection });
         }
     }
 
     /// Removes the oldest disconnected external client if there are too many.
-    fn forget_ended(&mut self) {
+    fn evict_disconnected_client(&mut self) {
         let outside = self.clients.iter().filter(|(_, client)| matches!(client, ClientNode::Outside(_)));
         let ended: Vec<NodeId> = outside.map(|(node, _)| *node).filter(|node| !self.is_up(*node)).collect();
         if let [oldest, rest @ ..] = &ended[..]
-            && rest.len() >= MOST_ENDED
+            && rest.len() >= MAX_DISCONNECTED_CLIENTS
         {
             self.clients.remove(oldest);
             self.processes.remove(oldest);
@@ -167,22 +170,22 @@ impl Cluster {
     /// Forwards a broker's response to the external client that sent the request.
     pub(super) fn answer_outside(&mut self, ends: (NodeId, NodeId), connection: u64, call: u64, request: &Request, response: Response) {
         let (client, now) = (ends.0, self.now);
-        if let Some(fact) = self.outside_mut(client).and_then(|node| node.gets(now, request, &response)) {
+        if let Some(fact) = self.outside_mut(client).and_then(|node| node.on_response(now, request, &response)) {
             self.add_fact(client, fact);
         }
         match &response {
-            Response::Produce(produced) => self.note_acks(ends, request, produced),
-            Response::Fetch(fetched) => self.note_reads(client, request, fetched),
+            Response::Produce(produced) => self.emit_acks(ends, request, produced),
+            Response::Fetch(fetched) => self.emit_reads(client, request, fetched),
             _ => {}
         }
         for (partition, error) in errors(request, &response) {
             self.add_fact(client, Fact::RequestFailed { request: request.api(), partition, error: Some(error) });
         }
-        self.replies.push(Reply::Response { connection, call: call as i32, response });
+        self.replies.push(OutsideReply::Response { connection, call: call as i32, response });
     }
 
     /// Emits a `BatchAcknowledged` fact for each batch that the response acknowledges.
-    fn note_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
+    fn emit_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
         let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
         for ProducedPartition { partition, error, base_offset, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
@@ -197,7 +200,7 @@ impl Cluster {
     }
 
     /// Emits a `RecordsRead` fact for each partition for which the response has records.
-    fn note_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
+    fn emit_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
         let Request::Fetch(fetch) = request else { return };
         for got in fetched {
             let Some(asked) = fetch.partitions.iter().find(|asked| asked.partition == got.partition) else { continue };
@@ -216,7 +219,7 @@ impl Cluster {
     pub(super) fn connection_lost(&mut self, to: NodeId, connection: u64) {
         if self.connections.get(&connection).is_some_and(|(client, _)| *client == to) {
             self.connections.remove(&connection);
-            self.replies.push(Reply::Closed { connection });
+            self.replies.push(OutsideReply::Closed { connection });
         }
     }
 
@@ -225,7 +228,7 @@ impl Cluster {
         let Cluster { connections, replies, .. } = self;
         connections.retain(|connection, (client, _)| {
             if *client == node {
-                replies.push(Reply::Closed { connection: *connection });
+                replies.push(OutsideReply::Closed { connection: *connection });
             }
             *client != node
         });

@@ -8,12 +8,12 @@ const YEAR: Micros = 365 * 24 * 3_600 * SECOND;
 
 /// Hashes instants relative to `now`. Instants are recognized by their magnitude: the clock starts so far from zero that no offset, count
 /// or duration comes close.
-struct Relative {
+struct RelativeTimeHasher {
     now: Micros,
     hasher: PortableHasher,
 }
 
-impl Hasher for Relative {
+impl Hasher for RelativeTimeHasher {
     fn write(&mut self, bytes: &[u8]) {
         self.hasher.write(bytes);
     }
@@ -69,9 +69,9 @@ impl Hash for Cluster {
             next_process,
             // These fields describe the cluster's history and pending output, not its state.
             step: _,
-            now_since: _,
+            steps_before_now: _,
             fact_count: _,
-            untold: _,
+            unreported_facts: _,
             replies: _,
             cause: _,
             origin: _,
@@ -88,7 +88,7 @@ impl Hash for Cluster {
 impl Cluster {
     /// A hash of the cluster's state. It is equal for two clusters that differ only in when they started, and observers do not affect it.
     pub fn state_hash(&self) -> u64 {
-        let mut state = Relative { now: self.now, hasher: PortableHasher::default() };
+        let mut state = RelativeTimeHasher { now: self.now, hasher: PortableHasher::default() };
         self.hash(&mut state);
         state.finish()
     }

@@ -1,37 +1,37 @@
 //! One step of the cluster: an event reaches its node, and the node's effects go to the queue, the network and the observers.
 
 use super::node::Node;
-use super::{Cluster, Deferred, Event};
+use super::{Cluster, DeferredInput, Event};
 use crate::kafka::effect::{CallId, Channel, Effect, Effects, Incoming, Reply};
 use crate::kafka::fact::Fact;
-use crate::kafka::protocol::{Broken, Request, Response};
+use crate::kafka::protocol::{CallError, Request, Response};
 use crate::kafka::timer::Timer;
-use crate::sim::network::{Delivery, Failure};
+use crate::sim::network::{NetworkDelivery, NetworkFailure};
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId, Origin};
 use crate::world::command::When;
-use crate::world::trace::{Cause, Entry};
+use crate::world::trace::{TraceCause, TraceEntry};
 
 impl Cluster {
     /// Takes the next event and lets its node handle it; `None` if the queue is empty.
     pub(in crate::world) fn handle_next(&mut self) -> Option<Event> {
         self.replies.clear();
-        let (at, event) = self.queue.take()?;
+        let (at, event) = self.queue.pop()?;
         self.set_clock(at);
         self.step += 1;
-        self.cause = Cause::Message;
+        self.cause = TraceCause::Message;
         match event {
             Event::Network(event) => match self.network.owner(event) {
-                Some(node) if self.is_paused(node) => self.defer(node, Deferred::Network(event)),
+                Some(node) if self.is_paused(node) => self.defer(node, DeferredInput::Network(event)),
                 _ => self.network.on_event(self.now, &mut self.network_rng, event),
             },
             Event::Timer { node, process, timer, origin } => self.timer_due(node, process, timer, origin),
             Event::Rate { node, number, origin } => {
-                (self.cause, self.origin) = (Cause::Stream, origin);
+                (self.cause, self.origin) = (TraceCause::Stream, origin);
                 self.rate_due(node, number);
             }
             Event::Start { node, origin } => {
-                (self.cause, self.origin) = (Cause::Command, origin);
+                (self.cause, self.origin) = (TraceCause::Command, origin);
                 if !self.is_up(node) {
                     self.start(node);
                 }
@@ -49,13 +49,13 @@ impl Cluster {
 
     fn set_clock(&mut self, at: Micros) {
         if at > self.now {
-            (self.now, self.now_since) = (at, self.step);
+            (self.now, self.steps_before_now) = (at, self.step);
         }
     }
 
     /// How many events have been handled at the current instant.
     pub fn steps_now(&self) -> u64 {
-        self.step - self.now_since
+        self.step - self.steps_before_now
     }
 
     /// The position in the run of a command that is applied now.
@@ -72,35 +72,35 @@ impl Cluster {
     }
 
     /// Dispatches the next delivery and passes its facts to `observe` before any other node runs. Returns false if there is no delivery.
-    pub(in crate::world) fn hand_out(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> bool {
+    pub(in crate::world) fn deliver_next(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<TraceEntry>)) -> bool {
         self.drain_schedule();
         let Some((origin, delivery)) = self.network.deliveries.pop_front() else { return false };
         let to = delivery.to();
         if self.is_paused(to) {
-            self.defer(to, Deferred::Delivery(origin, delivery));
+            self.defer(to, DeferredInput::Delivery(origin, delivery));
         } else {
             self.deliver(origin, delivery);
-            self.tell(observe);
+            self.report_facts(observe);
         }
         true
     }
 
     /// Passes the unreported facts to `observe`, which must remove them from the list.
-    pub(in crate::world) fn tell(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) {
-        if !self.untold.is_empty() {
-            let mut facts = std::mem::take(&mut self.untold);
+    pub(in crate::world) fn report_facts(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<TraceEntry>)) {
+        if !self.unreported_facts.is_empty() {
+            let mut facts = std::mem::take(&mut self.unreported_facts);
             observe(self, &mut facts);
-            self.untold = facts;
+            self.unreported_facts = facts;
         }
     }
 
     fn drain_schedule(&mut self) {
         for (at, event) in self.network.drain_schedule() {
-            self.queue.put(at, Event::Network(event));
+            self.queue.push(at, Event::Network(event));
         }
     }
 
-    pub(super) fn defer(&mut self, node: NodeId, what: Deferred) {
+    pub(super) fn defer(&mut self, node: NodeId, what: DeferredInput) {
         if let Some(process) = self.processes.get_mut(&node) {
             process.deferred.push(what);
         }
@@ -111,14 +111,14 @@ impl Cluster {
             return;
         }
         if self.is_paused(node) {
-            self.defer(node, Deferred::Timer(origin, timer));
+            self.defer(node, DeferredInput::Timer(origin, timer));
             return;
         }
         self.on_timer(node, timer, origin);
     }
 
     fn on_timer(&mut self, node: NodeId, timer: Timer, origin: Origin) {
-        (self.cause, self.origin) = (Cause::Timer(timer), origin);
+        (self.cause, self.origin) = (TraceCause::Timer(timer), origin);
         self.with_node(node, |node, now, out| node.on_timer(now, timer, out));
     }
 
@@ -127,30 +127,30 @@ impl Cluster {
         let deferred = self.processes.get_mut(&node).map(|p| std::mem::take(&mut p.deferred)).unwrap_or_default();
         for what in deferred {
             match what {
-                Deferred::Delivery(_, Delivery::Request { ticket, .. }) if !self.network.serves(ticket) => {}
-                Deferred::Delivery(origin, delivery) => self.deliver(origin, delivery),
-                Deferred::Timer(origin, timer) => self.on_timer(node, timer, origin),
-                Deferred::Network(event) => self.network.on_event(self.now, &mut self.network_rng, event),
-                Deferred::Outside(origin, input) => {
+                DeferredInput::Delivery(_, NetworkDelivery::Request { ticket, .. }) if !self.network.is_serving(ticket) => {}
+                DeferredInput::Delivery(origin, delivery) => self.deliver(origin, delivery),
+                DeferredInput::Timer(origin, timer) => self.on_timer(node, timer, origin),
+                DeferredInput::Network(event) => self.network.on_event(self.now, &mut self.network_rng, event),
+                DeferredInput::Outside(origin, input) => {
                     self.network.set_origin(origin);
                     self.on_outside(&input);
                 }
-                Deferred::Refusal(origin, incoming, error) => {
-                    (self.cause, self.origin) = (Cause::Message, origin);
+                DeferredInput::Refusal(origin, incoming, error) => {
+                    (self.cause, self.origin) = (TraceCause::Message, origin);
                     self.with_node(node, |node, _, out| node.refuse(&incoming, error, out));
                 }
             }
         }
     }
 
-    fn deliver(&mut self, origin: Origin, delivery: Delivery<Request, Response>) {
-        (self.cause, self.origin) = (Cause::Message, origin);
+    fn deliver(&mut self, origin: Origin, delivery: NetworkDelivery<Request, Response>) {
+        (self.cause, self.origin) = (TraceCause::Message, origin);
         match delivery {
-            Delivery::Request { to, from, ticket, request } => {
+            NetworkDelivery::Request { to, from, ticket, request } => {
                 let incoming = Incoming { ticket, from, request };
                 self.with_node(to, |node, now, out| node.on_request(now, incoming, out));
             }
-            Delivery::Reply { to, from, number, call, request, result } => {
+            NetworkDelivery::Reply { to, from, number, call, request, result } => {
                 let result = match result {
                     Ok(Some(response)) if self.connections.get(&number) == Some(&(to, from)) => {
                         return self.answer_outside((to, from), number, call, &request, response);
@@ -162,11 +162,11 @@ impl Cluster {
                 let reply = Reply { call: CallId(call), from, request, result };
                 self.with_node(to, |node, now, out| node.on_reply(now, reply, out));
             }
-            Delivery::Closed { to, connection } => self.with_node(to, |node, now, out| node.on_closed(now, connection, out)),
-            Delivery::Lost { to, peer, number, why } => {
+            NetworkDelivery::Closed { to, connection } => self.with_node(to, |node, now, out| node.on_closed(now, connection, out)),
+            NetworkDelivery::Lost { to, peer, number, why } => {
                 let why = broken(why);
                 self.with_node(to, |node, now, out| {
-                    if why != Broken::Unreachable {
+                    if why != CallError::Unreachable {
                         out.fact(Fact::ConnectionLost { to: peer, why });
                     }
                     node.on_lost(now, peer, why, out);
@@ -203,7 +203,7 @@ impl Cluster {
             process.rng = rng;
         }
         self.apply_effects(node, process, effects);
-        self.network.woke(self.now, &mut self.network_rng, node);
+        self.network.on_client_wake(self.now, &mut self.network_rng, node);
         result
     }
 
@@ -222,15 +222,15 @@ impl Cluster {
         let (now, rng) = (self.now, &mut self.network_rng);
         match effect {
             Effect::Call { call, to, channel, request, timeout } => {
-                self.network.call(now, rng, node, to, number(channel), call.0, request, Some(timeout));
+                self.network.call(now, rng, node, to, channel_number(channel), call.0, request, Some(timeout));
             }
-            Effect::Tell { call, to, channel, request } => {
-                self.network.call(now, rng, node, to, number(channel), call.0, request, None);
+            Effect::SendOneWay { call, to, channel, request } => {
+                self.network.call(now, rng, node, to, channel_number(channel), call.0, request, None);
             }
-            Effect::Answer { ticket, response } => self.network.answer(now, rng, ticket, response),
-            Effect::Hangup { ticket, close } => self.network.hang_up(now, rng, ticket, close),
-            Effect::Disconnect { to, channel } => self.network.disconnect(now, rng, node, to, number(channel)),
-            Effect::Wake { at, timer } => self.queue.put(at.max(now), Event::Timer { node, process, timer, origin }),
+            Effect::Respond { ticket, response } => self.network.respond(now, rng, ticket, response),
+            Effect::EndWithoutResponse { ticket, close } => self.network.end_without_response(now, rng, ticket, close),
+            Effect::Disconnect { to, channel } => self.network.disconnect(now, rng, node, to, channel_number(channel)),
+            Effect::SetTimer { at, timer } => self.queue.push(at.max(now), Event::Timer { node, process, timer, origin }),
             Effect::Fact(fact) => self.add_fact(node, fact),
             Effect::Exit => self.process_ended(node),
         }
@@ -238,19 +238,19 @@ impl Cluster {
 
     pub(super) fn add_fact(&mut self, node: NodeId, fact: Fact) {
         self.fact_count += 1;
-        self.untold.push(Entry { step: self.step, at: self.now, node, cause: self.cause, origin: self.origin, fact });
+        self.unreported_facts.push(TraceEntry { step: self.step, at: self.now, node, cause: self.cause, origin: self.origin, fact });
     }
 }
 
-fn broken(failure: Failure) -> Broken {
+fn broken(failure: NetworkFailure) -> CallError {
     match failure {
-        Failure::Unreachable => Broken::Unreachable,
-        Failure::Disconnected => Broken::Disconnected,
-        Failure::TimedOut => Broken::TimedOut,
+        NetworkFailure::Unreachable => CallError::Unreachable,
+        NetworkFailure::Disconnected => CallError::Disconnected,
+        NetworkFailure::TimedOut => CallError::TimedOut,
     }
 }
 
-fn number(channel: Channel) -> u64 {
+fn channel_number(channel: Channel) -> u64 {
     match channel {
         Channel::Data => 0,
         Channel::Control => 1,

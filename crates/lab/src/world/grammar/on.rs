@@ -1,112 +1,113 @@
 //! Parses the trigger of `on` and `wait on`, and the faults that can be injected into a request.
 
-use super::{COMMANDS, Expected, Line, Options, ParseError, Parsed, Word, later};
+use super::{COMMANDS, Expected, LineParser, Options, ParseError, Parsed, Word, deferred_command};
 use crate::kafka::config::nearest::nearest;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
-use crate::kafka::fault::errors_of;
+use crate::kafka::fault::injectable_errors;
 use crate::kafka::protocol::Api;
-use crate::world::command::{Call, Command, Fault, Occurrence, Part};
+use crate::world::command::{CallPart, Command, RequestFault, RequestSelector, Trigger};
 use std::rc::Rc;
 use strum::VariantNames;
 
-pub(crate) const PARTS: &[(&str, Part)] = &[("request", Part::Request), ("response", Part::Response)];
+pub(crate) const PARTS: &[(&str, CallPart)] = &[("request", CallPart::Request), ("response", CallPart::Response)];
 pub(crate) const ALWAYS: &str = "always";
 /// Triggers for ISR changes, named after Kafka's metrics (`IsrShrinksPerSec`).
 const ISR_CHANGES: &[&str] = &["IsrShrink", "IsrExpand"];
-const OF_REQUEST: &[&str] = &["from", "to", "nth", "times"];
-const OF_FACT: &[&str] = &["from", "nth", "times"];
-const MOST: i64 = 1_000_000;
+const REQUEST_TRIGGER_OPTIONS: &[&str] = &["from", "to", "nth", "times"];
+const FACT_TRIGGER_OPTIONS: &[&str] = &["from", "nth", "times"];
+const MAX_MATCH_COUNT: i64 = 1_000_000;
 
 /// The names of all requests and facts that can be used as a trigger.
-pub fn occurrences() -> impl Iterator<Item = &'static str> + Clone {
+pub fn trigger_names() -> impl Iterator<Item = &'static str> + Clone {
     Api::awaitable().map(Api::name).chain(Fact::VARIANTS.iter().chain(ISR_CHANGES).copied())
 }
 
 /// Whether an unquoted word starts the action of an `on` command.
-pub(crate) fn begins_act(word: &str) -> bool {
+pub(crate) fn starts_action(word: &str) -> bool {
     matches!(word, "off" | "error") || COMMANDS.iter().any(|(command, _)| *command == word)
 }
 
 /// Parses `on Produce orders-0 nth=3 kill 1`, or `on off`.
-pub(super) fn on(line: &mut Line) -> Parsed<Command> {
+pub(super) fn on(line: &mut LineParser) -> Parsed<Command> {
     if is_last(line, "off") {
         line.words.next();
         return Ok(Command::Off(None));
     }
-    let (occurrence, mut options) = occurrence(line)?;
-    let times = options.read("times", |word| if word.text == ALWAYS { Ok(None) } else { Ok(Some(word.number(1, MOST)? as u32)) })?;
+    let (occurrence, mut options) = parse_trigger(line)?;
+    let times =
+        options.read("times", |word| if word.text == ALWAYS { Ok(None) } else { Ok(Some(word.number(1, MAX_MATCH_COUNT)? as u32)) })?;
     if is_last(line, "off") {
         line.words.next();
         return Ok(Command::Off(Some(occurrence)));
     }
     line.request = Api::awaitable_named(&occurrence.name);
-    let errors = line.request.map(errors_of).unwrap_or_default();
+    let errors = line.request.map(injectable_errors).unwrap_or_default();
     let command = match line.next_if(|word| word.text == "error" && !errors.is_empty()) {
         Some(_) => {
             let errors: Vec<(&str, ErrorCode)> = errors.iter().map(|error| (error.name(), *error)).collect();
-            Rc::new(Command::Fault { fault: Fault::Error(line.choice(&errors)?), call: None })
+            Rc::new(Command::Fault { fault: RequestFault::Error(line.choice(&errors)?), call: None })
         }
-        None => later(line)?,
+        None => deferred_command(line)?,
     };
     Ok(Command::On { occurrence, times: times.unwrap_or(Some(1)), command })
 }
 
 /// Parses the optional trigger of `wait on`.
-pub(super) fn awaited(line: &mut Line) -> Parsed<Option<Occurrence>> {
+pub(super) fn wait_trigger(line: &mut LineParser) -> Parsed<Option<Trigger>> {
     if line.words.as_slice().is_empty() {
         return Ok(None);
     }
-    let (occurrence, options) = occurrence(line)?;
+    let (occurrence, options) = parse_trigger(line)?;
     match options.given.first() {
         Some(times) => Err(times.error(Expected::End)),
         None => Ok(Some(occurrence)),
     }
 }
 
-fn is_last(line: &Line, text: &str) -> bool {
+fn is_last(line: &LineParser, text: &str) -> bool {
     matches!(line.words.as_slice(), [word] if word.raw == text)
 }
 
 /// Parses a trigger. Also returns the options that are not part of the trigger.
-fn occurrence(line: &mut Line) -> Parsed<(Occurrence, Options)> {
+fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
     let word = line.next(Expected::Occurrence)?;
-    let name = occurrences().find(|name| *name == word.text).ok_or_else(|| {
-        let nearest = nearest(&word.text, occurrences()).map(str::to_owned);
+    let name = trigger_names().find(|name| *name == word.text).ok_or_else(|| {
+        let nearest = nearest(&word.text, trigger_names()).map(str::to_owned);
         ParseError { nearest, ..word.error(Expected::Occurrence) }
     })?;
-    let about = line.next_if(|word| word.raw.starts_with('"') || !begins_act(&word.text)).map(|word| word.value());
+    let about = line.next_if(|word| word.raw.starts_with('"') || !starts_action(&word.text)).map(|word| word.value());
     let count = line.words.as_slice().iter().take_while(|word| word.name.is_some()).count();
     let given: Vec<Word> = line.words.by_ref().take(count).collect();
     let end = line.words.as_slice().first().map_or(line.end, |word| word.column);
-    let mut given = Line { words: given.into_iter(), end, request: None, waits: 0 };
-    let known = if Api::awaitable_named(name).is_some() { OF_REQUEST } else { OF_FACT };
+    let mut given = LineParser { words: given.into_iter(), end, request: None, nesting_depth: 0 };
+    let known = if Api::awaitable_named(name).is_some() { REQUEST_TRIGGER_OPTIONS } else { FACT_TRIGGER_OPTIONS };
     let mut options = given.options(known, None).map_err(|error| match error.expected {
         Expected::Option(known) => ParseError { expected: Expected::Then(known), ..error },
         _ => error,
     })?;
-    let occurrence = Occurrence {
+    let occurrence = Trigger {
         name: name.into(),
         about,
         from: options.read("from", Word::node)?,
         to: options.read("to", Word::node)?,
-        nth: options.read("nth", |word| word.number(1, MOST))?.unwrap_or(1) as u32,
+        nth: options.read("nth", |word| word.number(1, MAX_MATCH_COUNT))?.unwrap_or(1) as u32,
     };
     Ok((occurrence, options))
 }
 
 /// Parses `delay request 2s` or `lose response`. The fault applies to the triggering request or, as in `lose response p1 1`, to a request
 /// in flight.
-pub(super) fn fault(word: &Word, request: Option<Api>, line: &mut Line) -> Parsed<Command> {
+pub(super) fn fault(word: &Word, request: Option<Api>, line: &mut LineParser) -> Parsed<Command> {
     let part = line.choice(PARTS)?;
     let fault = match word.text.as_str() {
-        "delay" => Fault::Delay(part, line.next(Expected::Duration)?.duration()?),
-        _ => Fault::Lose(part),
+        "delay" => RequestFault::Delay(part, line.next(Expected::Duration)?.duration()?),
+        _ => RequestFault::Lose(part),
     };
     if request.is_some() && line.words.as_slice().is_empty() {
         return Ok(Command::Fault { fault, call: None });
     }
     let (client, server) = (line.node()?, line.node()?);
-    let nth = line.options(&["nth"], None)?.read("nth", |word| word.number(1, MOST))?.unwrap_or(1) as u32;
-    Ok(Command::Fault { fault, call: Some(Call { client, server, nth }) })
+    let nth = line.options(&["nth"], None)?.read("nth", |word| word.number(1, MAX_MATCH_COUNT))?.unwrap_or(1) as u32;
+    Ok(Command::Fault { fault, call: Some(RequestSelector { client, server, nth }) })
 }

@@ -3,7 +3,7 @@
 //! A request is serialized with `postcard` and encoded in base64, so old recordings can be opened as long as the types in `kafka::protocol`
 //! keep their layout.
 
-use super::{Expected, Line, Parsed, Word, is_client};
+use super::{Expected, LineParser, Parsed, Word, is_client};
 use crate::kafka::protocol::{AdminRequest, Request};
 use crate::world::command::{Library, Outside};
 use base64::Engine;
@@ -11,7 +11,7 @@ use base64::engine::general_purpose::{GeneralPurpose, URL_SAFE_NO_PAD};
 use std::rc::Rc;
 
 /// The base64 encoding of a request's bytes in a line.
-pub(in crate::world) const REQUEST: GeneralPurpose = URL_SAFE_NO_PAD;
+pub(in crate::world) const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
 
 /// Converts a client id into a name that is valid in commands.
 pub(in crate::world) fn client_name(text: &str) -> String {
@@ -23,7 +23,7 @@ pub(in crate::world) fn client_name(text: &str) -> String {
     }
 }
 
-pub(super) fn outside(line: &mut Line) -> Parsed<Outside> {
+pub(super) fn outside(line: &mut LineParser) -> Parsed<Outside> {
     let connection = line.next(Expected::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
     Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x')])? {
         'c' => {
@@ -44,7 +44,7 @@ pub(super) fn outside(line: &mut Line) -> Parsed<Outside> {
 
 /// Decodes a recorded request.
 fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
-    let bytes = REQUEST.decode(&data.text).ok().filter(|bytes| !is_nested(bytes));
+    let bytes = REQUEST_BASE64.decode(&data.text).ok().filter(|bytes| !is_nested(bytes));
     let request: Option<Request> = bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok());
     request
         .filter(|request| request.is_from_client() && request.api().name() == name.text)

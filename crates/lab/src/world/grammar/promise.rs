@@ -1,10 +1,10 @@
 //! Parses the `promise` command.
 
-use super::{Expected, Line, Parsed, describe};
+use super::{Expected, LineParser, Parsed, describe};
 use crate::world::command::Promise;
 
-pub(super) fn promise(line: &mut Line) -> Parsed<Promise> {
-    let within = |line: &mut Line| line.next(Expected::Duration)?.duration();
+pub(super) fn promise(line: &mut LineParser) -> Parsed<Promise> {
+    let within = |line: &mut LineParser| line.next(Expected::Duration)?.duration();
     let known = [
         ("nothing-lost", 'l'),
         ("nothing-read-lost", 'n'),

@@ -1,19 +1,19 @@
 //! Reads and overrides the settings of a command, to simulate alternatives to a run.
 
-use super::{CLUSTER, ParseError, Word, words};
+use super::{CLUSTER_OPTIONS, ParseError, Word, words};
 use crate::kafka::config::{Scope, lookup};
 use crate::world::command::Command;
 
 impl Command {
     /// A copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the command neither has that setting
     /// nor creates something that supports it. With `of`, only the command of that client or topic is changed.
-    pub fn with(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
+    pub fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
         let (words, _) = words(&line).ok()?;
         let is_it = |word: &&Word| word.name.as_deref() == Some(name);
         let is_meant = of.is_none_or(|of| words.get(1).is_some_and(|word| word.name.is_none() && word.text == of));
-        if !is_meant || !(words.iter().any(|word| is_it(&word)) || self.knows(name)) {
+        if !is_meant || !(words.iter().any(|word| is_it(&word)) || self.supports_setting(name)) {
             return None;
         }
         let others = words.iter().filter(|word| !is_it(word)).map(|word| word.raw.as_str());
@@ -33,14 +33,16 @@ impl Command {
 
     /// Whether the command creates something that supports this setting. A name that exists in several scopes belongs to the first of
     /// clients, topics and brokers.
-    fn knows(&self, name: &str) -> bool {
+    fn supports_setting(&self, name: &str) -> bool {
         let is_known = |scope| lookup(scope, name).is_some();
         let is_of_clients = is_known(Scope::Producer) || is_known(Scope::Consumer);
         match self {
             Command::Producer { .. } => is_known(Scope::Producer),
             Command::Consumer { .. } | Command::Share { .. } => is_known(Scope::Consumer),
             Command::Topic { .. } => is_known(Scope::Topic) && !is_of_clients,
-            Command::Cluster(_) => CLUSTER.contains(&name) || (is_known(Scope::Broker) && !is_known(Scope::Topic) && !is_of_clients),
+            Command::Cluster(_) => {
+                CLUSTER_OPTIONS.contains(&name) || (is_known(Scope::Broker) && !is_known(Scope::Topic) && !is_of_clients)
+            }
             _ => false,
         }
     }

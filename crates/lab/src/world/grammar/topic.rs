@@ -1,14 +1,14 @@
 //! Parses `topic …`: a new topic, or one that starts in the state that it has in another cluster.
 
-use super::{Expected, Line, Options, Parsed, Word, brokers, node_id};
+use super::{Expected, LineParser, Options, Parsed, Word, brokers, node_id};
 use crate::kafka::config::Scope;
 use crate::world::command::{Command, NO_LEADER, PARTITION_LISTS, PartitionRegistration, Placement};
 
-const TOPIC: &[&str] = &["partitions", "replication", "replicas", "leader", "isr", "elr", "lastKnownElr", "adding", "removing"];
+const TOPIC_OPTIONS: &[&str] = &["partitions", "replication", "replicas", "leader", "isr", "elr", "lastKnownElr", "adding", "removing"];
 
-pub(super) fn topic(line: &mut Line) -> Parsed<Command> {
+pub(super) fn topic(line: &mut LineParser) -> Parsed<Command> {
     let topic = line.topic()?;
-    let mut options = line.options(TOPIC, Some(Scope::Topic))?;
+    let mut options = line.options(TOPIC_OPTIONS, Some(Scope::Topic))?;
     let placement = match options.take("replicas") {
         Some(replicas) => {
             if let Some(other) = options.take("partitions").or_else(|| options.take("replication")) {

@@ -1,14 +1,14 @@
 //! Builds the scenario that recreates a pasted cluster, with the same ids, racks, assignments, leaders and ISRs, but empty logs.
 
-use super::{Partition, Paste, Remark, Topic};
+use super::{Paste, PastedPartition, PastedTopic, Remark};
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::sim::SECOND;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
-use crate::world::grammar::MAX_BROKER;
+use crate::world::grammar::MAX_BROKER_ID;
 
 /// Kafka's internal topics, each with the broker configuration that sets its partition count.
-const OWN_TOPICS: [(&str, &str); 3] = [
+const INTERNAL_TOPICS: [(&str, &str); 3] = [
     ("__consumer_offsets", "offsets.topic.num.partitions"),
     ("__transaction_state", "transaction.state.log.num.partitions"),
     ("__share_group_state", "share.coordinator.state.topic.num.partitions"),
@@ -17,19 +17,19 @@ const OWN_TOPICS: [(&str, &str); 3] = [
 impl Paste {
     /// The scenario that recreates the cluster, or `None` if no broker is known.
     pub fn scenario(&self) -> Option<String> {
-        if !self.is_cluster() {
+        if !self.describes_cluster() {
             return None;
         }
         let mut whole = self.clone();
-        whole.complete();
-        whole.number_anew();
+        whole.add_missing_partitions();
+        whole.renumber_brokers();
         Some(whole.commands().iter().map(|command| format!("{command}\n")).collect())
     }
 
     /// Adds the partitions that are not described or not understood. Each is assumed to be in sync on the brokers of the nearest described
     /// partition, because `--under-replicated-partitions` prints only unhealthy partitions.
-    fn complete(&mut self) {
-        let down = self.down();
+    fn add_missing_partitions(&mut self) {
+        let down = self.down_brokers();
         let running = self.brokers.iter().map(|broker| broker.id).find(|id| !down.contains(id));
         for topic in &mut self.topics {
             let known: Vec<(i32, PartitionRegistration)> = topic.partitions.drain(..).filter_map(|p| Some((p.number, p.state?))).collect();
@@ -49,13 +49,13 @@ impl Paste {
                 Err(_) => assumed(number),
             };
             let size = known.last().map_or(0, |(last, _)| last + 1).max(topic.count.unwrap_or(0));
-            topic.partitions = (0..size).map(|number| Partition { number, line: 0, state: state(number) }).collect();
+            topic.partitions = (0..size).map(|number| PastedPartition { number, line: 0, state: state(number) }).collect();
         }
     }
 
     /// Renumbers all brokers from 1 if any id exceeds the simulation's maximum of 3000.
-    pub fn number_anew(&mut self) {
-        if self.brokers.iter().all(|broker| broker.id <= MAX_BROKER) {
+    pub fn renumber_brokers(&mut self) {
+        if self.brokers.iter().all(|broker| broker.id <= MAX_BROKER_ID) {
             return;
         }
         let ids: Vec<i32> = self.brokers.iter().map(|broker| broker.id).collect();
@@ -69,8 +69,8 @@ impl Paste {
     }
 
     /// Adds the remarks about brokers and partitions.
-    pub(super) fn look_at_partitions(&mut self) {
-        let down = self.down();
+    pub(super) fn add_partition_remarks(&mut self) {
+        let down = self.down_brokers();
         let mut remarks: Vec<Remark> = down.iter().map(|broker| Remark::Stopped { broker: *broker }).collect();
         for topic in &self.topics {
             for (number, state) in topic.partitions.iter().filter_map(|p| Some((p.number, p.state.as_ref()?))) {
@@ -94,7 +94,7 @@ impl Paste {
 
     /// The brokers that are assumed to be down: they have replicas, but are neither in the ISR nor an adding replica of any partition with
     /// a leader.
-    fn down(&self) -> Vec<i32> {
+    fn down_brokers(&self) -> Vec<i32> {
         let of = |id: i32| self.states().filter(move |state| state.replicas.contains(&id));
         let lives = |id: i32| of(id).any(|p| p.leader != NO_LEADER && (p.isr.contains(&id) || p.adding_replicas.contains(&id)));
         let ids = self.brokers.iter().map(|broker| broker.id);
@@ -123,7 +123,7 @@ impl Paste {
 
     fn commands(&self) -> Vec<Command> {
         let mut commands = vec![Command::Cluster(self.cluster())];
-        let down = self.down();
+        let down = self.down_brokers();
         if !down.is_empty() {
             // Wait first, because a broker that has only just started would stop without a controlled shutdown.
             commands.push(Command::Wait { duration: SECOND });
@@ -156,8 +156,8 @@ impl Paste {
             racks = self.brokers.iter().map(|b| b.rack.clone().unwrap_or_default()).collect();
         }
         let mut configs = self.configs.clone();
-        for (name, count) in OWN_TOPICS {
-            let size = self.topics.iter().find(|topic| &*topic.name == name).map_or(0, Topic::size);
+        for (name, count) in INTERNAL_TOPICS {
+            let size = self.topics.iter().find(|topic| &*topic.name == name).map_or(0, PastedTopic::partition_count);
             if size > 0 && self.defaults().long(count) != size as i64 {
                 configs.retain(|(other, _)| **other != *count);
                 configs.push((count.into(), size.to_string().into()));

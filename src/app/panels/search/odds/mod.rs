@@ -4,21 +4,21 @@
 mod view;
 
 use super::found::FoundRun;
-use super::pace::Pace;
-use super::show;
-use crate::app::act::{Act, Odds, RailPage, Time};
+use super::open_run;
+use super::pace::TimeEstimator;
+use crate::app::act::{Act, OddsAct, RailPage, TimeAct};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::timeline::charts::ChartView;
 use crate::app::timeline::read::X;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
-use kafka_playground::scene::layout::Fold;
-use kafka_playground::scene::timeline::Axis;
-use kafka_playground::search::counting::Count;
-use kafka_playground::search::inquiry::{News, Task, Wish};
-use kafka_playground::search::odds::{Event, Outcome, Plan};
-use kafka_playground::search::schedule::Found;
+use kafka_playground::scene::layout::LayoutMode;
+use kafka_playground::scene::timeline::TimeAxis;
+use kafka_playground::search::counting::LossCount;
+use kafka_playground::search::inquiry::{JobControl, JobProgress, JobRequest};
+use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
+use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::search::traffic::{has_stream, senders};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
@@ -27,51 +27,51 @@ use kafka_playground::world::World;
 use kafka_playground::world::command::Promise;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use view::{Answer, OddsView, OpenedView, Panel};
+use view::{OddsPanel, OddsResultView, OddsView, OpenedRunView};
 use yew::{Html, html};
 
-const RUNS: usize = 1_000;
+const RUNS_PER_SETTING: usize = 1_000;
 /// The first producer's default send rate, which is high enough for a loss to occur.
-const RATE: u32 = 10;
+const DEFAULT_RECORDS_PER_SECOND: u32 = 10;
 /// The height of the chart above the timeline, as a multiple of a small chart's height.
-const ROWS: usize = 3;
+const CHART_ROWS: usize = 3;
 
 pub(crate) struct OddsState {
-    plan: Plan,
+    plan: OddsPlan,
     /// Why the plan can't be simulated, in English and Korean.
-    refused: Option<[String; 2]>,
+    error: Option<[String; 2]>,
     worker: Option<Worker>,
-    begun: Option<Begun>,
+    job: Option<OddsJob>,
     view: Rc<OddsView>,
 }
 
 impl Default for OddsState {
     fn default() -> OddsState {
-        let plan = Plan { rate: Some(RATE), ..Plan::RESTART };
-        OddsState { plan, refused: None, worker: None, begun: None, view: Rc::default() }
+        let plan = OddsPlan { rate: Some(DEFAULT_RECORDS_PER_SECOND), ..OddsPlan::RESTART };
+        OddsState { plan, error: None, worker: None, job: None, view: Rc::default() }
     }
 }
 
 /// An odds calculation that is running, stopped or finished.
-struct Begun {
+struct OddsJob {
     /// The instant from which the runs differ. `commands` is the number of commands applied by then.
     at: Rc<str>,
     commands: usize,
     /// The names of the producers that send in the runs.
     senders: Rc<str>,
-    counts: Rc<Vec<Count>>,
-    goes_on: bool,
-    has_broken_off: bool,
-    pace: Pace,
+    counts: Rc<Vec<LossCount>>,
+    is_running: bool,
+    has_worker_failed: bool,
+    pace: TimeEstimator,
     /// The index of the setting for which the user last requested a run.
-    of: usize,
-    opened: Option<Opened>,
+    requested_setting: usize,
+    opened: Option<OpenedRun>,
 }
 
 /// A sampled run that the user has opened.
-struct Opened {
-    of: usize,
-    outcome: Outcome,
+struct OpenedRun {
+    setting_index: usize,
+    outcome: TrialOutcome,
     run: FoundRun,
     lang: Lang,
     /// The instant from which the loss of the record was unavoidable, once that is known.
@@ -80,85 +80,86 @@ struct Opened {
 }
 
 impl OddsState {
-    pub(crate) fn act(&mut self, act: &Odds, screen: &mut Screen) {
+    pub(crate) fn act(&mut self, act: &OddsAct, screen: &mut Screen) {
         match act {
-            Odds::Ask(event) => {
+            OddsAct::Ask(event) => {
                 self.plan.event = event.clone();
-                (self.begun, self.worker, self.refused) = (None, None, None);
+                (self.job, self.worker, self.error) = (None, None, None);
                 screen.open(RailPage::Odds);
             }
-            Odds::Choose(plan) => (self.plan, self.refused) = (plan.clone(), None),
-            Odds::Begin if self.begun.is_none() => self.begin(screen),
-            Odds::Begin => {}
-            Odds::Stop => {
-                self.wish(Wish::Stop);
-                if let Some(begun) = &mut self.begun {
-                    begun.goes_on = false;
-                    screen.say(begun.result(screen.ui.lang));
+            OddsAct::Choose(plan) => (self.plan, self.error) = (plan.clone(), None),
+            OddsAct::Begin if self.job.is_none() => self.begin(screen),
+            OddsAct::Begin => {}
+            OddsAct::Stop => {
+                self.send_control(JobControl::Stop);
+                if let Some(begun) = &mut self.job {
+                    begun.is_running = false;
+                    screen.announce(begun.result(screen.ui.lang));
                 }
             }
-            Odds::GoOn => {
-                self.wish(Wish::GoOn);
-                self.begun.iter_mut().for_each(|begun| (begun.goes_on, begun.pace) = (true, Pace::default()));
+            OddsAct::Resume => {
+                self.send_control(JobControl::GoOn);
+                self.job.iter_mut().for_each(|begun| (begun.is_running, begun.pace) = (true, TimeEstimator::default()));
             }
-            Odds::AskAgain => (self.begun, self.worker) = (None, None),
-            Odds::News(news) => self.hear(news.as_deref(), screen),
-            Odds::Open(of, loses) => {
-                self.begun.iter_mut().for_each(|begun| begun.of = *of);
-                self.wish(Wish::OpenRun { of: *of, loses: *loses });
+            OddsAct::AskAgain => (self.job, self.worker) = (None, None),
+            OddsAct::WorkerMessage(news) => self.on_worker_message(news.as_deref(), screen),
+            OddsAct::Open(of, loses) => {
+                self.job.iter_mut().for_each(|begun| begun.requested_setting = *of);
+                self.send_control(JobControl::OpenRun { of: *of, loses: *loses });
             }
-            Odds::At(at) => {
-                let Some(opened) = self.begun.as_mut().and_then(|begun| begun.opened.as_mut()) else { return };
+            OddsAct::At(at) => {
+                let Some(opened) = self.job.as_mut().and_then(|begun| begun.opened.as_mut()) else { return };
                 if !opened.is_shown(screen) {
                     opened.show(screen);
                 }
                 screen.run.session.borrow_mut().player.playing = false;
-                screen.run.time(Time::At(*at));
+                screen.run.time(TimeAct::At(*at));
             }
         }
     }
 
-    fn wish(&self, wish: Wish) {
-        self.worker.iter().for_each(|worker| worker.tell(&wish));
+    fn send_control(&self, wish: JobControl) {
+        self.worker.iter().for_each(|worker| worker.send(&wish));
     }
 
     fn begin(&mut self, screen: &mut Screen) {
         screen.pause_for_panel();
         let lab = &screen.run.session.borrow().player.lab;
-        let task = Task::Odds { scenario: lab.scenario_so_far(), plan: self.plan.clone(), runs: RUNS };
-        self.worker = Worker::start(&task, screen.ui.on.reform(|news: Option<News>| Act::Odds(Odds::News(news.map(Rc::new)))));
-        self.refused = None;
-        self.begun = Some(Begun {
+        let task = JobRequest::Odds { scenario: lab.scenario_so_far(), plan: self.plan.clone(), runs: RUNS_PER_SETTING };
+        self.worker =
+            Worker::start(&task, screen.ui.on.reform(|news: Option<JobProgress>| Act::Odds(OddsAct::WorkerMessage(news.map(Rc::new)))));
+        self.error = None;
+        self.job = Some(OddsJob {
             at: clock_at(lab.now()),
             commands: lab.applied(),
-            senders: names(lab.world()),
+            senders: sender_names(lab.world()),
             counts: Rc::default(),
-            goes_on: self.worker.is_some(),
-            has_broken_off: self.worker.is_none(),
-            pace: Pace::default(),
-            of: 0,
+            is_running: self.worker.is_some(),
+            has_worker_failed: self.worker.is_none(),
+            pace: TimeEstimator::default(),
+            requested_setting: 0,
             opened: None,
         });
     }
 
     /// Handles a message from the worker. `None` means that the worker failed.
-    fn hear(&mut self, news: Option<&News>, screen: &mut Screen) {
-        let Some(begun) = &mut self.begun else { return };
+    fn on_worker_message(&mut self, news: Option<&JobProgress>, screen: &mut Screen) {
+        let Some(begun) = &mut self.job else { return };
         match news {
-            Some(News::Counted { counts, goes_on }) => {
+            Some(JobProgress::Counted { counts, goes_on }) => {
                 begun.counts = Rc::new(counts.clone());
-                begun.pace.hear(0, counts.iter().map(|count| count.runs as u64).sum(), (RUNS * counts.len()) as u64);
+                begun.pace.on_progress(0, counts.iter().map(|count| count.runs as u64).sum(), (RUNS_PER_SETTING * counts.len()) as u64);
                 if !goes_on {
-                    begun.goes_on = false;
-                    screen.say(begun.result(screen.ui.lang));
+                    begun.is_running = false;
+                    screen.announce(begun.result(screen.ui.lang));
                 }
             }
-            Some(News::Opened(outcome)) => begun.open(&self.plan.event, outcome, screen),
-            Some(News::Decided(at)) => begun.opened.iter_mut().for_each(|opened| opened.decided = *at),
-            Some(News::Refused(why)) => (self.refused, self.begun, self.worker) = (Some(why.clone()), None, None),
+            Some(JobProgress::Opened(outcome)) => begun.open(&self.plan.event, outcome, screen),
+            Some(JobProgress::Decided(at)) => begun.opened.iter_mut().for_each(|opened| opened.decided = *at),
+            Some(JobProgress::Refused(why)) => (self.error, self.job, self.worker) = (Some(why.clone()), None, None),
             Some(_) => {}
             None => {
-                (begun.has_broken_off, begun.goes_on) = (true, false);
+                (begun.has_worker_failed, begun.is_running) = (true, false);
                 self.worker = None;
             }
         }
@@ -166,7 +167,7 @@ impl OddsState {
 
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let lang = screen.ui.lang;
-        if let Some(begun) = &mut self.begun {
+        if let Some(begun) = &mut self.job {
             begun.refresh(&self.plan.event, screen);
         }
         if screen.open.page != RailPage::Odds {
@@ -176,18 +177,18 @@ impl OddsState {
             let world = screen.run.session.borrow();
             let world = world.player.lab.world();
             let racks: BTreeSet<&str> = world.brokers.values().filter_map(|broker| broker.rack.as_deref()).collect();
-            let racks = racks.into_iter().map(|rack| Event::RackOutage(rack.to_owned()));
+            let racks = racks.into_iter().map(|rack| Disruption::RackOutage(rack.to_owned()));
             let has_stream = has_stream(world);
-            if self.begun.is_none() && !has_stream {
-                self.plan.rate.get_or_insert(RATE);
+            if self.job.is_none() && !has_stream {
+                self.plan.rate.get_or_insert(DEFAULT_RECORDS_PER_SECOND);
             }
             OddsView {
                 has_stream,
                 plan: self.plan.clone(),
-                events: [Event::RollingRestart].into_iter().chain(racks).collect(),
-                senders: names(world),
-                refused: self.refused.as_ref().map(|why| lang.of(why).to_owned().into()),
-                answer: self.begun.as_ref().map(Begun::answer),
+                events: [Disruption::RollingRestart].into_iter().chain(racks).collect(),
+                senders: sender_names(world),
+                refused: self.error.as_ref().map(|why| lang.of(why).to_owned().into()),
+                answer: self.job.as_ref().map(OddsJob::result_view),
             }
         };
         set_if_changed(&mut self.view, view);
@@ -195,11 +196,11 @@ impl OddsState {
 
     /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        html! { <Panel {ui} view={&self.view} /> }
+        html! { <OddsPanel {ui} view={&self.view} /> }
     }
 }
 
-impl Begun {
+impl OddsJob {
     /// A text summary of the results for each setting.
     fn result(&self, lang: Lang) -> String {
         let told = self.counts.iter().map(|count| {
@@ -209,17 +210,17 @@ impl Begun {
         told.collect::<Vec<_>>().join(". ")
     }
 
-    fn open(&mut self, event: &Event, outcome: &Outcome, screen: &mut Screen) {
+    fn open(&mut self, event: &Disruption, outcome: &TrialOutcome, screen: &mut Screen) {
         let lang = screen.ui.lang;
         let Some(run) = FoundRun::of_odds(lang, event, outcome, self.commands) else { return };
         let id = screen.run.session.borrow().runs.present();
-        let mut opened = Opened { of: self.of, outcome: outcome.clone(), run, lang, decided: None, id };
+        let mut opened = OpenedRun { setting_index: self.requested_setting, outcome: outcome.clone(), run, lang, decided: None, id };
         opened.show(screen);
         self.opened = Some(opened);
     }
 
     /// Updates the overlays of the opened run, including the chart above its timeline that shows when the other runs lost records.
-    fn refresh(&mut self, event: &Event, screen: &mut Screen) {
+    fn refresh(&mut self, event: &Disruption, screen: &mut Screen) {
         let Some(opened) = self.opened.as_mut().filter(|opened| opened.is_shown(screen)) else { return };
         let lang = screen.ui.lang;
         if opened.lang != lang {
@@ -237,62 +238,62 @@ impl Begun {
         }
         if opened.decided.is_some_and(|at| at + EPOCH == now) {
             let (headline, because) = decided_now(lang);
-            screen.run.narration.say(headline, because);
+            screen.run.narration.set_caption(headline, because);
             // The rail already shows the explanation.
             screen.run.narration.why = None;
         }
         // A phone has no room for the chart.
-        if let Some(count) = self.counts.get(opened.of).filter(|_| screen.run.scene.layout.fold != Fold::Narrow) {
+        if let Some(count) = self.counts.get(opened.setting_index).filter(|_| screen.run.scene.layout.mode != LayoutMode::Narrow) {
             let mark = opened.decided.map(|at| (at + EPOCH, decided_here(lang)));
-            screen.run.overlay.odds = Some(over_time(lang, count, &screen.run.timeline.axes.axis, [now, end], mark));
+            screen.run.overlay.odds = Some(loss_chart(lang, count, &screen.run.timeline.axes.axis, [now, end], mark));
         }
     }
 
-    fn answer(&self) -> Answer {
-        let opened = self.opened.as_ref().map(|opened| OpenedView {
+    fn result_view(&self) -> OddsResultView {
+        let opened = self.opened.as_ref().map(|opened| OpenedRunView {
             steps: opened.run.view.steps.clone(),
             loses: opened.outcome.lost_at.is_some(),
             decided: opened.decided,
         });
-        Answer {
+        OddsResultView {
             at: self.at.clone(),
             senders: self.senders.clone(),
             counts: self.counts.clone(),
-            goes_on: self.goes_on,
-            has_broken_off: self.has_broken_off,
-            left: self.pace.left,
+            is_running: self.is_running,
+            has_worker_failed: self.has_worker_failed,
+            remaining: self.pace.remaining,
             opened,
         }
     }
 }
 
-impl Opened {
+impl OpenedRun {
     /// Whether this run is displayed.
     fn is_shown(&self, screen: &Screen) -> bool {
         self.id == screen.run.session.borrow().runs.present()
     }
 
     fn show(&mut self, screen: &mut Screen) {
-        show(&self.run.player, &self.run.name, screen);
+        open_run(&self.run.player, &self.run.name, screen);
         self.id = screen.run.session.borrow().runs.present();
     }
 }
 
 impl FoundRun {
-    fn of_odds(lang: Lang, event: &Event, outcome: &Outcome, first: usize) -> Option<FoundRun> {
-        let found = Found { kinds: Vec::new(), steps: Vec::new(), scenario: outcome.scenario.clone() };
+    fn of_odds(lang: Lang, event: &Disruption, outcome: &TrialOutcome, first: usize) -> Option<FoundRun> {
+        let found = ReportedRun { kinds: Vec::new(), steps: Vec::new(), scenario: outcome.scenario.clone() };
         let name = run_name(lang, event, outcome.number);
         FoundRun::new(lang, &found, &Promise::NothingLost, first).map(|run| FoundRun { name, ..run })
     }
 }
 
 /// The names of the producers that send in the runs, separated by commas.
-fn names(world: &World) -> Rc<str> {
+fn sender_names(world: &World) -> Rc<str> {
     senders(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
 /// Charts the cumulative number of runs that lost a record, up to the end of the displayed run.
-fn over_time(lang: Lang, count: &Count, axis: &Axis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {
+fn loss_chart(lang: Lang, count: &LossCount, axis: &TimeAxis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {
     let mut points: Vec<(X, i64)> = Vec::new();
     for (lost, at) in (1..).zip(count.lost_at.iter().take_while(|at| **at + EPOCH <= end)) {
         let x = axis.x(at + EPOCH);
@@ -303,7 +304,7 @@ fn over_time(lang: Lang, count: &Count, axis: &Axis, [now, end]: [Micros; 2], ma
         name: chart(lang, &count.setting, count.runs).into(),
         is_meter: false,
         is_trouble: true,
-        rows: ROWS,
+        rows: CHART_ROWS,
         points,
         now: count.lost_at.iter().take_while(|at| **at + EPOCH <= now).count() as i64,
         mark: mark.map(|(at, words)| (axis.x(at), words.into())),

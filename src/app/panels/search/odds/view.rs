@@ -1,83 +1,83 @@
 //! Renders the "How likely is it?" panel: the plan for each run, the result bars, and the explanation of an opened run.
 
-use crate::app::act::{Act, Odds};
-use crate::app::stage::why::{Line, row_to};
-use crate::app::ui::{Fields, Ui, ViewProps, rich};
-use kafka_playground::search::counting::Count;
-use kafka_playground::search::odds::{Event, Plan};
+use crate::app::act::{Act, OddsAct};
+use crate::app::stage::why::{ChainLine, row_with_action};
+use crate::app::ui::{FormFields, Ui, ViewProps, rich};
+use kafka_playground::search::counting::LossCount;
+use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
-use kafka_playground::text::odds::{came, conditions, decided, event, margin, progress, result, sends};
-use kafka_playground::text::search::{left, number};
+use kafka_playground::text::odds::{conditions, decided, event, margin, outcome_label, progress, result, sends};
+use kafka_playground::text::search::{number, time_left};
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
 /// The choices for the first producer's rate in records per second. `None` keeps its current rate.
-const RATES: [Option<u32>; 3] = [None, Some(super::RATE), Some(100)];
+const RATES: [Option<u32>; 3] = [None, Some(super::DEFAULT_RECORDS_PER_SECOND), Some(100)];
 
 #[derive(Clone, PartialEq)]
 pub(super) struct OddsView {
-    pub(super) plan: Plan,
+    pub(super) plan: OddsPlan,
     /// The operations that the user can choose to perform in every run.
-    pub(super) events: Vec<Event>,
+    pub(super) events: Vec<Disruption>,
     /// Whether the run has traffic of its own.
     pub(super) has_stream: bool,
     /// The names of the producers that send during the operation. Empty if there are none.
     pub(super) senders: Rc<str>,
     pub(super) refused: Option<AttrValue>,
-    pub(super) answer: Option<Answer>,
+    pub(super) answer: Option<OddsResultView>,
 }
 
 impl Default for OddsView {
     fn default() -> OddsView {
-        OddsView { plan: Plan::RESTART, events: Vec::new(), has_stream: false, senders: Rc::default(), refused: None, answer: None }
+        OddsView { plan: OddsPlan::RESTART, events: Vec::new(), has_stream: false, senders: Rc::default(), refused: None, answer: None }
     }
 }
 
 /// The results of the runs so far.
 #[derive(Clone, PartialEq)]
-pub(super) struct Answer {
+pub(super) struct OddsResultView {
     /// The instant from which the runs differ.
     pub(super) at: Rc<str>,
     pub(super) senders: Rc<str>,
-    pub(super) counts: Rc<Vec<Count>>,
-    pub(super) goes_on: bool,
-    pub(super) has_broken_off: bool,
+    pub(super) counts: Rc<Vec<LossCount>>,
+    pub(super) is_running: bool,
+    pub(super) has_worker_failed: bool,
     /// The estimated remaining time.
-    pub(super) left: Option<Micros>,
-    pub(super) opened: Option<OpenedView>,
+    pub(super) remaining: Option<Micros>,
+    pub(super) opened: Option<OpenedRunView>,
 }
 
 #[derive(Clone, PartialEq)]
-pub(super) struct OpenedView {
-    pub(super) steps: Rc<Vec<Line>>,
+pub(super) struct OpenedRunView {
+    pub(super) steps: Rc<Vec<ChainLine>>,
     pub(super) loses: bool,
     pub(super) decided: Option<Micros>,
 }
 
 #[function_component]
-pub(super) fn Panel(ViewProps { ui, view }: &ViewProps<OddsView>) -> Html {
+pub(super) fn OddsPanel(ViewProps { ui, view }: &ViewProps<OddsView>) -> Html {
     let form = use_node_ref();
     html! {
         <section class="panel search odds">
             { ui.title(Word::HowLikely, Html::default()) }
-            { view.answer.as_ref().map_or_else(|| ask(ui, view, &form), |answer| answered(ui, &view.plan, answer)) }
+            { view.answer.as_ref().map_or_else(|| plan_form(ui, view, &form), |answer| result_section(ui, &view.plan, answer)) }
         </section>
     }
 }
 
-fn ask(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
+fn plan_form(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
     let OddsView { plan, events, has_stream, senders, refused, .. } = view;
     let oninput = {
         let (form, events) = (form.clone(), events.clone());
         ui.act_of(move |_: InputEvent| {
-            let fields = Fields::of(form.cast::<HtmlFormElement>()?)?;
+            let fields = FormFields::of(form.cast::<HtmlFormElement>()?)?;
             let event = events.get(fields.number("event").unwrap_or(0) as usize)?.clone();
-            Some(Act::Odds(Odds::Choose(Plan { event, rate: fields.number("rate").map(|rate| rate as u32) })))
+            Some(Act::Odds(OddsAct::Choose(OddsPlan { event, rate: fields.number("rate").map(|rate| rate as u32) })))
         })
     };
-    let done = |(index, of): (usize, &Event)| {
+    let done = |(index, of): (usize, &Disruption)| {
         html! { <label><input type="radio" name="event" value={index.to_string()} checked={plan.event == *of} />{ event(ui.lang, of) }</label> }
     };
     let sent = |rate: &Option<u32>| {
@@ -85,7 +85,7 @@ fn ask(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
         html! { <label><input type="radio" name="rate" {value} checked={plan.rate == *rate} />{ sends(ui.lang, *rate) }</label> }
     };
     html! {
-        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Odds(Odds::Begin)))}>
+        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Odds(OddsAct::Begin)))}>
             if events.len() > 1 {
                 <fieldset><legend>{ ui.say(Word::WhatIsDone) }</legend>{ for events.iter().enumerate().map(done) }</fieldset>
             } else {
@@ -108,12 +108,12 @@ fn ask(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
     }
 }
 
-fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
+fn result_section(ui: &Ui, plan: &OddsPlan, answer: &OddsResultView) -> Html {
     let runs = answer.counts.iter().map(|count| count.runs).min().unwrap_or_default();
-    let button = |word: Word, act: Odds| {
+    let button = |word: Word, act: OddsAct| {
         html! { <button type="button" class="button" onclick={ui.act(Act::Odds(act))}>{ ui.say(word) }</button> }
     };
-    let can_open = !answer.has_broken_off && runs > 0;
+    let can_open = !answer.has_worker_failed && runs > 0;
     html! {
         <>
             <p>{ rich(&conditions(ui.lang, plan, &answer.senders, &answer.at)) }</p>
@@ -121,26 +121,26 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
             if can_open {
                 <p class="dim">{ ui.say(Word::ClickBar) }{ " " }{ ui.say(Word::OddsDependOn) }</p>
             }
-            if runs < super::RUNS {
+            if runs < super::RUNS_PER_SETTING {
                 <label class="odds-progress num">
-                    { progress(ui.lang, [runs, super::RUNS]) }
-                    <progress value={runs.to_string()} max={super::RUNS.to_string()} />
+                    { progress(ui.lang, [runs, super::RUNS_PER_SETTING]) }
+                    <progress value={runs.to_string()} max={super::RUNS_PER_SETTING.to_string()} />
                 </label>
             }
             <div class="search-buttons">
-                if answer.goes_on {
-                    { button(Word::StopSearch, Odds::Stop) }
+                if answer.is_running {
+                    { button(Word::StopSearch, OddsAct::Stop) }
                 } else {
-                    if runs < super::RUNS && !answer.has_broken_off {
-                        { button(Word::GoOnCounting, Odds::GoOn) }
+                    if runs < super::RUNS_PER_SETTING && !answer.has_worker_failed {
+                        { button(Word::GoOnCounting, OddsAct::Resume) }
                     }
-                    { button(Word::AskSomethingElse, Odds::AskAgain) }
+                    { button(Word::AskSomethingElse, OddsAct::AskAgain) }
                 }
             </div>
-            if answer.goes_on {
-                <p class="dim">{ answer.left.map(|time| format!("{}. ", left(ui.lang, time))) }{ ui.say(Word::CountingGoesOn) }</p>
+            if answer.is_running {
+                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left(ui.lang, time))) }{ ui.say(Word::CountingGoesOn) }</p>
             }
-            if answer.has_broken_off {
+            if answer.has_worker_failed {
                 <p class="bad" role="alert">{ ui.say(Word::CountingBrokeOff) }</p>
             }
             { answer.opened.as_ref().map(|opened| why(ui, opened)) }
@@ -149,7 +149,7 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
 }
 
 /// Renders the results for one setting as two bars: runs with a loss and runs without.
-fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
+fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
     let lost = count.lost_at.len();
     let bar = |loses: bool, runs: usize| {
         let width = format!("{}%", runs as f64 * 100.0 / count.runs.max(1) as f64);
@@ -160,12 +160,12 @@ fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
                     <rect class="odds-track" width="100%" height="10" rx="2" />
                     <rect class="odds-share" {width} height="10" rx="2" />
                 </svg>
-                <span>{ came(ui.lang, loses, runs) }</span>
+                <span>{ outcome_label(ui.lang, loses, runs) }</span>
             </>
         };
         let loses_too = loses.to_string();
         if can_open && runs > 0 {
-            html! { <button type="button" class="odds-bar" data-loses={loses_too} onclick={ui.act(Act::Odds(Odds::Open(of, loses)))}>{ inner }</button> }
+            html! { <button type="button" class="odds-bar" data-loses={loses_too} onclick={ui.act(Act::Odds(OddsAct::Open(of, loses)))}>{ inner }</button> }
         } else {
             html! { <div class="odds-bar" data-loses={loses_too}>{ inner }</div> }
         }
@@ -183,14 +183,14 @@ fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
 }
 
 /// Renders why a run lost its record and when the loss became unavoidable. For a run without a loss, renders its steps.
-fn why(ui: &Ui, OpenedView { steps, loses, decided: at }: &OpenedView) -> Html {
+fn why(ui: &Ui, OpenedRunView { steps, loses, decided: at }: &OpenedRunView) -> Html {
     let title = if *loses { Word::HowItBreaks } else { Word::HowItWent };
-    let step = |line: (usize, &Line)| row_to(ui, line, Act::Odds(Odds::At(steps[line.0].at)));
+    let step = |line: (usize, &ChainLine)| row_with_action(ui, line, Act::Odds(OddsAct::At(steps[line.0].at)));
     html! {
         <>
             <h3>{ ui.say(title) }</h3>
             if let Some(at) = at {
-                <button type="button" class="odds-decided" onclick={ui.act(Act::Odds(Odds::At(at + EPOCH)))}>
+                <button type="button" class="odds-decided" onclick={ui.act(Act::Odds(OddsAct::At(at + EPOCH)))}>
                     { rich(&decided(ui.lang, Some(*at))) }
                 </button>
             } else if *loses {

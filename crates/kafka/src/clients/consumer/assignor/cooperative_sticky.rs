@@ -1,16 +1,16 @@
 //! The cooperative sticky assignor: computes the same target as the sticky assignor, but moves a partition to a new owner over two
 //! rebalances.
 
-use super::{Assignment, Subscriber, Topics, sticky};
+use super::{AssignmentByMember, Subscriber, TopicRacks, sticky};
 use crate::record::TopicPartition;
 use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// Returns the sticky assignment without the partitions that their current owner must revoke first (CooperativeStickyAssignor).
-pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
+pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let sticky::Target { mut assignment, transferring } = sticky::target(topics, members);
-    let transferring = transferring.unwrap_or_else(|| changing_hands(members, &assignment));
+    let transferring = transferring.unwrap_or_else(|| transferring_partitions(members, &assignment));
     for (partition, new_owner) in transferring {
         if let Some(list) = assignment.get_mut(&new_owner) {
             list.retain(|other| *other != partition);
@@ -20,7 +20,7 @@ pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
 }
 
 /// The partitions that change owners, with their new owner.
-fn changing_hands(members: &[Subscriber], assignment: &Assignment) -> SortedMap<TopicPartition, Rc<str>> {
+fn transferring_partitions(members: &[Subscriber], assignment: &AssignmentByMember) -> SortedMap<TopicPartition, Rc<str>> {
     let mut added = SortedMap::new();
     let mut revoked = BTreeSet::new();
     for member in members {

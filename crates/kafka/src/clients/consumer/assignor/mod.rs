@@ -15,10 +15,10 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The replica racks of each partition, by topic. A partition's set is empty if its racks are unknown.
-pub type Topics = SortedMap<Topic, Vec<BTreeSet<Rc<str>>>>;
+pub type TopicRacks = SortedMap<Topic, Vec<BTreeSet<Rc<str>>>>;
 
 /// The partitions of each member, in the assignor's order.
-pub type Assignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
+pub type AssignmentByMember = SortedMap<Rc<str>, Vec<TopicPartition>>;
 
 /// A member of the group with its subscription.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -71,10 +71,10 @@ impl Assignor {
 
     /// Assigns the partitions of all subscribed topics. Every member gets an entry in the result. Topics without partitions are ignored,
     /// and the members' ownership claims may be stale or conflicting.
-    pub fn assign(self, topics: &Topics, members: &[Subscriber]) -> Assignment {
+    pub fn assign(self, topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
         let subscribed = |topic: &Topic| members.iter().any(|member| member.subscription.topics.contains(topic));
         let known = topics.iter().filter(|(topic, partitions)| !partitions.is_empty() && subscribed(topic));
-        let topics: Topics = known.map(|(topic, partitions)| (topic.clone(), partitions.clone())).collect();
+        let topics: TopicRacks = known.map(|(topic, partitions)| (topic.clone(), partitions.clone())).collect();
         match self {
             Assignor::Range => range::assign(&topics, members),
             Assignor::RoundRobin => round_robin::assign(&topics, members),
@@ -109,6 +109,6 @@ fn use_racks(member_racks: &BTreeSet<&Rc<str>>, partitions: &[&BTreeSet<Rc<str>>
     !member_racks.is_disjoint(&all) && partitions.iter().any(|racks| racks.len() != all.len())
 }
 
-fn nothing_for_each(members: &[Subscriber]) -> Assignment {
+fn empty_assignment(members: &[Subscriber]) -> AssignmentByMember {
     members.iter().map(|member| (member.member_id.clone(), Vec::new())).collect()
 }

@@ -1,6 +1,6 @@
 //! The range assignor: each member gets consecutive partitions of every topic, in its own rack if that is possible.
 
-use super::{Assignment, Subscriber, Topics, member_order, nothing_for_each, partition_order, rack_of, use_racks};
+use super::{AssignmentByMember, Subscriber, TopicRacks, empty_assignment, member_order, partition_order, rack_of, use_racks};
 use crate::java;
 use crate::record::{Topic, TopicPartition};
 use crate::sim::SortedMap;
@@ -51,7 +51,7 @@ impl<'a> TopicState<'a> {
         usize::try_from(partition).ok().and_then(|p| self.racks.get(p)).is_some_and(|racks| racks.contains(rack))
     }
 
-    fn assign(&mut self, member: &Subscriber, partitions: &[i32], assignment: &mut Assignment) {
+    fn assign(&mut self, member: &Subscriber, partitions: &[i32], assignment: &mut AssignmentByMember) {
         let list = assignment.entry(member.member_id.clone()).or_default();
         for partition in partitions {
             list.push(TopicPartition::new(self.topic, *partition));
@@ -64,7 +64,7 @@ impl<'a> TopicState<'a> {
         }
     }
 
-    fn assign_ranges(&mut self, match_racks: bool, assignment: &mut Assignment) {
+    fn assign_ranges(&mut self, match_racks: bool, assignment: &mut AssignmentByMember) {
         for member in self.members.clone() {
             let partitions: Vec<i32> = self
                 .unassigned
@@ -81,8 +81,8 @@ impl<'a> TopicState<'a> {
 }
 
 /// Assigns every partition of the subscribed topics (RangeAssignor).
-pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
-    let mut assignment = nothing_for_each(members);
+pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+    let mut assignment = empty_assignment(members);
     let with_partitions = topics.iter().filter(|(_, partitions)| !partitions.is_empty());
     let hashed = with_partitions.map(|(topic, partitions)| (java::string_hash(topic), (topic, partitions)));
     let mut states: Vec<TopicState<'_>> = java::hash_map_order(hashed, java::DEFAULT_CAPACITY)
@@ -105,7 +105,7 @@ pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
 }
 
 /// Topics with the same members and number of partitions are co-partitioned: equal partitions go to the same member.
-fn assign_matching_racks(states: &mut [TopicState<'_>], assignment: &mut Assignment) {
+fn assign_matching_racks(states: &mut [TopicState<'_>], assignment: &mut AssignmentByMember) {
     let mut groups: SortedMap<(Vec<Rc<str>>, usize), Vec<usize>> = SortedMap::new();
     for (i, state) in states.iter().enumerate() {
         let members = state.members.iter().map(|m| m.member_id.clone()).collect();
@@ -121,7 +121,7 @@ fn assign_matching_racks(states: &mut [TopicState<'_>], assignment: &mut Assignm
     }
 }
 
-fn assign_together(states: &mut [TopicState<'_>], group: &[usize], partitions: i32, assignment: &mut Assignment) {
+fn assign_together(states: &mut [TopicState<'_>], group: &[usize], partitions: i32, assignment: &mut AssignmentByMember) {
     let mut remaining = group.first().map(|first| states[*first].members.clone()).unwrap_or_default();
     for partition in 0..partitions {
         let fits =

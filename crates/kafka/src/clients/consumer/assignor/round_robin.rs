@@ -1,12 +1,12 @@
 //! The round-robin assignor: distributes all partitions over the members in turn.
 
-use super::{Assignment, Subscriber, Topics, member_order, nothing_for_each};
+use super::{AssignmentByMember, Subscriber, TopicRacks, empty_assignment, member_order};
 use crate::java;
 use crate::record::TopicPartition;
 
 /// Assigns partitions in topic and partition order, skipping members that are not subscribed to the topic (RoundRobinAssignor).
-pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
-    let mut assignment = nothing_for_each(members);
+pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+    let mut assignment = empty_assignment(members);
     let mut circle: Vec<&Subscriber> = members.iter().collect();
     circle.sort_by(|a, b| member_order(a, b));
     let mut sorted: Vec<_> = topics.iter().collect();

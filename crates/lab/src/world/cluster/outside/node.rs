@@ -5,18 +5,18 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
-use crate::kafka::protocol::subscription::{CONSUMER, decode_assignment};
+use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, decode_assignment};
 use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
-use crate::kafka::record::{RecordBatch, Records, TopicPartition};
+use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
 use crate::sim::{Micros, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The maximum number of partitions whose reads or writes are tracked per client.
-const MOST_PARTITIONS: usize = 1_000;
+const MAX_TRACKED_PARTITIONS: usize = 1_000;
 /// How many failed batches are kept per partition to recognize retries.
-const MOST_FAILED: usize = 16;
+const MAX_FAILED_BATCHES: usize = 16;
 
 /// An external client. It counts as running while it has open connections.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -27,43 +27,43 @@ pub struct OutsideNode {
     /// When the client connected.
     pub since: Micros,
     /// When the client last sent a request.
-    pub heard_at: Micros,
+    pub last_request_at: Micros,
     /// The partitions that the client writes to.
-    pub writes: SortedMap<TopicPartition, Write>,
+    pub writes: SortedMap<TopicPartition, OutsideWrite>,
     pub last_ack: Option<Micros>,
     /// The partitions that the client reads.
-    pub reads: SortedMap<TopicPartition, Read>,
+    pub reads: SortedMap<TopicPartition, OutsideRead>,
     /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
     /// The assignment of each of the client's members in that group. Several programs can share a client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
     /// The checksums and errors of failed batches, which the client may retry.
-    failed: SortedMap<TopicPartition, Vec<(u32, Trouble)>>,
+    failed: SortedMap<TopicPartition, Vec<(u32, OutsideFailure)>>,
 }
 
 /// The state of an external client's writes to one partition.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Write {
+pub struct OutsideWrite {
     pub acks: i16,
     /// When the client started waiting for an ack, if it is still waiting.
     pub waits_since: Option<Micros>,
     /// The number of requests without a response.
     pub open: u32,
     /// The result of the latest completed request.
-    pub answer: Option<Answered>,
+    pub last_result: Option<OutsideWriteResult>,
 }
 
 /// The result of a produce request for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Answered {
+pub enum OutsideWriteResult {
     /// The records up to and including this offset were acknowledged.
     Acknowledged(i64),
-    Failed(Trouble),
+    Failed(OutsideFailure),
 }
 
 /// Why a request of an external client failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Trouble {
+pub enum OutsideFailure {
     Refused(ErrorCode),
     /// The connection broke, so the client received no error code.
     Disconnected,
@@ -71,24 +71,24 @@ pub enum Trouble {
     GivenUp,
 }
 
-impl Trouble {
+impl OutsideFailure {
     /// The Kafka error code that corresponds to this failure.
     pub fn error(self) -> ErrorCode {
         match self {
-            Trouble::Refused(error) => error,
-            Trouble::Disconnected => ErrorCode::NetworkException,
-            Trouble::GivenUp => ErrorCode::RequestTimedOut,
+            OutsideFailure::Refused(error) => error,
+            OutsideFailure::Disconnected => ErrorCode::NetworkException,
+            OutsideFailure::GivenUp => ErrorCode::RequestTimedOut,
         }
     }
 }
 
 /// The state of an external client's reads from one partition.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub struct Read {
+pub struct OutsideRead {
     /// The next offset that the client will fetch, or `None` before its first fetch.
     pub next: Option<i64>,
     /// Why the latest fetch failed, if it did.
-    pub trouble: Option<Trouble>,
+    pub failure: Option<OutsideFailure>,
 }
 
 impl OutsideNode {
@@ -99,7 +99,7 @@ impl OutsideNode {
             name,
             library: None,
             since: now,
-            heard_at: now,
+            last_request_at: now,
             writes: SortedMap::new(),
             last_ack: None,
             reads: SortedMap::new(),
@@ -116,11 +116,11 @@ impl OutsideNode {
     }
 
     /// Processes a request from the client, and returns the facts to emit.
-    pub(super) fn asks(&mut self, now: Micros, request: &Request) -> Vec<Fact> {
-        self.heard_at = now;
+    pub(super) fn on_request(&mut self, now: Micros, request: &Request) -> Vec<Fact> {
+        self.last_request_at = now;
         match request {
             Request::Produce { acks, batches, .. } => {
-                return batches.iter().flat_map(|(partition, batch)| self.writes_to(now, partition, *acks, batch)).collect();
+                return batches.iter().flat_map(|(partition, batch)| self.on_batch_sent(now, partition, *acks, batch)).collect();
             }
             Request::Fetch(fetch) => {
                 let mut told = Vec::new();
@@ -130,36 +130,40 @@ impl OutsideNode {
                     if read.next.is_none() {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
-                    *read = Read { next: Some(offset), trouble: None };
+                    *read = OutsideRead { next: Some(offset), failure: None };
                 }
                 return told;
             }
-            Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER => self.group = Some(join.group.clone()),
+            Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER_PROTOCOL_TYPE => {
+                self.group = Some(join.group.clone())
+            }
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) if heartbeat.epoch >= 0 => {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
             // Consumers with manual assignment commit too. So do tools that reset a group, but those read no partitions.
             Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
-            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.leaves(&heartbeat.member_id),
-            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.leaves(member_id),
-            Request::Group(GroupRequest::LeaveGroup { members, .. }) => members.iter().for_each(|member| self.leaves(&member.member_id)),
+            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
+            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
+            Request::Group(GroupRequest::LeaveGroup { members, .. }) => {
+                members.iter().for_each(|member| self.remove_member(&member.member_id))
+            }
             _ => {}
         }
         Vec::new()
     }
 
     /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
-    fn writes_to(&mut self, now: Micros, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
+    fn on_batch_sent(&mut self, now: Micros, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
         let records = batch.records.len() as i32;
         let mut told = Vec::new();
         if acks != 0 {
             told.push(Fact::BatchSent { partition: partition.clone(), records });
         }
-        if !self.writes.contains_key(partition) && self.writes.len() >= MOST_PARTITIONS {
+        if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
             return told;
         }
-        let new = Write { acks, waits_since: None, open: 0, answer: None };
+        let new = OutsideWrite { acks, waits_since: None, open: 0, last_result: None };
         let write = self.writes.entry(partition.clone()).or_insert(new);
         write.acks = acks;
         if acks != 0 {
@@ -176,17 +180,17 @@ impl OutsideNode {
     }
 
     /// Processes a response to the client. Returns a `PartitionsAssigned` fact if the response carries an assignment.
-    pub(super) fn gets(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
+    pub(super) fn on_response(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
-            (Request::Produce { batches, .. }, Response::Produce(produced)) => self.written(now, batches, produced),
-            (Request::Produce { .. }, Response::Error(error)) => _ = self.fails(request, Trouble::Refused(*error)),
-            (Request::Fetch(_), Response::Fetch(fetched)) => self.fetched(fetched),
-            (Request::Group(request), Response::Group(response)) => return self.hears_of_group(request, response),
+            (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
+            (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(request, OutsideFailure::Refused(*error)),
+            (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(fetched),
+            (Request::Group(request), Response::Group(response)) => return self.on_group_response(request, response),
             (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
                 if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response
                     && self.members.get(member_id) != Some(assignment)
                 {
-                    return self.is_assigned(member_id, *epoch, assignment.clone());
+                    return self.on_assignment(member_id, *epoch, assignment.clone());
                 }
             }
             _ => {}
@@ -197,16 +201,16 @@ impl OutsideNode {
     /// Handles the end of a call on one of the client's connections.
     pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
-            self.fails(&reply.request, Trouble::Disconnected).into_iter().for_each(|fact| out.fact(fact));
+            self.on_request_failed(&reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));
         }
     }
 
     /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request.
-    pub(super) fn fails(&mut self, request: &Request, trouble: Trouble) -> Vec<Fact> {
+    pub(super) fn on_request_failed(&mut self, request: &Request, trouble: OutsideFailure) -> Vec<Fact> {
         match request {
             Request::Produce { batches, .. } => {
-                batches.iter().for_each(|(partition, batch)| self.write_fails(partition, batch, trouble));
-                let error = Some(trouble.error()).filter(|_| trouble != Trouble::GivenUp);
+                batches.iter().for_each(|(partition, batch)| self.on_write_failed(partition, batch, trouble));
+                let error = Some(trouble.error()).filter(|_| trouble != OutsideFailure::GivenUp);
                 let told =
                     |partition: &TopicPartition| Fact::RequestFailed { request: request.api(), partition: Some(partition.clone()), error };
                 return batches.iter().map(|(partition, _)| told(partition)).collect();
@@ -214,7 +218,7 @@ impl OutsideNode {
             Request::Fetch(fetch) => {
                 for asked in &fetch.partitions {
                     if let Some(read) = self.reads.get_mut(&asked.partition) {
-                        read.trouble = Some(trouble);
+                        read.failure = Some(trouble);
                     }
                 }
             }
@@ -223,96 +227,96 @@ impl OutsideNode {
         Vec::new()
     }
 
-    fn written(&mut self, now: Micros, batches: &[(TopicPartition, RecordBatch)], produced: &[ProducedPartition]) {
+    fn on_produce_response(&mut self, now: Micros, batches: &[(TopicPartition, RecordBatch)], produced: &[ProducedPartition]) {
         for ProducedPartition { partition, error, base_offset, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition) else { continue };
             if !error.is_none() {
-                self.write_fails(partition, batch, Trouble::Refused(*error));
+                self.on_write_failed(partition, batch, OutsideFailure::Refused(*error));
                 continue;
             }
             self.last_ack = Some(now);
             if let Some(write) = self.writes.get_mut(partition) {
                 write.open = write.open.saturating_sub(1);
                 write.waits_since = (write.open > 0).then_some(now);
-                write.answer = Some(Answered::Acknowledged(base_offset + batch.last_offset - batch.base_offset));
+                write.last_result = Some(OutsideWriteResult::Acknowledged(base_offset + batch.last_offset - batch.base_offset));
             }
         }
     }
 
-    fn write_fails(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: Trouble) {
+    fn on_write_failed(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: OutsideFailure) {
         let Some(write) = self.writes.get_mut(partition) else { return };
         write.open = write.open.saturating_sub(1);
-        write.answer = Some(Answered::Failed(trouble));
+        write.last_result = Some(OutsideWriteResult::Failed(trouble));
         // The client does not retry after a non-retriable error.
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(crc) = checksum(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
             failed.push((crc, trouble));
-            failed.drain(..failed.len().saturating_sub(MOST_FAILED));
-            if self.failed.len() > MOST_PARTITIONS {
+            failed.drain(..failed.len().saturating_sub(MAX_FAILED_BATCHES));
+            if self.failed.len() > MAX_TRACKED_PARTITIONS {
                 self.failed.retain(|partition, _| self.writes.contains_key(partition));
             }
         }
     }
 
-    fn fetched(&mut self, fetched: &[FetchedPartition]) {
+    fn on_fetch_response(&mut self, fetched: &[FetchedPartition]) {
         for got in fetched {
             let Some(read) = self.reads.get_mut(&got.partition) else { continue };
-            read.trouble = Some(got.error).filter(|error| !error.is_none()).map(Trouble::Refused);
+            read.failure = Some(got.error).filter(|error| !error.is_none()).map(OutsideFailure::Refused);
             if let Some(last) = got.batches.last() {
                 read.next = read.next.max(Some(last.next_offset()));
             }
         }
     }
 
-    fn hears_of_group(&mut self, request: &GroupRequest, response: &GroupResponse) -> Option<Fact> {
+    fn on_group_response(&mut self, request: &GroupRequest, response: &GroupResponse) -> Option<Fact> {
         match (request, response) {
             (GroupRequest::SyncGroup { member_id, generation, .. }, GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
                 let (partitions, _) = decode_assignment(assignment, &[]).filter(|_| self.group.is_some())?;
-                return self.is_assigned(member_id, *generation, partitions);
+                return self.on_assignment(member_id, *generation, partitions);
             }
             (
                 GroupRequest::ConsumerGroupHeartbeat(heartbeat),
                 GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
-            ) => return self.is_assigned(&heartbeat.member_id, *epoch, partitions.clone()),
+            ) => return self.on_assignment(&heartbeat.member_id, *epoch, partitions.clone()),
             // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
-                self.leaves(member_id);
+                self.remove_member(member_id);
             }
             _ => {}
         }
         None
     }
 
-    fn is_assigned(&mut self, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Option<Fact> {
+    fn on_assignment(&mut self, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Option<Fact> {
         let group = self.group.clone()?;
         partitions.sort();
         self.members.insert(member_id.clone(), partitions.clone());
-        self.forget_reads();
+        self.drop_unassigned_reads();
         partitions.iter().for_each(|partition| _ = self.read_mut(partition));
         Some(Fact::PartitionsAssigned { group, generation, partitions })
     }
 
-    fn leaves(&mut self, member_id: &str) {
+    fn remove_member(&mut self, member_id: &str) {
         if self.members.remove(member_id).is_some() && !self.members.is_empty() {
-            self.forget_reads();
+            self.drop_unassigned_reads();
         }
     }
 
     /// Stops tracking the partitions that are no longer assigned to any of the client's members.
-    fn forget_reads(&mut self) {
+    fn drop_unassigned_reads(&mut self) {
         let OutsideNode { reads, members, .. } = self;
         reads.retain(|partition, _| members.values().any(|assigned| assigned.binary_search(partition).is_ok()));
     }
 
-    fn read_mut(&mut self, partition: &TopicPartition) -> Option<&mut Read> {
+    fn read_mut(&mut self, partition: &TopicPartition) -> Option<&mut OutsideRead> {
         if !self.reads.contains_key(partition) {
-            if self.reads.len() >= MOST_PARTITIONS {
+            if self.reads.len() >= MAX_TRACKED_PARTITIONS {
                 return None;
             }
-            self.reads.insert(partition.clone(), Read::default());
+            self.reads.insert(partition.clone(), OutsideRead::default());
         }
         self.reads.get_mut(partition)
     }
@@ -320,5 +324,5 @@ impl OutsideNode {
 
 /// The CRC that identifies a batch from a stock client.
 fn checksum(batch: &RecordBatch) -> Option<u32> {
-    if let Records::Sent(sent) = &batch.records { Some(sent.crc()) } else { None }
+    if let BatchRecords::Raw(sent) = &batch.records { Some(sent.crc()) } else { None }
 }

@@ -8,7 +8,7 @@ use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 
 /// The partitions of each member, and those that change owners with their new owner.
-type Built = (Vec<Vec<TopicPartition>>, SortedMap<TopicPartition, usize>);
+type AssignmentAndTransfers = (Vec<Vec<TopicPartition>>, SortedMap<TopicPartition, usize>);
 
 struct Builder<'a> {
     group: &'a Group<'a>,
@@ -28,7 +28,7 @@ struct Builder<'a> {
     at_min: Vec<usize>,
 }
 
-pub(super) fn build(group: &Group<'_>, claims: Claims) -> Built {
+pub(super) fn build(group: &Group<'_>, claims: Claims) -> AssignmentAndTransfers {
     let (count, members) = (group.partition_count(), group.members.len());
     if members == 0 {
         return (Vec::new(), SortedMap::new());
@@ -50,8 +50,8 @@ pub(super) fn build(group: &Group<'_>, claims: Claims) -> Built {
     builder.under_min.sort_by_cached_key(|member| group.rank[*member]);
     builder.at_min.sort_by_cached_key(|member| group.rank[*member]);
     let unassigned = builder.unassigned();
-    let unassigned = builder.deal_within_racks(unassigned);
-    builder.deal(unassigned);
+    let unassigned = builder.assign_within_racks(unassigned);
+    builder.assign_round_robin(unassigned);
     (builder.lists, builder.transferring)
 }
 
@@ -89,26 +89,26 @@ impl Builder<'_> {
         let mut unassigned = self.group.partitions(self.group.topics.keys());
         unassigned.retain(|partition| !assigned.contains(partition));
         unassigned.sort_by(partition_order);
-        unassigned.sort_by_cached_key(|partition| self.group.members_near(partition));
+        unassigned.sort_by_cached_key(|partition| self.group.members_in_replica_racks(partition));
         unassigned
     }
 
     /// Returns the index of the first member whose rack has a replica of the partition, starting at `first` and wrapping around.
-    fn next_near(&self, partition: &TopicPartition, members: &[usize], first: usize) -> Option<usize> {
+    fn next_in_replica_rack(&self, partition: &TopicPartition, members: &[usize], first: usize) -> Option<usize> {
         (0..members.len()).map(|step| (first + step) % members.len()).find(|i| self.group.in_rack(members[*i], partition))
     }
 
     /// Assigns partitions to members in a matching rack where possible, and returns the remaining partitions.
-    fn deal_within_racks(&mut self, unassigned: Vec<TopicPartition>) -> Vec<TopicPartition> {
+    fn assign_within_racks(&mut self, unassigned: Vec<TopicPartition>) -> Vec<TopicPartition> {
         if !self.group.rack_aware {
             return unassigned;
         }
         let mut rest = Vec::new();
         let mut next = 0;
         for partition in unassigned {
-            if let Some(mut index) = self.next_near(&partition, &self.under_min, next) {
+            if let Some(mut index) = self.next_in_replica_rack(&partition, &self.under_min, next) {
                 let member = self.under_min[index];
-                let count = self.give(partition, member);
+                let count = self.assign(partition, member);
                 if count >= self.min_quota {
                     self.under_min.remove(index);
                     if count < self.max_quota {
@@ -118,9 +118,9 @@ impl Builder<'_> {
                     index += 1;
                 }
                 next = index.checked_rem(self.under_min.len()).unwrap_or(0);
-            } else if let Some(index) = self.next_near(&partition, &self.at_min, 0) {
+            } else if let Some(index) = self.next_in_replica_rack(&partition, &self.at_min, 0) {
                 let member = self.at_min[index];
-                if self.give(partition, member) == self.max_quota {
+                if self.assign(partition, member) == self.max_quota {
                     self.at_min.remove(index);
                 }
             } else {
@@ -130,14 +130,14 @@ impl Builder<'_> {
         rest
     }
 
-    fn deal(&mut self, unassigned: Vec<TopicPartition>) {
+    fn assign_round_robin(&mut self, unassigned: Vec<TopicPartition>) {
         let mut next = 0;
         for partition in unassigned {
             if next >= self.under_min.len() {
                 next = 0;
             }
             if let Some(member) = self.under_min.get(next).copied() {
-                if self.give(partition, member) == self.min_quota {
+                if self.assign(partition, member) == self.min_quota {
                     self.under_min.remove(next);
                     self.at_min.push(member);
                 } else {
@@ -145,13 +145,13 @@ impl Builder<'_> {
                 }
             } else if !self.at_min.is_empty() {
                 let member = self.at_min.remove(0);
-                self.give(partition, member);
+                self.assign(partition, member);
             }
         }
     }
 
     /// Assigns a partition to a member and returns the member's new partition count.
-    fn give(&mut self, partition: TopicPartition, member: usize) -> usize {
+    fn assign(&mut self, partition: TopicPartition, member: usize) -> usize {
         let from_another = self.revoked.get(&partition).is_some_and(|owner| *owner != member);
         if from_another || self.disputed.contains(&partition) {
             self.transferring.insert(partition.clone(), member);

@@ -12,7 +12,7 @@ struct Builder<'a> {
     /// The subscribers of each topic.
     consumers: SortedMap<&'a Topic, Vec<usize>>,
     /// The existing topics that each member subscribes to.
-    wanted: Vec<BTreeSet<&'a Topic>>,
+    subscriptions: Vec<BTreeSet<&'a Topic>>,
     lists: Vec<Vec<TopicPartition>>,
     owner: SortedMap<TopicPartition, usize>,
     /// For each member, whether it is excluded from reassignment.
@@ -46,7 +46,7 @@ impl<'a> Builder<'a> {
         Builder {
             group,
             consumers,
-            wanted,
+            subscriptions: wanted,
             owner: owners.collect(),
             lists: owned,
             fixed: vec![false; group.members.len()],
@@ -59,7 +59,7 @@ impl<'a> Builder<'a> {
     fn drop_unwanted(&mut self) -> bool {
         let mut dropped = false;
         for member in 0..self.lists.len() {
-            let (group, wanted) = (self.group, &self.wanted[member]);
+            let (group, wanted) = (self.group, &self.subscriptions[member]);
             let before = self.lists[member].len();
             self.lists[member].retain(|p| wanted.contains(&p.topic) && !group.racks_mismatch(member, p));
             dropped |= self.lists[member].len() < before;
@@ -89,15 +89,15 @@ impl<'a> Builder<'a> {
 
         let mut left = unassigned.clone();
         if self.group.rack_aware {
-            left.retain(|partition| !self.give_to_least(partition, true));
+            left.retain(|partition| !self.assign_to_least_loaded(partition, true));
         }
         for partition in &left {
-            self.give_to_least(partition, false);
+            self.assign_to_least_loaded(partition, false);
         }
 
         all.retain(|partition| self.is_shared(&partition.topic));
         unassigned.retain(|partition| self.is_shared(&partition.topic));
-        self.fixed = (0..self.lists.len()).map(|member| !self.can_take_part(member)).collect();
+        self.fixed = (0..self.lists.len()).map(|member| !self.can_participate(member)).collect();
 
         let before = self.lists.clone();
         if !revocation_required {
@@ -109,9 +109,9 @@ impl<'a> Builder<'a> {
         }
     }
 
-    fn give_to_least(&mut self, partition: &TopicPartition, within_racks: bool) -> bool {
+    fn assign_to_least_loaded(&mut self, partition: &TopicPartition, within_racks: bool) -> bool {
         let suits = |member: &usize| {
-            self.wanted[*member].contains(&partition.topic) && !(within_racks && self.group.racks_mismatch(*member, partition))
+            self.subscriptions[*member].contains(&partition.topic) && !(within_racks && self.group.racks_mismatch(*member, partition))
         };
         let Some(member) = self.by_load().into_iter().find(suits) else { return false };
         self.lists[member].push(partition.clone());
@@ -124,12 +124,12 @@ impl<'a> Builder<'a> {
         self.consumers.get(topic).is_some_and(|list| list.len() >= 2)
     }
 
-    fn most(&self, member: usize) -> usize {
-        self.wanted[member].iter().filter_map(|topic| self.group.topics.get(*topic)).map(Vec::len).sum()
+    fn max_assignment_size(&self, member: usize) -> usize {
+        self.subscriptions[member].iter().filter_map(|topic| self.group.topics.get(*topic)).map(Vec::len).sum()
     }
 
-    fn can_take_part(&self, member: usize) -> bool {
-        self.lists[member].len() < self.most(member) || self.lists[member].iter().any(|p| self.is_shared(&p.topic))
+    fn can_participate(&self, member: usize) -> bool {
+        self.lists[member].len() < self.max_assignment_size(member) || self.lists[member].iter().any(|p| self.is_shared(&p.topic))
     }
 
     fn is_balanced(&self) -> bool {
@@ -142,8 +142,8 @@ impl<'a> Builder<'a> {
             members.iter().flat_map(|member| self.lists[*member].iter().map(|p| (p, *member))).collect();
         let could_get_more = |member: &usize| {
             let count = self.lists[*member].len();
-            count != self.most(*member)
-                && self.group.partitions(self.wanted[*member].iter().copied()).iter().any(|partition| {
+            count != self.max_assignment_size(*member)
+                && self.group.partitions(self.subscriptions[*member].iter().copied()).iter().any(|partition| {
                     let other = has.get(partition).copied();
                     other.is_some_and(|other| other != *member && count + 1 < self.lists[other].len())
                 })
@@ -179,7 +179,7 @@ impl<'a> Builder<'a> {
         let owner = self.owner.get(partition).copied()?;
         let helps = |other: usize| self.lists[owner].len() > self.lists[other].len() + 1;
         // Kafka doesn't check this, and would assign a partition to a member that can't read it.
-        let still_wants = |member: usize| !self.fixed[member] && self.wanted[member].contains(&partition.topic);
+        let still_wants = |member: usize| !self.fixed[member] && self.subscriptions[member].contains(&partition.topic);
         if let Some(previous) = self.previous.get(partition).copied().filter(|p| still_wants(*p) && helps(*p)) {
             return Some(previous);
         }
@@ -187,14 +187,14 @@ impl<'a> Builder<'a> {
         if !consumers.iter().any(|other| helps(*other)) {
             return None;
         }
-        self.by_load().into_iter().find(|member| self.wanted[*member].contains(&partition.topic))
+        self.by_load().into_iter().find(|member| self.subscriptions[*member].contains(&partition.topic))
     }
 
     fn move_towards(&mut self, partition: &TopicPartition, to: usize) {
         let Some(from) = self.owner.get(partition).copied() else { return };
-        let moved = self.movements.actual(partition, from, to);
+        let moved = self.movements.partition_to_move(partition, from, to);
         let Some(from) = self.owner.get(&moved).copied() else { return };
-        self.movements.note(&moved, from, to);
+        self.movements.record(&moved, from, to);
         self.lists[from].retain(|other| *other != moved);
         self.lists[to].push(moved.clone());
         self.owner.insert(moved, to);
@@ -231,7 +231,7 @@ struct Movements {
 }
 
 impl Movements {
-    fn note(&mut self, partition: &TopicPartition, from: usize, to: usize) {
+    fn record(&mut self, partition: &TopicPartition, from: usize, to: usize) {
         let mut origin = from;
         if let Some((first, last)) = self.by_partition.remove(partition) {
             if let Some(list) = self.by_pair.get_mut(&(partition.topic.clone(), first, last)) {
@@ -247,7 +247,7 @@ impl Movements {
     }
 
     /// Returns the partition to move: one of the same topic that moved in the opposite direction, or else `partition` itself.
-    fn actual(&self, partition: &TopicPartition, from: usize, to: usize) -> TopicPartition {
+    fn partition_to_move(&self, partition: &TopicPartition, from: usize, to: usize) -> TopicPartition {
         let origin = self.by_partition.get(partition).map_or(from, |(origin, _)| *origin);
         let back = self.by_pair.get(&(partition.topic.clone(), to, origin)).map_or(&[][..], Vec::as_slice);
         let hashed = back.iter().map(|p| (java::topic_partition_hash(&p.topic, p.partition), p));

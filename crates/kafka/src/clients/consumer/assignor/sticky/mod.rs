@@ -3,10 +3,10 @@
 mod constrained;
 mod general;
 
-use super::{Assignment, Subscriber, Topics, rack_of, use_racks};
+use super::{AssignmentByMember, Subscriber, TopicRacks, rack_of, use_racks};
 use crate::java;
 use crate::protocol::subscription;
-use crate::record::format::Fields;
+use crate::record::format::FieldReader;
 use crate::record::{Topic, TopicPartition};
 use crate::sim::SortedMap;
 use std::collections::BTreeSet;
@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 /// The assignment that the group should converge to.
 pub(super) struct Target {
-    pub(super) assignment: Assignment,
+    pub(super) assignment: AssignmentByMember,
     /// The partitions that change owners with their new owner; `None` if that wasn't computed.
     pub(super) transferring: Option<SortedMap<TopicPartition, Rc<str>>>,
 }
@@ -30,16 +30,16 @@ pub fn user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u
 
 /// Decodes the assignment and generation that [`user_data`] encoded.
 pub fn last_assignment(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, i32)> {
-    let mut fields = Fields(user_data);
-    Some((subscription::partitions(&mut fields, known)?, fields.int32()?))
+    let mut fields = FieldReader(user_data);
+    Some((subscription::read_partitions(&mut fields, known)?, fields.int32()?))
 }
 
 /// Assigns every partition of `topics`. Each topic must have partitions and subscribers.
-pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
+pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     target(topics, members).assignment
 }
 
-pub(super) fn target(topics: &Topics, members: &[Subscriber]) -> Target {
+pub(super) fn target(topics: &TopicRacks, members: &[Subscriber]) -> Target {
     let group = Group::new(topics, members);
     let claims = Claims::new(&group);
     let (lists, transferring) = if group.subscriptions_equal() {
@@ -57,7 +57,7 @@ pub(super) fn target(topics: &Topics, members: &[Subscriber]) -> Target {
 
 /// The assignor's input: the topics, and the members in the iteration order of a Java `HashMap` keyed by member id.
 struct Group<'a> {
-    topics: &'a Topics,
+    topics: &'a TopicRacks,
     members: Vec<&'a Subscriber>,
     /// The position of each member when sorted by id.
     rank: Vec<usize>,
@@ -66,7 +66,7 @@ struct Group<'a> {
 }
 
 impl<'a> Group<'a> {
-    fn new(topics: &'a Topics, members: &'a [Subscriber]) -> Self {
+    fn new(topics: &'a TopicRacks, members: &'a [Subscriber]) -> Self {
         let hashed = members.iter().map(|member| (java::string_hash(&member.member_id), member));
         let members = java::hash_map_order(hashed, java::DEFAULT_CAPACITY);
         let mut by_id: Vec<usize> = (0..members.len()).collect();
@@ -133,7 +133,7 @@ impl<'a> Group<'a> {
     }
 
     /// How many members have a replica of this partition in their rack.
-    fn members_near(&self, partition: &TopicPartition) -> usize {
+    fn members_in_replica_racks(&self, partition: &TopicPartition) -> usize {
         let racks = self.racks_of(partition).into_iter().flatten();
         racks.filter_map(|rack| self.members_in_rack.get(rack)).sum()
     }

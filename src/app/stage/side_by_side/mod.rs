@@ -5,34 +5,34 @@ mod view;
 
 use super::scene::{PaintOptions, Scene};
 use crate::app::act::{Act, Selected};
-use crate::app::browser::frames::work;
+use crate::app::browser::frames::run_within_budget;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
-use kafka_playground::kafka::fact::Subject;
+use kafka_playground::kafka::fact::FactSubject;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::comparison::{Comparison, Contrast, Difference, Outcome, Side};
-use kafka_playground::lab::pair::Pair;
+use kafka_playground::lab::comparison::{Comparison, DifferenceKind, RunDifference, RunMetrics, Side};
+use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::scene::difference::{self, Pictured};
-use kafka_playground::scene::layout::Fold;
-use kafka_playground::scene::read::{ViewOptions, ends};
+use kafka_playground::scene::difference::{self, WorldWithView};
+use kafka_playground::scene::layout::LayoutMode;
+use kafka_playground::scene::read::{ViewOptions, max_end_offsets};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, Rich, twin};
 use side::SideView;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use view::{Racks, RacksView};
+use view::{SideBySide, SideBySideView};
 use yew::{Callback, Html, html};
 
 /// How many twin steps, or facts to compare, are processed between two checks of the clock.
-const PORTION: usize = 500;
+const STEPS_PER_CLOCK_CHECK: usize = 500;
 /// During playback, the minimum time between two comparisons, in wall-clock microseconds.
-const COMPARE_EVERY: i64 = 1_000_000;
+const COMPARE_INTERVAL_US: i64 = 1_000_000;
 /// In narrower windows the two runs are stacked. In CSS pixels.
-const SIDE_BY_SIDE: f64 = 1_000.0;
+const MIN_SIDE_BY_SIDE_WIDTH_PX: f64 = 1_000.0;
 
 /// A difference between the two runs, as text.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,7 +50,7 @@ pub(crate) struct ComparisonView {
     pub(crate) change: String,
     /// Why the run cannot be repeated with this change.
     pub(crate) stopped: Option<Rich>,
-    pub(crate) outcomes: Option<[Outcome; 2]>,
+    pub(crate) outcomes: Option<[RunMetrics; 2]>,
     pub(crate) first: Option<DifferenceView>,
     /// The difference that explains why only one run lost a record, if it is known and is not the first difference.
     pub(crate) led_to: Option<DifferenceView>,
@@ -62,41 +62,41 @@ pub(crate) struct ComparisonView {
     pub(crate) next: Option<Micros>,
 }
 
-pub(crate) struct RacksState {
-    pair: Option<Pair>,
+pub(crate) struct SideBySideState {
+    pair: Option<TwinPair>,
     /// The scenes of the run and of its twin.
     scenes: [Scene; 2],
     /// The time since the last comparison, in wall-clock microseconds.
-    since: i64,
+    since_compared_us: i64,
     /// A cache of the differences that have been converted to text, by index.
-    told: BTreeMap<usize, DifferenceView>,
+    descriptions: BTreeMap<usize, DifferenceView>,
     /// The language and the comparison for which `descriptions` is valid.
-    told_of: (Lang, Option<Rc<Comparison>>),
+    descriptions_key: (Lang, Option<Rc<Comparison>>),
     sides: [Rc<SideView>; 2],
     /// The side on which the selection was made. The selection panel reads that run.
-    asked: Side,
+    selected_side: Side,
     /// Receives the user's actions in the twin's scene.
     on_twin: Callback<Act>,
-    view: Rc<RacksView>,
+    view: Rc<SideBySideView>,
     pub(crate) comparison: Rc<ComparisonView>,
 }
 
-impl RacksState {
+impl SideBySideState {
     /// `on_size` receives the size of one scene in CSS pixels, and `on` receives the user's actions.
-    pub(crate) fn new(on_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RacksState {
+    pub(crate) fn new(on_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> SideBySideState {
         let in_twin = |act| match act {
             Act::Select(Some(thing)) | Act::OpenInside(Some(thing)) => Act::SelectInTwin(thing),
             act => act,
         };
         let side = |side| Rc::new(SideView { side, title: Rich::default(), differs: Rc::default() });
-        RacksState {
+        SideBySideState {
             pair: None,
             scenes: [(); 2].map(|()| Scene::new(Rc::default(), on_size.clone())),
-            since: 0,
-            told: BTreeMap::new(),
-            told_of: Default::default(),
+            since_compared_us: 0,
+            descriptions: BTreeMap::new(),
+            descriptions_key: Default::default(),
             sides: [side(Side::A), side(Side::B)],
-            asked: Side::A,
+            selected_side: Side::A,
             on_twin: on.reform(in_twin),
             view: Rc::default(),
             comparison: Rc::default(),
@@ -105,10 +105,10 @@ impl RacksState {
 
     /// Opens a comparison with a twin that has `change` applied. `None` closes the comparison.
     pub(crate) fn open(&mut self, run: &Lab, change: Option<Change>) {
-        self.asked = Side::A;
+        self.selected_side = Side::A;
         if self.change() != change.as_ref() {
-            self.since = COMPARE_EVERY;
-            self.pair = change.and_then(|change| Pair::new(run, change));
+            self.since_compared_us = COMPARE_INTERVAL_US;
+            self.pair = change.and_then(|change| TwinPair::new(run, change));
         }
     }
 
@@ -122,24 +122,24 @@ impl RacksState {
     }
 
     /// Sets the run that the selection refers to.
-    pub(crate) fn ask(&mut self, side: Side) {
-        self.asked = side;
+    pub(crate) fn select_side(&mut self, side: Side) {
+        self.selected_side = side;
     }
 
     /// The side that the selection refers to, if a comparison is open.
-    pub(crate) fn asked(&self) -> Option<&Rc<SideView>> {
-        self.is_open().then(|| &self.sides[self.asked as usize])
+    pub(crate) fn selected_side(&self) -> Option<&Rc<SideView>> {
+        self.is_open().then(|| &self.sides[self.selected_side as usize])
     }
 
     /// The twin and its cluster view, if the selection refers to the twin.
-    pub(crate) fn asked_twin(&self) -> Option<(&Lab, &Rc<ClusterView>)> {
-        let pair = self.pair.as_ref().filter(|_| self.is_open() && self.asked == Side::B)?;
+    pub(crate) fn selected_twin(&self) -> Option<(&Lab, &Rc<ClusterView>)> {
+        let pair = self.pair.as_ref().filter(|_| self.is_open() && self.selected_side == Side::B)?;
         Some((&pair.twin.lab, &self.scenes[1].view))
     }
 
     /// The `Ui` for the selection panel, so that links in the panel select items in the same run.
-    pub(crate) fn asked_ui(&self, ui: &Ui) -> Ui {
-        if self.asked_twin().is_some() { self.twin_ui(ui) } else { ui.clone() }
+    pub(crate) fn selection_ui(&self, ui: &Ui) -> Ui {
+        if self.selected_twin().is_some() { self.twin_ui(ui) } else { ui.clone() }
     }
 
     fn twin_ui(&self, ui: &Ui) -> Ui {
@@ -152,13 +152,13 @@ impl RacksState {
     }
 
     /// The caption under the two scenes, for the ARIA live region.
-    pub(crate) fn said(&self) -> String {
-        let (headline, because) = &self.view.said;
+    pub(crate) fn caption_text(&self) -> String {
+        let (headline, because) = &self.view.caption;
         format!("{} {}", headline.text(), because.text())
     }
 
     /// The twin and the comparison computed so far.
-    pub(crate) fn pair(&self) -> Option<&Pair> {
+    pub(crate) fn pair(&self) -> Option<&TwinPair> {
         self.pair.as_ref()
     }
 
@@ -179,16 +179,16 @@ impl RacksState {
     /// Advances the twin towards the playhead for one frame and compares the runs. Returns true if there was work to do.
     pub(crate) fn advance(&mut self, player: &Player, real: i64) -> bool {
         let Some(pair) = &mut self.pair else { return false };
-        self.since += real;
-        let is_due = !player.playing || self.since >= COMPARE_EVERY;
+        self.since_compared_us += real;
+        let is_due = !player.playing || self.since_compared_us >= COMPARE_INTERVAL_US;
         let mut is_compared = false;
-        let was_busy = work(|| {
-            let is_busy = pair.follow(&player.lab, PORTION) || is_due && pair.compare(&player.lab, PORTION);
+        let was_busy = run_within_budget(|| {
+            let is_busy = pair.follow(&player.lab, STEPS_PER_CLOCK_CHECK) || is_due && pair.compare(&player.lab, STEPS_PER_CLOCK_CHECK);
             is_compared = !is_busy;
             is_busy
         });
         if is_due && is_compared {
-            self.since = 0;
+            self.since_compared_us = 0;
         }
         was_busy
     }
@@ -199,10 +199,10 @@ impl RacksState {
         let run = &player.lab;
         if pair.twin.lab.now() != run.now() {
             // If the twin has already simulated this instant, it gets there immediately.
-            pair.follow(run, PORTION);
+            pair.follow(run, STEPS_PER_CLOCK_CHECK);
         }
-        self.draw(lang, run, selected, window >= SIDE_BY_SIDE);
-        self.tell(lang, run, window >= SIDE_BY_SIDE);
+        self.draw(lang, run, selected, window >= MIN_SIDE_BY_SIDE_WIDTH_PX);
+        self.describe(lang, run, window >= MIN_SIDE_BY_SIDE_WIDTH_PX);
     }
 
     /// Updates the view models of both scenes. Differences are only marked once the twin has caught up with the run.
@@ -210,7 +210,7 @@ impl RacksState {
         let Some(pair) = &self.pair else { return };
         let runs = [run, &pair.twin.lab];
         let worlds = runs.map(Lab::world);
-        let ends = ends(worlds);
+        let ends = max_end_offsets(worlds);
         let record = match selected {
             Some(Selected::Record(partition, position)) => Some((partition.clone(), *position)),
             _ => None,
@@ -221,47 +221,47 @@ impl RacksState {
             let differs = partition(selected, &differences[..passed]).or_else(|| partition(None, differences));
             differs.or_else(|| ends.iter().next().map(|(partition, _)| partition.clone()))
         };
-        let (fold, only) = if is_side_by_side { (Fold::Half, None) } else { (Fold::Strip, single()) };
-        let options = ViewOptions { record, only, ends, ..ViewOptions::default() };
+        let (fold, only) = if is_side_by_side { (LayoutMode::Half, None) } else { (LayoutMode::Strip, single()) };
+        let options = ViewOptions { record, only_partition: only, aligned_end_offsets: ends, ..ViewOptions::default() };
         for (scene, run) in self.scenes.iter_mut().zip(runs) {
             scene.refresh(run, fold, options.clone());
         }
-        let [a, b] = [0, 1].map(|side| Pictured { world: worlds[side], view: &self.scenes[side].view });
+        let [a, b] = [0, 1].map(|side| WorldWithView { world: worlds[side], view: &self.scenes[side].view });
         let is_there = runs[0].now() == runs[1].now();
         let titles = twin::sides(lang, &pair.twin.change, run.commands());
         for (kept, (title, (here, there))) in self.sides.iter_mut().zip(titles.into_iter().zip([(a, b), (b, a)])) {
-            let (side, differs) = (kept.side, if is_there { difference::Difference::new(here, there) } else { Default::default() });
+            let (side, differs) = (kept.side, if is_there { difference::SceneDifference::new(here, there) } else { Default::default() });
             set_if_changed(kept, SideView { side, title, differs: Rc::new(differs) });
         }
     }
 
     /// Updates the caption and the comparison panel's text.
-    fn tell(&mut self, lang: Lang, run: &Lab, is_side_by_side: bool) {
+    fn describe(&mut self, lang: Lang, run: &Lab, is_side_by_side: bool) {
         let Some(pair) = &self.pair else { return };
         let (runs, now) = ([run, &pair.twin.lab], run.now());
-        let is_told = match (&self.told_of.1, &pair.comparison) {
+        let is_told = match (&self.descriptions_key.1, &pair.comparison) {
             (Some(told), Some(comparison)) => Rc::ptr_eq(told, comparison),
             (told, comparison) => told.is_none() && comparison.is_none(),
         };
-        if !is_told || self.told_of.0 != lang {
-            (self.told, self.told_of) = (BTreeMap::new(), (lang, pair.comparison.clone()));
+        if !is_told || self.descriptions_key.0 != lang {
+            (self.descriptions, self.descriptions_key) = (BTreeMap::new(), (lang, pair.comparison.clone()));
         }
         let differences = pair.differences();
         let passed = differences.partition_point(|difference| difference.entry.at <= now);
         let mut tell = |index: usize| {
             let difference = differences.get(index)?;
-            Some(self.told.entry(index).or_insert_with(|| told(lang, runs, difference)).clone())
+            Some(self.descriptions.entry(index).or_insert_with(|| describe_difference(lang, runs, difference)).clone())
         };
-        let led_to = differences.iter().position(|difference| matches!(difference.contrast, Contrast::SentAgain(_))).filter(|at| *at > 0);
+        let led_to = differences.iter().position(|difference| matches!(difference.kind, DifferenceKind::SentAgain(_))).filter(|at| *at > 0);
         let comparison = ComparisonView {
             change: pair.twin.change.to_string(),
             stopped: pair.twin.stopped.as_ref().map(|stopped| twin::not_repeated(lang, stopped)),
-            outcomes: pair.comparison.as_ref().map(|comparison| comparison.outcomes),
+            outcomes: pair.comparison.as_ref().map(|comparison| comparison.metrics),
             first: tell(0),
             led_to: led_to.and_then(&mut tell),
             count: differences.len(),
             passed,
-            next: pair.next(now).map(|next| next.entry.at),
+            next: pair.next_difference(now).map(|next| next.entry.at),
         };
         let is_there = runs[1].now() == now && pair.comparison.is_some();
         let said = match passed.checked_sub(1).and_then(&mut tell) {
@@ -269,7 +269,7 @@ impl RacksState {
             None if !is_there => (twin::repeated_until(lang, runs[1].now()), Rich::default()),
             None => (twin::same_so_far(lang, self.sides.iter().all(|side| *side.differs == Default::default())), Rich::default()),
         };
-        set_if_changed(&mut self.view, RacksView { is_side_by_side, said });
+        set_if_changed(&mut self.view, SideBySideView { is_side_by_side, caption: said });
         set_if_changed(&mut self.comparison, comparison);
     }
 
@@ -278,7 +278,7 @@ impl RacksState {
         let Some(pair) = &self.pair else { return };
         for ((scene, run), side) in self.scenes.iter_mut().zip([run, &pair.twin.lab]).zip([Side::A, Side::B]) {
             // In the other run, the same ID may belong to a different message.
-            scene.paint(run, &PaintOptions { selected: options.selected.filter(|_| side == self.asked), ..*options });
+            scene.paint(run, &PaintOptions { selected: options.selected.filter(|_| side == self.selected_side), ..*options });
         }
     }
 
@@ -287,13 +287,13 @@ impl RacksState {
         let uis = [ui.clone(), self.twin_ui(ui)];
         let racks = || self.scenes.iter().zip(&self.sides).zip(&uis);
         let stages = || racks().map(|((scene, side), ui)| view::side(ui, scene, side, selected)).collect::<Html>();
-        self.is_open().then(|| html! { <Racks {ui} view={&self.view}>{ stages() }</Racks> })
+        self.is_open().then(|| html! { <SideBySide {ui} view={&self.view}>{ stages() }</SideBySide> })
     }
 }
 
 /// Describes a difference. Its cause is only known once the runs have reached it, so for a future difference copies of the runs are
 /// advanced.
-fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> DifferenceView {
+fn describe_difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> DifferenceView {
     let at = difference.entry.at;
     let (headline, because) = if runs[0].now() >= at {
         twin::difference(lang, runs, difference)
@@ -306,12 +306,12 @@ fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> DifferenceView 
 }
 
 /// The partition to show when only one fits: the selected partition, or the one that differed most recently.
-fn partition(selected: Option<&Selected>, differences: &[Difference]) -> Option<TopicPartition> {
+fn partition(selected: Option<&Selected>, differences: &[RunDifference]) -> Option<TopicPartition> {
     if let Some(Selected::Partition(partition) | Selected::Record(partition, _)) = selected {
         return Some(partition.clone());
     }
     differences.iter().rev().find_map(|difference| match difference.entry.subject() {
-        Subject::Records(partition, _) | Subject::Partition(partition) => Some(partition.clone()),
+        FactSubject::Records(partition, _) | FactSubject::Partition(partition) => Some(partition.clone()),
         _ => None,
     })
 }

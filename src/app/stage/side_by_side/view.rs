@@ -10,23 +10,23 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct RacksView {
+pub(super) struct SideBySideView {
     /// If false, the two runs are stacked vertically.
     pub(super) is_side_by_side: bool,
     /// The caption: the latest difference and its cause.
-    pub(super) said: (Rich, Rich),
+    pub(super) caption: (Rich, Rich),
 }
 
 #[derive(PartialEq, Properties)]
-pub(super) struct RacksProps {
+pub(super) struct SideBySideProps {
     pub(super) ui: Ui,
-    pub(super) view: Rc<RacksView>,
+    pub(super) view: Rc<SideBySideView>,
     pub(super) children: Children,
 }
 
 #[function_component]
-pub(super) fn Racks(RacksProps { ui, view, children }: &RacksProps) -> Html {
-    let (headline, because) = &view.said;
+pub(super) fn SideBySide(SideBySideProps { ui, view, children }: &SideBySideProps) -> Html {
+    let (headline, because) = &view.caption;
     html! {
         <section class={classes!("racks", (!view.is_side_by_side).then_some("is-stacked"))} aria-label={ui.say(Word::TwoRuns)}>
             { for children.iter() }

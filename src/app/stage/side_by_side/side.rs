@@ -1,20 +1,20 @@
 //! One side of the comparison: its title, the grid of brokers and partitions, and one line per client.
 
 use crate::app::act::Selected;
-use crate::app::stage::hit::Hit;
+use crate::app::stage::hit::HitTarget;
 use crate::app::stage::input::GridCell;
 use crate::app::stage::pieces::partition_name;
 use crate::app::stage::producer_card::Outcomes;
-use crate::app::stage::rows::Rack;
+use crate::app::stage::rows::BrokerGrid;
 use crate::app::stage::{StageProps, lanes};
 use crate::app::ui::{Ui, XHTML, aria};
 use kafka_playground::lab::comparison::Side;
-use kafka_playground::scene::difference::Difference;
-use kafka_playground::scene::layout::{Fold, Rect};
+use kafka_playground::scene::difference::SceneDifference;
+use kafka_playground::scene::layout::{LayoutMode, Rect};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::{ConsumerView, ProducerView};
 use kafka_playground::text::twin::letter_of;
-use kafka_playground::text::{Kind, Rich, Word};
+use kafka_playground::text::{PieceStyle, Rich, Word};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -24,7 +24,7 @@ pub(crate) struct SideView {
     pub(crate) side: Side,
     /// The setting that distinguishes this run from the other.
     pub(crate) title: Rich,
-    pub(super) differs: Rc<Difference>,
+    pub(super) differs: Rc<SceneDifference>,
 }
 
 /// The side's accessible name.
@@ -32,7 +32,7 @@ pub(in crate::app::stage) fn side_name(SideView { side, title, .. }: &SideView) 
     format!("{}: {}", letter_of(*side), title.text())
 }
 
-pub(in crate::app::stage) fn side_of(props: &StageProps, side: &SideView, tab_stop: GridCell) -> Html {
+pub(in crate::app::stage) fn render_side(props: &StageProps, side: &SideView, tab_stop: GridCell) -> Html {
     let StageProps { ui, view, layout, selected, .. } = props;
     let differs = &*side.differs;
     let x = layout.rack.x;
@@ -43,13 +43,13 @@ pub(in crate::app::stage) fn side_of(props: &StageProps, side: &SideView, tab_st
                 <text class="racks-letter-text text-12 strong" text-anchor="middle" x={n(x + 10.0)} y="17.2">{ letter_of(side.side) }</text>
                 <text class="text-12" x={n(x + 28.0)} y="17.2">
                     for piece in &side.title.0 {
-                        <tspan class={if piece.kind == Kind::Code { "mono strong" } else { "dim" }}>{ &piece.text }{ &piece.tail }</tspan>
+                        <tspan class={if piece.kind == PieceStyle::Code { "mono strong" } else { "dim" }}>{ &piece.text }{ &piece.tail }</tspan>
                     }
                 </text>
             </g>
             { lanes(props) }
-            { Rack { ui, view, layout, selected, tab_stop, first: (0, 0), differs: Some(differs) }.draw() }
-            if layout.fold == Fold::Half {
+            { BrokerGrid { ui, view, layout, selected, tab_stop, first: (0, 0), differs: Some(differs) }.draw() }
+            if layout.mode == LayoutMode::Half {
                 for (producer, at) in view.producers.iter().zip(&layout.producers) {
                     { producer_line(ui, producer, *at, *selected == Some(Selected::Producer(producer.node)), differs) }
                 }
@@ -64,8 +64,8 @@ pub(in crate::app::stage) fn side_of(props: &StageProps, side: &SideView, tab_st
 }
 
 /// A producer's line, with the outcomes of its latest records.
-fn producer_line(ui: &Ui, view: &ProducerView, at: Rect, is_selected: bool, differs: &Difference) -> Html {
-    let (thing, hit) = (Selected::Producer(view.node), Hit::Producer(view.node));
+fn producer_line(ui: &Ui, view: &ProducerView, at: Rect, is_selected: bool, differs: &SceneDifference) -> Html {
+    let (thing, hit) = (Selected::Producer(view.node), HitTarget::Producer(view.node));
     line(
         ui,
         at,
@@ -76,7 +76,7 @@ fn producer_line(ui: &Ui, view: &ProducerView, at: Rect, is_selected: bool, diff
 }
 
 /// A consumer's line, with its position in each partition.
-fn consumer_line(ui: &Ui, view: &ConsumerView, at: Rect, is_selected: bool, differs: &Difference) -> Html {
+fn consumer_line(ui: &Ui, view: &ConsumerView, at: Rect, is_selected: bool, differs: &SceneDifference) -> Html {
     let next = html! {
         <>
             <span class="dim">{ ui.say(if view.positions.is_empty() { Word::NoPartition } else { Word::Next }) }</span>
@@ -90,10 +90,10 @@ fn consumer_line(ui: &Ui, view: &ConsumerView, at: Rect, is_selected: bool, diff
             }
         </>
     };
-    line(ui, at, (&view.name, Selected::Consumer(view.node), Hit::Consumer(view.node)), (is_selected, view.up), next)
+    line(ui, at, (&view.name, Selected::Consumer(view.node), HitTarget::Consumer(view.node)), (is_selected, view.up), next)
 }
 
-fn line(ui: &Ui, at: Rect, (name, thing, hit): (&Rc<str>, Selected, Hit), (is_selected, is_up): (bool, bool), says: Html) -> Html {
+fn line(ui: &Ui, at: Rect, (name, thing, hit): (&Rc<str>, Selected, HitTarget), (is_selected, is_up): (bool, bool), says: Html) -> Html {
     html! {
         <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
             <div
