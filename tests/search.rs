@@ -4,7 +4,7 @@
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::{FaultKind, NodeClass, NodeSelector};
-use kafka_playground::search::inquiry::{Job, JobControl, JobProgress, JobRequest};
+use kafka_playground::search::job::{Job, JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, OddsSampler};
 use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};

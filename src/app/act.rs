@@ -11,7 +11,7 @@ use kafka_playground::scene::inside::members::MemberCategory;
 use kafka_playground::scene::metrics::Metric;
 pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
 use kafka_playground::search::fault::{FaultKind, NodeClass};
-use kafka_playground::search::inquiry::JobProgress;
+use kafka_playground::search::job::JobProgress;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::Lang;

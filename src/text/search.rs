@@ -7,7 +7,7 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
 use crate::search::SearchError;
 use crate::search::fault::{FaultKind, NodeClass};
-use crate::search::inquiry::RemedyResult;
+use crate::search::job::RemedyResult;
 use crate::search::report::{CaseTally, FirstFaultCase, SearchLevel};
 use crate::search::schedule::FaultStep;
 use crate::sim::Micros;

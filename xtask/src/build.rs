@@ -15,6 +15,10 @@ pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub const SITE_PROFILE: &str = "site";
 /// The Cargo profile for the site in development and tests.
 pub const QUICK_PROFILE: &str = "quick";
+/// The native profile that compiles fastest.
+pub const DEV_PROFILE: &str = "dev";
+/// The native profile of the tests, which is fast enough to run the server.
+pub const TEST_PROFILE: &str = "test";
 /// Files that the page never loads itself. They are linked from elsewhere, so their names get no content hash.
 const UNHASHED_FILES: &[&str] =
     &["playground.js", "playground.d.ts", "preview-en.png", "preview-ko.png", "differences.html", "differences.css"];
@@ -27,8 +31,8 @@ const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"
 
 /// The size budget for everything that the front page loads before its Send button works, in gzipped bytes as GitHub Pages serves them.
 const FRONT_PAGE_BYTES: usize = 1_200_000;
-/// The size budget for the lab, in gzipped bytes. The goal is 2,439,000, its size before the front page was added.
-const LAB_BYTES: usize = 2_475_000;
+/// The same limit for the lab.
+const LAB_BYTES: usize = 2_439_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {
@@ -67,8 +71,14 @@ pub fn quick_site_dir() -> PathBuf {
     root().join("target/page")
 }
 
-/// Builds the site into a folder.
-pub fn site(site: &Path, profile: &str) -> Result<(), String> {
+/// The folder in `target` for a native profile.
+pub fn profile_dir(profile: &str) -> &str {
+    if [DEV_PROFILE, TEST_PROFILE].contains(&profile) { "debug" } else { profile }
+}
+
+/// Builds the site into a folder. `generator_profile` is for the native program that writes the stories: pass the profile of the native build
+/// that follows, if there is one, so that the libraries are compiled only once.
+pub fn site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
     ensure_target()?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
@@ -79,7 +89,9 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     }
     // Run both builds in parallel: each leaves cores idle at times, and they use separate output folders.
     std::thread::scope(|scope| {
-        let writer = scope.spawn(|| run("compiling the story generator", Command::new("cargo").args(["build", "--bin", "front"])));
+        let writer = scope.spawn(|| {
+            run("compiling the story generator", Command::new("cargo").args(["build", "--bin", "front", "--profile", generator_profile]))
+        });
         let pages = run("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
         pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;
@@ -99,21 +111,25 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
         let log = root().join(format!("tests/kafka/incidents/{name}/__cluster_metadata-0/00000000000000000000.log"));
         with_path(&log, fs::copy(&log, samples.join(format!("{name}.log"))))?;
     }
-    for program in ["app", "front"] {
-        let mut bindgen = Bindgen::new();
-        bindgen
-            .input_path(target_dir().join(WASM_TARGET).join(profile).join(format!("{program}.wasm")))
-            .out_name(program)
-            .typescript(false);
-        bindgen.omit_default_module_path(false).remove_name_section(true).remove_producers_section(true);
-        bindgen.web(true).and_then(|b| b.generate(&new)).map_err(|e| format!("wasm-bindgen: {e:#}"))?;
-    }
     let writer = target_dir().join(format!("debug/front{}", std::env::consts::EXE_SUFFIX));
-    run("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
+    std::thread::scope(|scope| {
+        let lab = scope.spawn(|| bind("app", profile, &new));
+        bind("front", profile, &new)?;
+        run("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
+        lab.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })?;
     hash_names(&new)?;
     fill_service_worker(&new)?;
     let _ = fs::remove_dir_all(site);
     with_path(site, fs::rename(&new, site))
+}
+
+/// Runs wasm-bindgen on a compiled program, and writes its module and JavaScript glue into `site`.
+fn bind(program: &str, profile: &str, site: &Path) -> Result<(), String> {
+    let mut bindgen = Bindgen::new();
+    bindgen.input_path(target_dir().join(WASM_TARGET).join(profile).join(format!("{program}.wasm"))).out_name(program).typescript(false);
+    bindgen.omit_default_module_path(false).remove_name_section(true).remove_producers_section(true);
+    bindgen.web(true).and_then(|b| b.generate(site)).map_err(|e| format!("wasm-bindgen: {e:#}"))
 }
 
 fn is_on_demand(file: &str) -> bool {
@@ -139,7 +155,7 @@ fn files_in(folder: &Path) -> Result<Vec<String>, String> {
 /// Builds the optimised site in `dist/`.
 pub fn dist() -> Result<(), String> {
     let dist = root().join("dist");
-    site(&dist, SITE_PROFILE)?;
+    site(&dist, SITE_PROFILE, DEV_PROFILE)?;
     let sizes = [("index.html", FRONT_PAGE_BYTES), ("ko/index.html", FRONT_PAGE_BYTES), ("lab.html", LAB_BYTES)];
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
@@ -150,7 +166,7 @@ pub fn binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
     run("compiling the binary with the page embedded", &mut cargo)?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
-    let built = target_dir().join(if profile == "dev" { "debug" } else { profile }).join(&name);
+    let built = target_dir().join(profile_dir(profile)).join(&name);
     // Copy the binary, because builds without the page overwrite it. Remove the old copy first: a running binary can't be overwritten.
     let program = target_dir().join(name);
     let _ = fs::remove_file(&program);

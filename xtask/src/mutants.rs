@@ -75,7 +75,9 @@ impl SourceCopy {
 
     fn compile(&self) -> Result<(), String> {
         let mut cargo = Command::new("cargo");
-        cargo.args(["build", "--quiet", "--package", "kafka-playground-cli"]).env("CARGO_TARGET_DIR", self.0.join("target"));
+        cargo
+            .args(["build", "--quiet", "--profile", build::TEST_PROFILE, "--package", "kafka-playground-cli"])
+            .env("CARGO_TARGET_DIR", self.0.join("target"));
         self.run_quietly("compiling the copy", &mut cargo)
     }
 

@@ -29,7 +29,7 @@ pub fn run() -> Result<(), String> {
         return Err(format!("{missing} is missing; install it"));
     }
     test::provide_browser()?;
-    build::site(&build::quick_site_dir(), build::QUICK_PROFILE)?;
+    build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::DEV_PROFILE)?;
     let site = Site::serve(&build::quick_site_dir())?;
     let www = build::root().join("www");
     for (address, language) in [("", "en"), ("ko/", "ko")] {

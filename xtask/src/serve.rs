@@ -16,12 +16,12 @@ pub struct ServeOptions {
 
 impl ServeOptions {
     /// Builds the page and, with `--watch`, starts a thread that rebuilds it on changes.
-    fn build(&self) -> Result<(), String> {
+    fn build(&self, generator_profile: &'static str) -> Result<(), String> {
         let profile = if self.is_release { build::SITE_PROFILE } else { build::QUICK_PROFILE };
-        build::site(&build::quick_site_dir(), profile)?;
+        build::site(&build::quick_site_dir(), profile, generator_profile)?;
         if self.watch {
             println!("· watching the sources");
-            std::thread::spawn(move || watch_sources(&build::quick_site_dir(), profile));
+            std::thread::spawn(move || watch_sources(&build::quick_site_dir(), profile, generator_profile));
         }
         Ok(())
     }
@@ -36,8 +36,8 @@ impl ServeOptions {
 
 /// Serves the page together with a simulated cluster, until the cluster is stopped.
 pub fn with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
-    options.build()?;
-    let program = build::binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { "dev" })?;
+    options.build(build::TEST_PROFILE)?;
+    let program = build::binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE })?;
     let mut serve = Command::new(&program);
     serve.args(["serve", "--page", &options.port.to_string()]).args(arguments).stdout(Stdio::piped());
     let mut cluster = serve.spawn().map_err(|e| format!("{}: {e}", program.display()))?;
@@ -56,7 +56,7 @@ pub fn with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), 
 
 /// Serves the page until it is stopped.
 pub fn page_only(options: &ServeOptions) -> Result<(), String> {
-    options.build()?;
+    options.build(build::DEV_PROFILE)?;
     let port = options.port;
     let free = |p| TcpListener::bind(("127.0.0.1", p)).ok();
     let listener = (port..=port.saturating_add(100)).find_map(free).ok_or(format!("no free port at or above {port}"))?;
@@ -68,14 +68,14 @@ pub fn page_only(options: &ServeOptions) -> Result<(), String> {
 }
 
 /// Rebuilds the page whenever a source has changed.
-fn watch_sources(out: &Path, profile: &str) {
+fn watch_sources(out: &Path, profile: &str, generator_profile: &str) {
     let mut built = latest_source_change(&build::root());
     loop {
         std::thread::sleep(Duration::from_millis(500));
         let now = latest_source_change(&build::root());
         if now > built {
             built = now;
-            if let Err(why) = build::site(out, profile) {
+            if let Err(why) = build::site(out, profile, generator_profile) {
                 eprintln!("xtask: {why}");
             } else {
                 println!("· rebuilt; reload the page");

@@ -129,8 +129,8 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
 /// Builds the site and tests it. Native tests run meanwhile, because a browser mostly waits.
 fn page(times: &Times) -> Vec<Check> {
     let site = check("the site", || {
-        build::site(&build::quick_site_dir(), QUICK_PROFILE)?;
-        build::binary_with_page(&build::quick_site_dir(), "dev").map(|_| ())
+        build::site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
+        build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE).map(|_| ())
     });
     // Without a new site, the tests would check an old one.
     let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));

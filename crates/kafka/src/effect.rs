@@ -53,7 +53,7 @@ pub struct Reply {
 
 impl Reply {
     /// Returns the response if it is a group coordinator's.
-    pub fn group(&self) -> Option<&GroupResponse> {
+    pub(crate) fn group(&self) -> Option<&GroupResponse> {
         match &self.result {
             Ok(Response::Group(answer)) => Some(answer),
             _ => None,
@@ -85,7 +85,7 @@ pub enum Effect {
 /// Collects the effects of one handler, and is its source of randomness.
 pub struct Effects<'a> {
     /// The node's random number generator.
-    pub rng: &'a mut Rng,
+    pub(crate) rng: &'a mut Rng,
     next_call: &'a mut u64,
     list: Vec<Effect>,
 }
@@ -102,14 +102,14 @@ impl<'a> Effects<'a> {
     }
 
     /// Sends a request. The call fails if no response arrives within `timeout`.
-    pub fn call(&mut self, to: NodeId, channel: Channel, request: Request, timeout: Micros) -> CallId {
+    pub(crate) fn call(&mut self, to: NodeId, channel: Channel, request: Request, timeout: Micros) -> CallId {
         let call = self.call_id();
         self.list.push(Effect::Call { call, to, channel, request: Rc::new(request), timeout });
         call
     }
 
     /// Sends a request that gets no response; the reply is [`Response::Written`].
-    pub fn send_one_way(&mut self, to: NodeId, channel: Channel, request: Request) -> CallId {
+    pub(crate) fn send_one_way(&mut self, to: NodeId, channel: Channel, request: Request) -> CallId {
         let call = self.call_id();
         self.list.push(Effect::SendOneWay { call, to, channel, request: Rc::new(request) });
         call
@@ -121,17 +121,17 @@ impl<'a> Effects<'a> {
     }
 
     /// Ends a request without a response. With `close`, also closes its connection.
-    pub fn end_without_response(&mut self, ticket: Ticket, close: bool) {
+    pub(crate) fn end_without_response(&mut self, ticket: Ticket, close: bool) {
         self.list.push(Effect::EndWithoutResponse { ticket, close });
     }
 
     /// Closes the connection to a peer.
-    pub fn disconnect(&mut self, to: NodeId, channel: Channel) {
+    pub(crate) fn disconnect(&mut self, to: NodeId, channel: Channel) {
         self.list.push(Effect::Disconnect { to, channel });
     }
 
     /// Sets a timer that fires at time `at`.
-    pub fn set_timer(&mut self, at: Micros, timer: Timer) {
+    pub(crate) fn set_timer(&mut self, at: Micros, timer: Timer) {
         self.list.push(Effect::SetTimer { at, timer });
     }
 

@@ -148,7 +148,7 @@ impl ErrorCode {
     }
 
     /// The exception that the application sees. UNKNOWN_SERVER_ERROR is reported by its exception class name instead of its code.
-    pub fn to_exception(self) -> Exception {
+    pub(crate) fn to_exception(self) -> Exception {
         if self == ErrorCode::UnknownServerError { Exception::UnknownServer } else { self.into() }
     }
 

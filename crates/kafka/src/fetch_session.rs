@@ -47,7 +47,7 @@ impl FetchSessionHandler {
         &self.partitions
     }
 
-    pub fn partition(&self, partition: &TopicPartition) -> Option<&FetchPartition> {
+    pub(crate) fn partition(&self, partition: &TopicPartition) -> Option<&FetchPartition> {
         let at = self.partitions.binary_search_by(|known| known.partition.cmp(partition)).ok()?;
         self.partitions.get(at)
     }
@@ -81,7 +81,7 @@ impl CachedPartition {
     }
 
     /// Whether these are the offsets last sent to the client.
-    pub fn has_sent_offsets(&self, high_watermark: i64, log_start_offset: i64) -> bool {
+    pub(crate) fn has_sent_offsets(&self, high_watermark: i64, log_start_offset: i64) -> bool {
         (self.high_watermark, self.log_start_offset) == (high_watermark, log_start_offset)
     }
 }
@@ -117,14 +117,14 @@ impl FetchSession {
         &self.partitions
     }
 
-    pub fn partition(&self, partition: &TopicPartition) -> Option<&CachedPartition> {
+    pub(crate) fn partition(&self, partition: &TopicPartition) -> Option<&CachedPartition> {
         let at = self.partitions.binary_search_by(|cached| cached.requested.partition.cmp(partition)).ok()?;
         self.partitions.get(at)
     }
 
     /// Records the offsets sent in a response, which must be sorted by partition. A partition with an error is sent again in the next
     /// response.
-    pub fn record_response(&mut self, answer: &[FetchedPartition]) {
+    pub(crate) fn record_response(&mut self, answer: &[FetchedPartition]) {
         let mut partitions = self.partitions.iter_mut();
         for told in answer {
             if let Some(cached) = partitions.find(|cached| cached.requested.partition == told.partition) {

@@ -12,7 +12,7 @@ pub fn string_hash(text: &str) -> i32 {
 }
 
 /// `TopicPartition.hashCode`.
-pub fn topic_partition_hash(topic: &str, partition: i32) -> i32 {
+pub(crate) fn topic_partition_hash(topic: &str, partition: i32) -> i32 {
     partition.wrapping_add(31).wrapping_mul(31).wrapping_add(string_hash(topic))
 }
 
@@ -27,13 +27,13 @@ pub fn to_positive(number: i32) -> u32 {
 }
 
 /// `String.compareTo`: by UTF-16 code units, which differs from Rust's order beyond the basic multilingual plane.
-pub fn compare(a: &str, b: &str) -> Ordering {
+pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     a.encode_utf16().cmp(b.encode_utf16())
 }
 
 /// The number of buckets of a `HashMap` created for `initial_capacity` entries once it holds `entries`: a power of two, doubled when more
 /// than ¾ full.
-pub fn table_size(initial_capacity: usize, entries: usize) -> usize {
+pub(crate) fn table_size(initial_capacity: usize, entries: usize) -> usize {
     let mut size = initial_capacity.max(1).next_power_of_two();
     while entries.saturating_mul(4) > size.saturating_mul(3) {
         size *= 2;
@@ -42,7 +42,7 @@ pub fn table_size(initial_capacity: usize, entries: usize) -> usize {
 }
 
 /// The iteration order of a `HashMap` with `table_size` buckets: by bucket, then by insertion.
-pub fn order_in_table<T>(entries: impl IntoIterator<Item = (i32, T)>, table_size: usize) -> Vec<T> {
+pub(crate) fn order_in_table<T>(entries: impl IntoIterator<Item = (i32, T)>, table_size: usize) -> Vec<T> {
     let mut placed: Vec<(usize, T)> = entries
         .into_iter()
         .map(|(hash, entry)| {
@@ -67,7 +67,7 @@ pub fn string_key_order<S: AsRef<str>>(keys: impl IntoIterator<Item = S>) -> Vec
 }
 
 /// `UUID.randomUUID`.
-pub fn uuid(rng: &mut Rng) -> String {
+pub(crate) fn uuid(rng: &mut Rng) -> String {
     let high = rng.draw() & !0xf000 | 0x4000;
     let low = rng.draw() & !(0b11 << 62) | (0b10 << 62);
     let node = low & 0xffff_ffff_ffff;

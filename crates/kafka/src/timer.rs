@@ -7,14 +7,14 @@ use std::collections::VecDeque;
 
 /// Tracks when a repeatedly set timer will fire, so that a node doesn't set it redundantly.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub struct Alarm {
+pub(crate) struct Alarm {
     /// The pending firing times, latest first.
     set_for: VecDeque<Micros>,
 }
 
 impl Alarm {
     /// Requests a wake-up by `at`. Returns true if the caller must set the timer, because no pending one fires by then.
-    pub fn set(&mut self, at: Micros) -> bool {
+    pub(crate) fn set(&mut self, at: Micros) -> bool {
         let needed = self.set_for.back().is_none_or(|next| at < *next);
         if needed {
             self.set_for.push_back(at);
@@ -23,7 +23,7 @@ impl Alarm {
     }
 
     /// Removes the firing times up to `now`. Call this when the timer fires.
-    pub fn on_fired(&mut self, now: Micros) {
+    pub(crate) fn on_fired(&mut self, now: Micros) {
         self.set_for.retain(|at| *at > now);
     }
 }

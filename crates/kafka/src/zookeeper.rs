@@ -22,7 +22,7 @@ const TICK_INTERVAL: Micros = 500 * MILLISECOND;
 /// A client's session, which survives lost connections and a restart of ZooKeeper.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ZkSession {
-    pub id: u64,
+    pub(crate) id: u64,
     pub client: NodeId,
     pub timeout: Micros,
     /// When the session expires unless the client sends a request first.
@@ -40,7 +40,7 @@ struct PendingPing {
 /// A single server that models the whole ZooKeeper ensemble.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct ZooKeeper {
-    pub running: bool,
+    pub(crate) running: bool,
     /// Brokers, topics, partition states and configurations.
     pub image: Rc<MetadataImage>,
     /// The broker that owns `/controller`, and its session.

@@ -3,6 +3,7 @@
 use super::languages::{folder, go};
 use super::server::ClusterProcess;
 use super::stdout_lines;
+use crate::build;
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::{Command, Stdio};
@@ -18,7 +19,7 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
     println!("\nten consumers join and leave along a chain of topics, and a broker is killed every ten seconds");
     let scenario = folder().join("failures.txt");
     fs::write(&scenario, CLUSTER).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let mut server = ClusterProcess::playground("dev", &[&scenario.display().to_string()])?;
+    let mut server = ClusterProcess::playground(build::TEST_PROFILE, &[&scenario.display().to_string()])?;
     let mut program = go("chain")?;
     let mut program = program.args([&server.bootstrap, &records.to_string()]).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let said = stdout_lines(&mut program);
@@ -49,7 +50,7 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
 pub(super) fn acks_one_data_loss() -> Result<(), String> {
     println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
     let recording = folder().join("cut-off.txt").display().to_string();
-    let mut server = ClusterProcess::playground("dev", &["--save", &recording])?;
+    let mut server = ClusterProcess::playground(build::TEST_PROFILE, &["--save", &recording])?;
     let mut program = go("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let (said, mut healing, mut lost) = (stdout_lines(&mut program), None, BTreeSet::new());
     loop {

@@ -49,7 +49,7 @@ pub(super) fn stdout_lines(process: &mut Child) -> Receiver<String> {
 impl ClusterProcess {
     pub(super) fn start(cluster: ClusterKind) -> Result<ClusterProcess, String> {
         match cluster {
-            ClusterKind::Playground => ClusterProcess::playground("dev", &[]),
+            ClusterKind::Playground => ClusterProcess::playground(build::TEST_PROFILE, &[]),
             ClusterKind::Kfake => ClusterProcess::spawn_and_read_address(&mut go("kfake")?),
             ClusterKind::Kafka => ClusterProcess::kafka(),
         }
@@ -58,15 +58,15 @@ impl ClusterProcess {
     /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
     pub(super) fn playground(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
         build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
-        let folder = if profile == "dev" { "debug" } else { profile };
+        let folder = build::profile_dir(profile);
         let mut playground = Command::new(build::target_dir().join(folder).join("kafka-playground"));
         ClusterProcess::spawn_and_read_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
     }
 
     /// Builds the binary with the page embedded, and starts it with a scenario. Also returns the page's URL.
     pub(super) fn with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
-        build::site(&build::quick_site_dir(), build::QUICK_PROFILE)?;
-        let program = build::binary_with_page(&build::quick_site_dir(), "dev")?;
+        build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
+        let program = build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
         let server =
             ClusterProcess::spawn_and_read_address(Command::new(program).args(["serve", "--port", "0", "--page", "0"]).arg(scenario))?;
         let said = server.said.recv_timeout(Duration::from_secs(10)).unwrap_or_default();

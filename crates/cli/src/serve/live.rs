@@ -79,7 +79,7 @@ pub(super) struct RunUpdate {
     pub(super) reached: When,
     /// The state hash at `reached`, if the subscriber requested it.
     pub(super) state: Option<u64>,
-    /// The address of each broker, in the format of `Ports::by_broker`.
+    /// The address of each broker, in the format of `BrokerPorts::by_broker`.
     pub(super) brokers: String,
     /// The start of the retained recording. Earlier history has been discarded.
     pub(super) begins_at: Micros,

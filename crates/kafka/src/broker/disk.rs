@@ -31,11 +31,11 @@ pub struct Directory {
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Disk {
     /// The logs, while no process has them open.
-    pub logs: SortedMap<TopicPartition, (TopicId, Log)>,
+    pub(crate) logs: SortedMap<TopicPartition, (TopicId, Log)>,
     /// The `replication-offset-checkpoint`.
     pub high_watermarks: SortedMap<TopicPartition, i64>,
     /// The broker epoch that a clean shutdown stored, which proves that no records were lost (`CleanShutdownFileHandler`).
-    pub clean_shutdown_epoch: Option<i64>,
+    pub(crate) clean_shutdown_epoch: Option<i64>,
     /// The log directories. The first one holds the metadata log.
     pub directories: Vec<Directory>,
     /// Time that each write takes.
@@ -45,7 +45,7 @@ pub struct Disk {
 
 impl Disk {
     /// An empty disk with formatted log directories.
-    pub fn formatted(broker: i32, names: &[Rc<str>]) -> Disk {
+    pub(crate) fn formatted(broker: i32, names: &[Rc<str>]) -> Disk {
         let mut disk = Disk::default();
         for name in names {
             let id = disk.new_id(broker);

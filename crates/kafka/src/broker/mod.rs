@@ -193,7 +193,7 @@ impl Broker {
     }
 
     /// The broker's id and current broker epoch.
-    pub fn identity(&self) -> BrokerEpoch {
+    pub(crate) fn identity(&self) -> BrokerEpoch {
         BrokerEpoch { id: self.id, epoch: self.epoch }
     }
 

@@ -12,14 +12,14 @@ use serde::{Deserialize, Serialize};
 pub struct FollowerState {
     /// The offset of the follower's last fetch, or -1 if unknown.
     pub log_end_offset: i64,
-    pub log_start_offset: i64,
+    pub(crate) log_start_offset: i64,
     /// The leader's log end offset at the time of the follower's last fetch.
-    pub last_fetch_leader_log_end_offset: i64,
-    pub last_fetch_at: Micros,
+    pub(crate) last_fetch_leader_log_end_offset: i64,
+    pub(crate) last_fetch_at: Micros,
     /// When the follower last had all of the leader's records.
     pub last_caught_up_at: Micros,
     /// The broker epoch in the follower's last fetch, or -1 if unknown.
-    pub broker_epoch: i64,
+    pub(crate) broker_epoch: i64,
 }
 
 impl FollowerState {
@@ -35,7 +35,7 @@ impl FollowerState {
     }
 
     /// Whether the follower has all of the leader's records, or had them within the last `lag_max` (`Replica.isCaughtUp`).
-    pub fn is_caught_up(&self, now: Micros, leader_end_offset: i64, lag_max: Micros) -> bool {
+    pub(crate) fn is_caught_up(&self, now: Micros, leader_end_offset: i64, lag_max: Micros) -> bool {
         self.log_end_offset == leader_end_offset || now - self.last_caught_up_at <= lag_max
     }
 }
@@ -43,11 +43,11 @@ impl FollowerState {
 /// An ISR change that the controller hasn't decided yet (PendingPartitionChange).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PendingIsr {
-    pub isr: Vec<BrokerEpoch>,
+    pub(crate) isr: Vec<BrokerEpoch>,
     /// The replica being added, or `None` if the change shrinks the ISR.
-    pub added: Option<i32>,
+    pub(crate) added: Option<i32>,
     /// Whether the controller rejected the change because the leader's metadata is outdated. The change then waits for newer metadata.
-    pub awaits_metadata: bool,
+    pub(crate) awaits_metadata: bool,
     pub in_flight: bool,
 }
 
@@ -55,7 +55,7 @@ pub struct PendingIsr {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderState {
     /// The log end offset when the current leader epoch began.
-    pub epoch_start_offset: i64,
+    pub(crate) epoch_start_offset: i64,
     /// The ISR as the controller knows it.
     pub isr: Vec<i32>,
     /// The ISR change proposed to the controller, if any.
@@ -74,7 +74,7 @@ pub enum ReplicaRole {
 }
 
 /// Checks against the cluster metadata whether a follower may join the ISR.
-pub trait IsrEligibility {
+pub(crate) trait IsrEligibility {
     /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch; -1 matches any epoch
     /// (`Partition.isReplicaIsrEligible`).
     fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool;
@@ -89,7 +89,7 @@ pub struct Replica {
     /// The high watermark as known to this replica. Followers learn it from the leader.
     pub high_watermark: i64,
     /// The ids of the brokers assigned to the partition.
-    pub replicas: Vec<i32>,
+    pub(crate) replicas: Vec<i32>,
     pub leader_epoch: i32,
     /// The partition epoch, or -1 until the first metadata is applied.
     pub partition_epoch: i32,
@@ -97,16 +97,16 @@ pub struct Replica {
     /// The Produce requests that wait for the high watermark, oldest first.
     pub waiting_produces: Vec<Ticket>,
     /// The end of the fetch backoff after an error.
-    pub fetch_not_before: Micros,
+    pub(crate) fetch_not_before: Micros,
     /// Whether fetching is stopped for this partition until the metadata changes.
-    pub fetch_failed: bool,
+    pub(crate) fetch_failed: bool,
     /// Whether the follower must ask the leader for the end offset of the follower's latest epoch before fetching (KIP-101, KIP-279).
-    pub needs_epoch_end_offset: bool,
+    pub(crate) needs_epoch_end_offset: bool,
 }
 
 impl Replica {
     /// Creates a replica with no leader yet. Its high watermark is `checkpoint`, clamped to the log's offset range.
-    pub fn new(partition: TopicPartition, topic_id: TopicId, log: Log, checkpoint: i64) -> Replica {
+    pub(crate) fn new(partition: TopicPartition, topic_id: TopicId, log: Log, checkpoint: i64) -> Replica {
         let high_watermark = checkpoint.clamp(log.start_offset(), log.end_offset());
         Replica {
             partition,
@@ -132,7 +132,7 @@ impl Replica {
         }
     }
 
-    pub fn leader_mut(&mut self) -> Option<&mut LeaderState> {
+    pub(crate) fn leader_mut(&mut self) -> Option<&mut LeaderState> {
         match &mut self.role {
             ReplicaRole::Leader(state) => Some(state),
             ReplicaRole::Follower { .. } => None,
@@ -146,7 +146,15 @@ impl Replica {
     }
 
     /// Makes this replica the leader (`Partition.makeLeader`). Returns whether the leader epoch is new.
-    pub fn become_leader(&mut self, now: Micros, me: i32, replicas: &[i32], isr: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
+    pub(crate) fn become_leader(
+        &mut self,
+        now: Micros,
+        me: i32,
+        replicas: &[i32],
+        isr: &[i32],
+        leader_epoch: i32,
+        partition_epoch: i32,
+    ) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
         let end = self.log.end_offset();
         let was = match std::mem::replace(&mut self.role, ReplicaRole::Follower { leader: -1 }) {
@@ -188,7 +196,7 @@ impl Replica {
     }
 
     /// Makes this replica a follower (`Partition.makeFollower`). Returns whether the leader epoch is new.
-    pub fn become_follower(&mut self, leader: i32, replicas: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
+    pub(crate) fn become_follower(&mut self, leader: i32, replicas: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
         self.role = ReplicaRole::Follower { leader };
         self.replicas = replicas.to_vec();
@@ -202,12 +210,12 @@ impl Replica {
     }
 
     /// `min.insync.replicas`, but at most the number of replicas (Partition.effectiveMinIsr).
-    pub fn effective_min_isr(&self, min_insync_replicas: i32) -> usize {
+    pub(crate) fn effective_min_isr(&self, min_insync_replicas: i32) -> usize {
         usize::try_from(min_insync_replicas).unwrap_or(0).min(self.replicas.len())
     }
 
     /// The high watermark that the followers allow, if it is higher than the present one (Partition.maybeIncrementLeaderHW).
-    pub fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn IsrEligibility) -> Option<i64> {
+    pub(crate) fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn IsrEligibility) -> Option<i64> {
         let ReplicaRole::Leader(state) = &self.role else { return None };
         let end = self.log.end_offset();
         let mut candidate = end;
@@ -224,7 +232,7 @@ impl Replica {
 
     /// Updates a follower's state from its fetch (`Partition.updateFollowerFetchState`). Returns whether the follower is an assigned
     /// replica.
-    pub fn update_follower_state(
+    pub(crate) fn update_follower_state(
         &mut self,
         now: Micros,
         follower: BrokerEpoch,
@@ -248,7 +256,7 @@ impl Replica {
     }
 
     /// Proposes to add a follower to the ISR once it has caught up (Partition.maybeExpandIsr).
-    pub fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn IsrEligibility) -> Option<PendingIsr> {
+    pub(crate) fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn IsrEligibility) -> Option<PendingIsr> {
         let high_watermark = self.high_watermark;
         let state = self.leader_mut()?;
         let f = state.followers.get(&follower)?;
@@ -266,7 +274,7 @@ impl Replica {
     }
 
     /// Proposes to remove the followers that fell behind from the ISR (Partition.maybeShrinkIsr).
-    pub fn maybe_shrink_isr(&mut self, now: Micros, me: BrokerEpoch, lag_max: Micros) -> Option<PendingIsr> {
+    pub(crate) fn maybe_shrink_isr(&mut self, now: Micros, me: BrokerEpoch, lag_max: Micros) -> Option<PendingIsr> {
         let end = self.log.end_offset();
         let state = self.leader_mut()?;
         if state.pending.is_some() {
@@ -291,7 +299,7 @@ impl LeaderState {
     }
 
     /// The size of the ISR, including the replica that a pending change adds.
-    pub fn maximal_isr_len(&self) -> usize {
+    pub(crate) fn maximal_isr_len(&self) -> usize {
         self.isr.len() + usize::from(self.pending.as_ref().is_some_and(|p| p.added.is_some()))
     }
 }

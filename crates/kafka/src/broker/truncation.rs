@@ -27,7 +27,7 @@ pub enum Truncation {
 
 impl Truncation {
     /// Whether fetches carry the current leader epoch, so that outdated ones are fenced.
-    pub fn fences_stale_fetches(self) -> bool {
+    pub(crate) fn fences_stale_fetches(self) -> bool {
         self == Truncation::Kip320
     }
 }

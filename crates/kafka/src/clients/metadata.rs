@@ -17,25 +17,25 @@ pub struct ClientConfig {
     /// `retry.backoff.ms`.
     pub retry_backoff: Micros,
     /// `retry.backoff.max.ms`.
-    pub retry_backoff_max: Micros,
+    pub(crate) retry_backoff_max: Micros,
     /// `reconnect.backoff.ms`.
-    pub reconnect_backoff: Micros,
+    pub(crate) reconnect_backoff: Micros,
     /// `reconnect.backoff.max.ms`.
-    pub reconnect_backoff_max: Micros,
+    pub(crate) reconnect_backoff_max: Micros,
     /// `request.timeout.ms`.
     pub request_timeout: Micros,
     /// `metadata.max.age.ms`.
     pub metadata_max_age: Micros,
     /// `metadata.recovery.strategy` is `rebootstrap`.
-    pub rebootstrap: bool,
+    pub(crate) rebootstrap: bool,
     /// `metadata.recovery.rebootstrap.trigger.ms`.
-    pub rebootstrap_trigger: Micros,
+    pub(crate) rebootstrap_trigger: Micros,
     /// `allow.auto.create.topics`; producers always allow it.
-    pub allow_auto_create_topics: bool,
+    pub(crate) allow_auto_create_topics: bool,
 }
 
 impl ClientConfig {
-    pub fn new(config: &Config) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         ClientConfig {
             retry_backoff: config.micros("retry.backoff.ms"),
             retry_backoff_max: config.micros("retry.backoff.max.ms"),
@@ -51,7 +51,7 @@ impl ClientConfig {
 }
 
 /// Returns `base`·2^`attempts` with ±20 % jitter, capped at `max` (ExponentialBackoff).
-pub fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micros {
+pub(crate) fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micros {
     let term = base.saturating_mul(1 << attempts.min(30)).min(max);
     let spread = term / 5;
     (term - spread + rng.up_to(2 * spread)).min(max)
@@ -59,10 +59,10 @@ pub fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micro
 
 /// A topic's entry in the client's metadata cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct CachedTopic {
-    pub id: TopicId,
+pub(crate) struct CachedTopic {
+    pub(crate) id: TopicId,
     /// Sorted by partition number.
-    pub partitions: Vec<PartitionMetadata>,
+    pub(crate) partitions: Vec<PartitionMetadata>,
 }
 
 /// The client's state for its connection to one node.
@@ -78,7 +78,7 @@ struct NodeState {
 
 /// The effect of a reply on the metadata cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MetadataEvent {
+pub(crate) enum MetadataEvent {
     /// The reply doesn't belong to a metadata request.
     Unrelated,
     Updated,
@@ -112,7 +112,7 @@ pub struct ClientMetadata {
 
 impl ClientMetadata {
     /// A client that knows only its bootstrap servers.
-    pub fn new(config: ClientConfig, bootstrap: Vec<NodeId>) -> Self {
+    pub(crate) fn new(config: ClientConfig, bootstrap: Vec<NodeId>) -> Self {
         ClientMetadata {
             config,
             brokers: bootstrap.clone(),
@@ -139,20 +139,20 @@ impl ClientMetadata {
     // ---- getters
 
     /// A counter that increases whenever the metadata is updated.
-    pub fn version(&self) -> u64 {
+    pub(crate) fn version(&self) -> u64 {
         self.version
     }
 
-    pub fn topic(&self, topic: &Topic) -> Option<&CachedTopic> {
+    pub(crate) fn topic(&self, topic: &Topic) -> Option<&CachedTopic> {
         self.topics.get_by(|known| compare_topics(known, topic))
     }
 
     /// The topic's error in the last metadata response.
-    pub fn topic_error(&self, topic: &Topic) -> Option<ErrorCode> {
+    pub(crate) fn topic_error(&self, topic: &Topic) -> Option<ErrorCode> {
         self.errors.get(topic).copied()
     }
 
-    pub fn partition(&self, partition: &TopicPartition) -> Option<&PartitionMetadata> {
+    pub(crate) fn partition(&self, partition: &TopicPartition) -> Option<&PartitionMetadata> {
         let index = usize::try_from(partition.partition).ok()?;
         self.topic(&partition.topic)?.partitions.get(index)
     }
@@ -163,12 +163,12 @@ impl ClientMetadata {
         (known.leader >= 0).then_some((NodeId(known.leader), known.leader_epoch))
     }
 
-    pub fn partition_count(&self, topic: &Topic) -> Option<i32> {
+    pub(crate) fn partition_count(&self, topic: &Topic) -> Option<i32> {
         self.topic(topic).map(|view| view.partitions.len() as i32)
     }
 
     /// The total number of cached partitions, which determines the size of the Java client's `HashMap` of partitions.
-    pub fn partition_entries(&self) -> usize {
+    pub(crate) fn partition_entries(&self) -> usize {
         self.topics.values().map(|view| view.partitions.len()).sum()
     }
 
@@ -177,19 +177,19 @@ impl ClientMetadata {
     }
 
     /// Returns the known racks of the replicas of each partition of a topic.
-    pub fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
+    pub(crate) fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
         let racks_of = |p: &PartitionMetadata| p.replicas.iter().filter_map(|id| self.racks.get(id).cloned()).collect();
         Some(self.topic(topic)?.partitions.iter().map(racks_of).collect())
     }
 
     /// Returns the cached topics that the client still tracks. Other topics may stay cached for a while and are ignored
     /// (ConsumerCoordinator.MetadataSnapshot).
-    pub fn topics(&self) -> impl Iterator<Item = (&Topic, &CachedTopic)> {
+    pub(crate) fn topics(&self) -> impl Iterator<Item = (&Topic, &CachedTopic)> {
         self.topics.iter().filter(|(topic, _)| self.tracked_topics.contains(*topic))
     }
 
     /// Whether the client believes that it is connected to this node.
-    pub fn is_connected(&self, node: NodeId) -> bool {
+    pub(crate) fn is_connected(&self, node: NodeId) -> bool {
         self.nodes.get(&node).is_some_and(|state| state.connected)
     }
 
@@ -199,21 +199,21 @@ impl ClientMetadata {
     }
 
     /// The earliest time at which the client can send to this node: 0 if connected, or else the end of the reconnect backoff.
-    pub fn ready_at(&self, node: NodeId) -> Micros {
+    pub(crate) fn ready_at(&self, node: NodeId) -> Micros {
         self.nodes.get(&node).map_or(0, |state| if state.connected { 0 } else { state.retry_at })
     }
 
     // ---- tracked topics
 
     /// Adds a topic to the set whose metadata is fetched.
-    pub fn track_topic(&mut self, topic: &Topic) {
+    pub(crate) fn track_topic(&mut self, topic: &Topic) {
         if self.tracked_topics.insert(topic.clone()) {
             self.request_now();
         }
     }
 
     /// Replaces the set of topics whose metadata is fetched.
-    pub fn set_tracked_topics(&mut self, topics: BTreeSet<Topic>) {
+    pub(crate) fn set_tracked_topics(&mut self, topics: BTreeSet<Topic>) {
         let more = topics.iter().any(|topic| !self.tracked_topics.contains(topic));
         self.tracked_topics = topics;
         if more {
@@ -229,26 +229,26 @@ impl ClientMetadata {
     }
 
     /// Requests fresh metadata after the backoff (Metadata.requestUpdate).
-    pub fn request_update(&mut self) {
+    pub(crate) fn request_update(&mut self) {
         self.update_requested = true;
     }
 
     // ---- connections
 
     /// Sends a request on the client's connection to `to`.
-    pub fn call(&mut self, out: &mut Effects, to: NodeId, request: Request, timeout: Micros) -> CallId {
+    pub(crate) fn call(&mut self, out: &mut Effects, to: NodeId, request: Request, timeout: Micros) -> CallId {
         self.nodes.entry(to).or_default().in_flight += 1;
         out.call(to, Channel::Data, request, timeout)
     }
 
     /// Sends a request that gets no response.
-    pub fn send_one_way(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
+    pub(crate) fn send_one_way(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
         self.nodes.entry(to).or_default().in_flight += 1;
         out.send_one_way(to, Channel::Data, request)
     }
 
     /// Updates the connection state for the reply to a `call` or `send_one_way`. Must be called before any other handling of the reply.
-    pub fn update_connection(&mut self, now: Micros, reply: &Reply) {
+    pub(crate) fn update_connection(&mut self, now: Micros, reply: &Reply) {
         let state = self.nodes.entry(reply.from).or_default();
         let broken = state.broken > 0 && (reply.result.is_err() || state.in_flight == 0);
         let count = if broken { &mut state.broken } else { &mut state.in_flight };
@@ -277,14 +277,14 @@ impl ClientMetadata {
     }
 
     /// Handles a lost connection. Stale metadata may be the cause, so this requests an update (NetworkClient.handleServerDisconnect).
-    pub fn on_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
+    pub(crate) fn on_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
         let state = self.nodes.entry(node).or_default();
         state.broken += std::mem::take(&mut state.in_flight);
         self.record_connection_failure(now, node, why);
     }
 
     /// Closes the connection to a node; its calls get no reply.
-    pub fn disconnect(&mut self, out: &mut Effects, node: NodeId) {
+    pub(crate) fn disconnect(&mut self, out: &mut Effects, node: NodeId) {
         out.disconnect(node, Channel::Data);
         let state = self.nodes.entry(node).or_default();
         state.in_flight = 0;
@@ -297,7 +297,7 @@ impl ClientMetadata {
 
     /// Picks a broker for a request that any broker can handle. Prefers an idle connection, then a busy one, then one that is being
     /// established, then a new one. Returns `None` while every broker is in its reconnect backoff (NetworkClient.leastLoadedNode).
-    pub fn least_loaded(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
+    pub(crate) fn least_loaded(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
         let count = self.brokers.len();
         let first = rng.below(count as u64) as usize;
         let nodes = (0..count).map(|i| self.brokers[(first + i) % count]);
@@ -320,7 +320,7 @@ impl ClientMetadata {
     // ---- fetching metadata
 
     /// Sends a metadata request if one is due. Returns when to poll again.
-    pub fn poll(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+    pub(crate) fn poll(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if self.in_flight.is_some() {
             return None;
         }
@@ -368,7 +368,7 @@ impl ClientMetadata {
         self.version += 1;
     }
 
-    pub fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) -> MetadataEvent {
+    pub(crate) fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) -> MetadataEvent {
         if self.in_flight.is_none_or(|(call, _)| call != reply.call) {
             return MetadataEvent::Unrelated;
         }
@@ -435,7 +435,7 @@ impl ClientMetadata {
     }
 
     /// Applies the leader hint from an error response if its epoch is newer (KIP-951). Returns whether the hint was applied.
-    pub fn apply_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
+    pub(crate) fn apply_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
         let Some(index) = usize::try_from(partition.partition).ok() else { return false };
         let Some(view) = self.topics.get_mut(&partition.topic) else { return false };
         let Some(known) = view.partitions.get_mut(index) else { return false };
@@ -451,7 +451,7 @@ impl ClientMetadata {
     }
 
     /// Raises the last seen leader epoch, so that older metadata is ignored, and requests an update (Metadata.updateLastSeenEpochIfNewer).
-    pub fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
+    pub(crate) fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(id) = self.topics.get(&partition.topic).map(|view| view.id) else { return };
         let known = self.epochs.entry(partition.clone()).or_insert((id, -1));
         if known.0 == id && leader_epoch > known.1 {

@@ -105,7 +105,7 @@ pub struct ConfigKey {
     pub kind: ConfigType,
     pub default: Option<&'static str>,
     /// Whether a value must be given.
-    pub required: bool,
+    pub(crate) required: bool,
     pub valid: ValidValues,
     /// When a change takes effect. Only meaningful for broker configurations.
     pub update: UpdateMode,
@@ -315,7 +315,7 @@ impl Config {
 }
 
 /// Parses a valid ISO 8601 duration such as `P1DT2H3M4.5S`, rounded down to microseconds.
-pub fn parse_duration(text: &str) -> crate::sim::Micros {
+pub(crate) fn parse_duration(text: &str) -> crate::sim::Micros {
     let mut total: crate::sim::Micros = 0;
     let (mut whole, mut fraction, mut scale) = (0i64, 0, 0);
     for c in text.chars() {

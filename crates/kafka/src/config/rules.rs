@@ -8,11 +8,11 @@ use super::{Config, ConfigError, Expectation, UpdateMode, lookup};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveProducer {
     /// 0, 1, or -1 for `all`.
-    pub acks: i16,
+    pub(crate) acks: i16,
     /// Whether idempotence is on. If it is only on by default, it is silently disabled when `acks` or `retries` conflict with it.
     pub idempotent: bool,
-    pub retries: i32,
-    pub max_in_flight: i32,
+    pub(crate) retries: i32,
+    pub(crate) max_in_flight: i32,
     /// `delivery.timeout.ms`. The default is raised to `linger.ms + request.timeout.ms` if it is less than that.
     pub delivery_timeout_ms: i32,
 }

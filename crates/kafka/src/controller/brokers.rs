@@ -24,7 +24,7 @@ enum ControlState {
 
 impl Controller {
     /// Whether the broker, with this epoch, has contacted the controller within the session timeout.
-    pub fn has_valid_session(&self, now: Micros, broker: i32, epoch: i64) -> bool {
+    pub(crate) fn has_valid_session(&self, now: Micros, broker: i32, epoch: i64) -> bool {
         self.contacts.get(&broker).is_some_and(|c| c.epoch == epoch && now - c.last_at <= self.settings.session_timeout)
     }
 

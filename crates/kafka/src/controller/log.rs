@@ -17,11 +17,11 @@ impl MetadataLog {
     }
 
     /// The epoch of the last record; 0 if the log is empty.
-    pub fn last_epoch(&self) -> i32 {
+    pub(crate) fn last_epoch(&self) -> i32 {
         self.batches.last().map_or(0, |b| b.epoch)
     }
 
-    pub fn append(&mut self, epoch: i32, records: Rc<[MetadataRecord]>) {
+    pub(crate) fn append(&mut self, epoch: i32, records: Rc<[MetadataRecord]>) {
         self.batches.push(MetadataBatch { base_offset: self.end_offset(), epoch, records });
     }
 
@@ -33,13 +33,13 @@ impl MetadataLog {
     }
 
     /// The largest epoch up to `epoch`, and its end offset (ReplicatedLog.endOffsetForEpoch).
-    pub fn end_of_epoch(&self, epoch: i32) -> (i32, i64) {
+    pub(crate) fn end_of_epoch(&self, epoch: i32) -> (i32, i64) {
         let behind = self.batches.partition_point(|b| b.epoch <= epoch);
         self.batches[..behind].last().map_or((0, 0), |b| (b.epoch, b.next_offset()))
     }
 
     /// Removes everything from `offset` on.
-    pub fn truncate_to(&mut self, offset: i64) {
+    pub(crate) fn truncate_to(&mut self, offset: i64) {
         let keep = self.batches.partition_point(|b| b.next_offset() <= offset);
         self.batches.truncate(keep);
     }

@@ -5,7 +5,7 @@ mod apis;
 mod brokers;
 pub mod configs;
 mod directories;
-pub mod log;
+pub(crate) mod log;
 pub mod partition_change;
 mod partitions;
 pub mod placement;
@@ -57,9 +57,9 @@ pub struct BrokerContact {
     pub epoch: i64,
     pub last_at: Micros,
     /// The metadata offset that the broker last reported.
-    pub metadata_offset: i64,
+    pub(crate) metadata_offset: i64,
     /// The offset of the last metadata record at the time when the broker's controlled shutdown began.
-    pub controlled_shutdown_offset: Option<i64>,
+    pub(crate) controlled_shutdown_offset: Option<i64>,
 }
 
 /// A fetch of the metadata log that waits for new records.
@@ -81,9 +81,9 @@ enum DeferredOutput {
 pub struct Controller {
     pub id: i32,
     pub settings: ControllerSettings,
-    pub running: bool,
+    pub(crate) running: bool,
     /// The cluster metadata: up to the log end on the active controller, and up to the known high watermark on the others.
-    pub image: Rc<MetadataImage>,
+    pub(crate) image: Rc<MetadataImage>,
     /// The heartbeat state of each broker. Only the active controller has it, and only in memory.
     pub contacts: SortedMap<i32, BrokerContact>,
     pub quorum: Quorum,

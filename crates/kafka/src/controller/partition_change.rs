@@ -32,7 +32,7 @@ pub struct ElectionRules {
 
 impl ElectionRules {
     /// The default election type, for events that don't request a specific one.
-    pub fn election(&self) -> Election {
+    pub(crate) fn election(&self) -> Election {
         if self.unclean_leader_election_enable { Election::Unclean } else { Election::Online }
     }
 
@@ -72,7 +72,7 @@ struct ElectionResult {
 }
 
 impl<'a> PartitionChangeBuilder<'a> {
-    pub fn new(partition: &'a PartitionRegistration, rules: &ElectionRules, acceptable_leader: &'a dyn Fn(i32) -> bool) -> Self {
+    pub(crate) fn new(partition: &'a PartitionRegistration, rules: &ElectionRules, acceptable_leader: &'a dyn Fn(i32) -> bool) -> Self {
         PartitionChangeBuilder {
             partition,
             acceptable_leader,
@@ -278,7 +278,7 @@ pub fn broker_shut_down_uncleanly(
 }
 
 /// The log directory of a broker's replica failed: the replica leaves the ISR and can't lead.
-pub fn directory_failed(
+pub(crate) fn directory_failed(
     partition: &PartitionRegistration,
     broker: i32,
     rules: &ElectionRules,

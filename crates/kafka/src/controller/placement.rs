@@ -20,7 +20,7 @@ impl RandomSource for Rng {
 }
 
 /// The error code and message of a rejected placement.
-pub type ApiError = (ErrorCode, String);
+pub(crate) type ApiError = (ErrorCode, String);
 
 /// A broker that can get replicas: it is registered, and not in the middle of a controlled shutdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -216,7 +216,7 @@ pub fn check_manual_assignment(assignment: &SortedMap<i32, Vec<i32>>, registered
 }
 
 /// Checks the replicas of one partition in a manual assignment. `size` is the required number of replicas, if any.
-pub fn check_manual_replicas(replicas: &[i32], size: Option<usize>, registered: &dyn Fn(i32) -> bool) -> Result<(), ApiError> {
+pub(crate) fn check_manual_replicas(replicas: &[i32], size: Option<usize>, registered: &dyn Fn(i32) -> bool) -> Result<(), ApiError> {
     if replicas.is_empty() {
         return Err(invalid("The manual partition assignment includes an empty replica list.".to_string()));
     }
@@ -254,7 +254,7 @@ pub struct LegacyStart {
 }
 
 impl LegacyStart {
-    pub fn draw(brokers: usize, rng: &mut dyn RandomSource) -> Self {
+    pub(crate) fn draw(brokers: usize, rng: &mut dyn RandomSource) -> Self {
         let brokers = brokers as u32;
         LegacyStart { index: rng.below(brokers), shift: rng.below(brokers), partition: 0 }
     }

@@ -63,7 +63,7 @@ pub struct VoterProgress {
 pub struct Quorum {
     id: i32,
     /// All voters, including this one, in ascending order.
-    pub voters: Vec<i32>,
+    pub(crate) voters: Vec<i32>,
     /// The current epoch. Survives a restart.
     pub epoch: i32,
     /// The candidate that this voter voted for in this epoch. Survives a restart.
@@ -112,7 +112,7 @@ impl Quorum {
     }
 
     /// Whether the quorum has only this voter.
-    pub fn is_single_voter(&self) -> bool {
+    pub(crate) fn is_single_voter(&self) -> bool {
         self.voters.len() < 2
     }
 

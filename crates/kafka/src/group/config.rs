@@ -80,4 +80,4 @@ impl Default for ConsumerGroupConfig {
 }
 
 /// How long a new member may wait in JoinGroup, in milliseconds (GroupMetadataManager.classicGroupNewMemberJoinTimeoutMs).
-pub const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 300_000;
+pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 300_000;

@@ -432,7 +432,7 @@ impl GroupCoordinator {
     }
 
     /// Removes the offsets that were committed for a deleted topic (OffsetMetadataManager.onPartitionsDeleted).
-    pub fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
+    pub(crate) fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
         let (groups, mut cx) = self.groups_and_context(now, out);
         for (name, group) in groups.iter() {
             let gone: Vec<_> = group.offsets.keys().filter(|of| *of.topic == *topic).map(|of| (of.clone(), None)).collect();
@@ -743,7 +743,7 @@ fn has_required_fields(heartbeat: &ConsumerGroupHeartbeat) -> bool {
 }
 
 /// Builds the error response for a request.
-pub fn group_error_response(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
+pub(crate) fn group_error_response(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
     match request {
         GroupRequest::FindCoordinator { .. } => GroupResponse::FindCoordinator { error, broker: -1 },
         GroupRequest::JoinGroup(join) => join_error(error, &join.member_id),

@@ -91,7 +91,7 @@ impl Group {
 
     /// Describes the group. A classic group reports its assignor only while it is stable (ClassicGroup.describe). A consumer protocol group
     /// always reports one, using `default` if no member asks for another.
-    pub fn describe(&self, default: Option<ServerAssignor>) -> GroupDescription {
+    pub(crate) fn describe(&self, default: Option<ServerAssignor>) -> GroupDescription {
         let (mut members, protocol) = match &self.kind {
             GroupKind::Classic(group) => {
                 let protocol = group.protocol.clone().filter(|_| group.state == GroupState::Stable);

@@ -3,7 +3,7 @@
 pub mod assignor;
 mod classic_group;
 pub mod config;
-pub mod consumer_group;
+pub(crate) mod consumer_group;
 mod consumer_heartbeat;
 pub mod coordinator;
 pub mod effects;

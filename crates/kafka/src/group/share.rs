@@ -33,26 +33,26 @@ pub struct ShareGroupConfig {
 
 /// A member's heartbeat.
 #[derive(Clone, Copy, Debug)]
-pub struct ShareHeartbeat<'a> {
-    pub group: &'a Rc<str>,
-    pub member_id: &'a Rc<str>,
-    pub client_id: &'a Rc<str>,
+pub(crate) struct ShareHeartbeat<'a> {
+    pub(crate) group: &'a Rc<str>,
+    pub(crate) member_id: &'a Rc<str>,
+    pub(crate) client_id: &'a Rc<str>,
     pub epoch: i32,
     /// The subscribed topics; `None` if they are unchanged.
-    pub topics: Option<&'a [Topic]>,
+    pub(crate) topics: Option<&'a [Topic]>,
 }
 
 /// The result of handling a share group heartbeat.
 #[derive(Clone, Debug, Default)]
-pub struct ShareHeartbeatResult {
+pub(crate) struct ShareHeartbeatResult {
     /// The member epoch.
     pub epoch: i32,
-    pub assignment: Vec<TopicPartition>,
+    pub(crate) assignment: Vec<TopicPartition>,
     /// Whether the group has changed and must be written.
-    pub changed: bool,
+    pub(crate) changed: bool,
     /// Partitions whose state must be initialized at a share coordinator before they can be assigned, each with its start offset or -1.
-    pub initialize: Vec<(IdPartition, i64)>,
-    pub facts: Vec<Fact>,
+    pub(crate) initialize: Vec<(IdPartition, i64)>,
+    pub(crate) facts: Vec<Fact>,
 }
 
 /// The members, assignment and initialized partitions of a share group (ShareGroup).
@@ -82,7 +82,7 @@ impl ShareGroup {
     }
 
     /// The group's partition of `__consumer_offsets`.
-    pub fn partition(&self) -> i32 {
+    pub(crate) fn partition(&self) -> i32 {
         self.partition
     }
 
@@ -105,7 +105,7 @@ impl ShareGroup {
     }
 
     /// Builds the `__consumer_offsets` record that stores the group.
-    pub fn record(&self, name: &Rc<str>, now: Micros) -> Record {
+    pub(crate) fn record(&self, name: &Rc<str>, now: Micros) -> Record {
         let metadata = &self.metadata;
         let value = format!("epoch={} members={}", metadata.epoch, metadata.members.len());
         let typed = CoordinatorRecord::ShareGroup { group: name.clone(), metadata: Some(metadata.clone()) };
@@ -236,7 +236,7 @@ impl ShareGroups {
     }
 
     /// Loads the groups of a partition from its records, and restarts every member's session.
-    pub fn load<'r>(
+    pub(crate) fn load<'r>(
         &mut self,
         now: Micros,
         partition: i32,
@@ -263,7 +263,7 @@ impl ShareGroups {
     }
 
     /// Unloads the groups of a `__consumer_offsets` partition that this broker no longer leads.
-    pub fn resign(&mut self, partition: i32) {
+    pub(crate) fn resign(&mut self, partition: i32) {
         self.groups.retain(|_, group| group.partition != partition);
     }
 
@@ -272,7 +272,7 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Fails if the group or the member is unknown, the group is full, or the member epoch is fenced.
-    pub fn heartbeat(
+    pub(crate) fn heartbeat(
         &mut self,
         now: Micros,
         partition: i32,
@@ -293,7 +293,7 @@ impl ShareGroups {
     }
 
     /// Records the result of initializing a partition's state. `done` is false if the request to the share coordinator failed.
-    pub fn on_initialize_result(&mut self, group: &str, partition: &IdPartition, done: bool) {
+    pub(crate) fn on_initialize_result(&mut self, group: &str, partition: &IdPartition, done: bool) {
         if let Some(group) = self.groups.get_mut(group)
             && group.initializing.remove(partition).is_some()
             && done
@@ -308,7 +308,7 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Returns NON_EMPTY_GROUP if the group has members.
-    pub fn alter_offset(&mut self, now: Micros, held_by: i32, group: &Rc<str>, partition: &IdPartition) -> Result<i32, ErrorCode> {
+    pub(crate) fn alter_offset(&mut self, now: Micros, held_by: i32, group: &Rc<str>, partition: &IdPartition) -> Result<i32, ErrorCode> {
         let group = self.groups.entry(group.clone()).or_insert_with(|| ShareGroup::new(held_by));
         if !group.metadata.members.is_empty() {
             return Err(ErrorCode::NonEmptyGroup);
@@ -323,7 +323,7 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Fails if the group is unknown or has members, or if it has no state for `topic`.
-    pub fn partitions_to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
+    pub(crate) fn partitions_to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
         let metadata = &self.groups.get(group).ok_or(ErrorCode::GroupIdNotFound)?.metadata;
         if !metadata.members.is_empty() {
             return Err(ErrorCode::NonEmptyGroup);
@@ -334,19 +334,19 @@ impl ShareGroups {
     }
 
     /// Marks a partition as uninitialized after its state was deleted from the share coordinator.
-    pub fn forget_partition(&mut self, group: &str, partition: &IdPartition) {
+    pub(crate) fn forget_partition(&mut self, group: &str, partition: &IdPartition) {
         if let Some(group) = self.groups.get_mut(group) {
             group.metadata.initialized.remove(partition);
         }
     }
 
     /// Removes a deleted group and returns its partition of `__consumer_offsets`.
-    pub fn remove(&mut self, group: &str) -> Option<i32> {
+    pub(crate) fn remove(&mut self, group: &str) -> Option<i32> {
         self.groups.remove(group).map(|group| group.partition)
     }
 
     /// Removes members whose session has expired. Returns the groups that changed.
-    pub fn expire(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
+    pub(crate) fn expire(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
         let mut changed = Vec::new();
         for (name, group) in &mut self.groups {
             let silent: Vec<Rc<str>> = group.sessions.iter().filter(|(_, ends)| **ends <= now).map(|(member, _)| member.clone()).collect();
@@ -361,12 +361,12 @@ impl ShareGroups {
     }
 
     /// The earliest session deadline of any member.
-    pub fn next_expiry(&self) -> Option<Micros> {
+    pub(crate) fn next_expiry(&self) -> Option<Micros> {
         self.groups.values().flat_map(|group| group.sessions.values()).min().copied()
     }
 
     /// Removes a deleted topic's partitions from all groups. Returns the groups that changed.
-    pub fn forget_topic(&mut self, topic: &str) -> Vec<Rc<str>> {
+    pub(crate) fn forget_topic(&mut self, topic: &str) -> Vec<Rc<str>> {
         let mut changed = Vec::new();
         for (name, group) in &mut self.groups {
             let before = group.metadata.initialized.len();

@@ -78,14 +78,14 @@ impl MemberSession {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RebalanceProgress {
     /// PreparingRebalance or CompletingRebalance for a classic group; Assigning or Reconciling with the consumer protocol.
-    pub state: GroupState,
+    pub(crate) state: GroupState,
     /// Whether this is the initial delay of a group that was empty (`group.initial.rebalance.delay.ms`).
     pub initial_delay: bool,
     /// The members that the rebalance is waiting for: those that have yet to join, to sync (CompletingRebalance) or to revoke partitions
     /// (Reconciling).
     pub missing: Vec<Rc<str>>,
     /// Member ids that the coordinator handed out, and that haven't joined yet.
-    pub pending: Vec<Rc<str>>,
+    pub(crate) pending: Vec<Rc<str>>,
     /// When this phase ends at the latest.
     pub deadline: Option<Micros>,
 }
@@ -93,10 +93,10 @@ pub struct RebalanceProgress {
 /// A member as DescribeGroups shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberDescription {
-    pub member_id: Rc<str>,
+    pub(crate) member_id: Rc<str>,
     pub client_id: Rc<str>,
     /// The `group.instance.id` of a static member.
-    pub instance_id: Option<Rc<str>>,
+    pub(crate) instance_id: Option<Rc<str>>,
     /// The assigned partitions in ascending order. During a rebalance, this is still the previous assignment.
     pub assignment: Vec<TopicPartition>,
 }

@@ -76,7 +76,7 @@ impl PendingOffsets {
 impl GroupCoordinator {
     /// Registers a transaction marker that the broker has appended. The transaction's offsets take effect when
     /// [`GroupCoordinator::append_done`] is called with the returned id.
-    pub fn end_transaction(&mut self, partition: i32, producer_id: i64, commit: bool) -> AppendId {
+    pub(crate) fn end_transaction(&mut self, partition: i32, producer_id: i64, commit: bool) -> AppendId {
         self.next_append += 1;
         let id = AppendId(self.next_append);
         let purpose = AppendPurpose::EndTransaction { producer_id, commit };

@@ -8,20 +8,20 @@ use std::rc::Rc;
 
 /// A topic's compaction settings: when logs are compacted, and how long tombstones are kept.
 #[derive(Clone, Copy, Debug, Hash)]
-pub struct Compaction {
+pub(crate) struct Compaction {
     /// `min.cleanable.dirty.ratio`, in millionths.
-    pub min_cleanable_dirty_ratio: i64,
+    pub(crate) min_cleanable_dirty_ratio: i64,
     /// `min.compaction.lag.ms`.
-    pub min_lag_ms: i64,
+    pub(crate) min_lag_ms: i64,
     /// `max.compaction.lag.ms`.
-    pub max_lag_ms: i64,
+    pub(crate) max_lag_ms: i64,
     /// `delete.retention.ms`.
-    pub delete_retention_ms: i64,
+    pub(crate) delete_retention_ms: i64,
 }
 
 impl Log {
     /// Compacts the log if enough of it is dirty (`LogCleanerManager.grabFilthiestCompactedLog`). Returns the number of records removed.
-    pub fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: Compaction) -> usize {
+    pub(crate) fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: Compaction) -> usize {
         let clean_to = self.clean_to.max(self.start_offset);
         let young = |segment: &super::segment::Segment| config.min_lag_ms > 0 && segment.largest_timestamp_ms > now_ms - config.min_lag_ms;
         let young = self.closed.iter().find(|segment| segment.base_offset >= clean_to && young(segment));

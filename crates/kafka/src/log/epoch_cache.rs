@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-pub const UNDEFINED_EPOCH: i32 = -1;
+pub(crate) const UNDEFINED_EPOCH: i32 = -1;
 
-pub const UNDEFINED_EPOCH_OFFSET: i64 = -1;
+pub(crate) const UNDEFINED_EPOCH_OFFSET: i64 = -1;
 
 /// A leader epoch and the offset at which it starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ impl LeaderEpochCache {
         &self.entries
     }
 
-    pub fn latest_epoch(&self) -> Option<i32> {
+    pub(crate) fn latest_epoch(&self) -> Option<i32> {
         self.entries.last().map(|entry| entry.epoch)
     }
 

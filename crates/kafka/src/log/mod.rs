@@ -1,9 +1,9 @@
 //! A replica's log: its batches, their leader epochs and producers, and how much of it is flushed (UnifiedLog).
 
-pub mod cleaner;
+pub(crate) mod cleaner;
 pub mod epoch_cache;
 pub mod producer_state;
-pub mod retention;
+pub(crate) mod retention;
 mod segment;
 pub mod shared;
 
@@ -21,7 +21,7 @@ const CHUNK_BATCHES: usize = 128;
 
 /// An immutable run of batches that snapshots can share. Chunks are unrelated to Kafka's segments.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Chunk {
+pub(crate) struct Chunk {
     batches: Vec<Rc<RecordBatch>>,
     computed: ChunkCache,
 }
@@ -53,7 +53,7 @@ pub struct Log {
     /// The recovery point: all records before this offset are on disk, not only in the page cache.
     pub flushed_to: i64,
     /// When the log was last flushed or loaded.
-    pub flushed_at: Micros,
+    pub(crate) flushed_at: Micros,
     /// The log directory that holds this log.
     pub directory: DirectoryId,
     /// Kafka's segments before the active one.
@@ -70,11 +70,11 @@ pub struct Log {
 }
 
 impl Log {
-    pub fn starting_at(offset: i64) -> Log {
+    pub(crate) fn starting_at(offset: i64) -> Log {
         Log { start_offset: offset, end_offset: offset, flushed_to: offset, active_segment: Segment::starting_at(offset), ..Log::default() }
     }
 
-    pub fn new_in(directory: DirectoryId) -> Log {
+    pub(crate) fn new_in(directory: DirectoryId) -> Log {
         Log { directory, ..Log::default() }
     }
 
@@ -152,7 +152,7 @@ impl Log {
     }
 
     /// Reads whole batches in `from..to`, up to `max_bytes` but at least one (LocalLog.read).
-    pub fn read(&self, from: i64, to: i64, max_bytes: i32) -> Vec<Rc<RecordBatch>> {
+    pub(crate) fn read(&self, from: i64, to: i64, max_bytes: i32) -> Vec<Rc<RecordBatch>> {
         let (mut bytes, mut out) = (0, Vec::new());
         for run in self.batch_slices(from) {
             for batch in run {
@@ -198,12 +198,12 @@ impl Log {
     }
 
     /// Removes everything and starts again at `offset`.
-    pub fn restart_at(&mut self, offset: i64) {
+    pub(crate) fn restart_at(&mut self, offset: i64) {
         *self = Log { directory: self.directory, ..Log::starting_at(offset) };
     }
 
     /// Raises the log start offset (`UnifiedLog.maybeIncrementLogStartOffset`). Earlier records are deleted later, with their segments.
-    pub fn advance_start_to(&mut self, offset: i64) {
+    pub(crate) fn advance_start_to(&mut self, offset: i64) {
         if offset > self.start_offset {
             self.start_offset = offset.min(self.end_offset);
             self.epochs.truncate_from_start(self.start_offset);
@@ -223,7 +223,7 @@ impl Log {
         self.epochs.truncate_from_end(self.end_offset);
     }
 
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         self.flushed_to = self.end_offset;
     }
 

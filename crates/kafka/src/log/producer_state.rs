@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// How many batches are remembered for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN).
-pub const NUM_BATCHES_TO_RETAIN: usize = 5;
+pub(crate) const NUM_BATCHES_TO_RETAIN: usize = 5;
 
 /// The sequence numbers and offsets of a batch in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BatchMetadata {
     pub first_sequence: i32,
     pub last_sequence: i32,
-    pub base_offset: i64,
+    pub(crate) base_offset: i64,
     pub last_offset: i64,
 }
 
@@ -27,7 +27,7 @@ pub struct ProducerState {
     /// The last batches of this epoch, the oldest first.
     pub batches: VecDeque<BatchMetadata>,
     /// The offset of the last record or marker.
-    pub last_offset: i64,
+    pub(crate) last_offset: i64,
     pub last_timestamp_ms: i64,
     /// The first offset of the producer's open transaction, if any.
     pub current_transaction_first_offset: Option<i64>,
@@ -137,20 +137,20 @@ impl ProducerStates {
     }
 
     /// The start of the first transaction that is open, or whose marker is not below the high watermark.
-    pub fn first_unstable_offset(&self, high_watermark: i64) -> Option<i64> {
+    pub(crate) fn first_unstable_offset(&self, high_watermark: i64) -> Option<i64> {
         let ended = self.ended.iter().rev().take_while(|ended| ended.last_offset >= high_watermark).map(|ended| ended.first_offset);
         ended.chain(self.open.first().copied()).min()
     }
 
     /// The aborted transactions that overlap these offsets: each producer id with its first offset (LogSegment.collectAbortedTxns).
-    pub fn aborted(&self, from: i64, to: i64) -> Vec<(i64, i64)> {
+    pub(crate) fn aborted(&self, from: i64, to: i64) -> Vec<(i64, i64)> {
         let first = self.aborted.partition_point(|ended| ended.last_offset < from);
         let overlapping = self.aborted[first..].iter().filter(|ended| ended.first_offset < to);
         overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()
     }
 
     /// Drops the completed transactions whose markers are below the high watermark.
-    pub fn on_high_watermark_updated(&mut self, high_watermark: i64) {
+    pub(crate) fn on_high_watermark_updated(&mut self, high_watermark: i64) {
         if self.ended.first().is_some_and(|ended| ended.last_offset < high_watermark) {
             self.ended.retain(|ended| ended.last_offset >= high_watermark);
         }
@@ -212,16 +212,9 @@ impl ProducerStates {
     }
 
     /// Keeps only each producer's last batch, as a snapshot does (`ProducerStateManager.writeSnapshot`).
-    pub fn keep_last_batches(&mut self) {
+    pub(crate) fn keep_last_batches(&mut self) {
         for (_, state) in self.producers.iter_mut() {
             state.batches.drain(..state.batches.len().saturating_sub(1));
         }
-    }
-
-    /// Forgets producers that wrote nothing for this long, unless they have an open transaction.
-    pub fn expire(&mut self, now_ms: i64, producer_id_expiration_ms: i64) {
-        self.producers.retain(|_, state| {
-            state.current_transaction_first_offset.is_some() || now_ms.saturating_sub(state.last_timestamp_ms) < producer_id_expiration_ms
-        });
     }
 }

@@ -5,18 +5,18 @@ use super::segment::Segment;
 
 /// A topic's retention settings.
 #[derive(Clone, Copy, Debug, Hash)]
-pub struct Retention {
+pub(crate) struct Retention {
     /// Whether `cleanup.policy` contains `delete`.
-    pub delete: bool,
+    pub(crate) delete: bool,
     /// `retention.bytes`; -1 for no limit.
-    pub bytes: i64,
+    pub(crate) bytes: i64,
     /// `retention.ms`; -1 for no limit.
-    pub ms: i64,
+    pub(crate) ms: i64,
 }
 
 impl Log {
     /// Deletes the segments that exceed the retention time or size, or that end before the log start offset.
-    pub fn delete_old_segments(&mut self, now_ms: i64, high_watermark: i64, retention: Retention) {
+    pub(crate) fn delete_old_segments(&mut self, now_ms: i64, high_watermark: i64, retention: Retention) {
         let start = self.start_offset;
         self.delete_segments(high_watermark, |_, end, is_active| !is_active && end <= start);
         if !retention.delete {

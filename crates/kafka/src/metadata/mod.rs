@@ -1,7 +1,7 @@
 //! The records of the metadata log, and the cluster image built by applying them.
 
 pub mod registration;
-pub mod znodes;
+pub(crate) mod znodes;
 
 use crate::record::{DirectoryId, Topic, TopicId, TopicPartition};
 use crate::sim::SortedMap;
@@ -78,12 +78,12 @@ impl BrokerRegistration {
     }
 
     /// Whether this log directory is online, as far as the controller knows (DirectoryId.isOnline).
-    pub fn has_online_directory(&self, directory: DirectoryId) -> bool {
+    pub(crate) fn has_online_directory(&self, directory: DirectoryId) -> bool {
         directory == DirectoryId::UNASSIGNED || self.directories.is_empty() || self.directories.contains(&directory)
     }
 
     /// The directory for a new replica, which is known only if the broker has a single directory (`ClusterControlManager.defaultDir`).
-    pub fn default_directory(&self) -> DirectoryId {
+    pub(crate) fn default_directory(&self) -> DirectoryId {
         if let [only] = self.directories[..] { only } else { DirectoryId::UNASSIGNED }
     }
 }
@@ -107,7 +107,7 @@ pub enum ConfigResource {
 }
 
 /// The dynamic configurations by resource.
-pub type ConfigurationsImage = SortedMap<ConfigResource, SortedMap<Rc<str>, Rc<str>>>;
+pub(crate) type ConfigurationsImage = SortedMap<ConfigResource, SortedMap<Rc<str>, Rc<str>>>;
 
 /// The cluster as the metadata log describes it up to an offset.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -133,7 +133,7 @@ impl MetadataImage {
 
     /// Whether `broker` can lead: it is active, and the log directory of its replica is online
     /// (ReplicationControlManager.LeaderAcceptor).
-    pub fn may_lead(&self, broker: i32, partition: &PartitionRegistration) -> bool {
+    pub(crate) fn may_lead(&self, broker: i32, partition: &PartitionRegistration) -> bool {
         self.brokers.get(&broker).is_some_and(|b| b.is_active() && b.has_online_directory(partition.directory(broker)))
     }
 
@@ -158,14 +158,14 @@ impl MetadataImage {
     }
 
     /// Removes the configuration of a deleted topic.
-    pub fn remove_topic_configs(&mut self, topic: &Topic) {
+    pub(crate) fn remove_topic_configs(&mut self, topic: &Topic) {
         let resource = ConfigResource::Topic(topic.clone());
         if self.configs.contains_key(&resource) {
             Rc::make_mut(&mut self.configs).remove(&resource);
         }
     }
 
-    pub fn apply(&mut self, record: &MetadataRecord) {
+    pub(crate) fn apply(&mut self, record: &MetadataRecord) {
         self.end_offset += 1;
         match record {
             MetadataRecord::LeaderChange { .. } => {}

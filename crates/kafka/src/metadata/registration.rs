@@ -56,7 +56,7 @@ pub struct PartitionChange {
 
 impl PartitionRegistration {
     /// The log directory of this broker's replica, as far as it is known.
-    pub fn directory(&self, broker: i32) -> DirectoryId {
+    pub(crate) fn directory(&self, broker: i32) -> DirectoryId {
         let index = self.replicas.iter().position(|r| *r == broker);
         index.and_then(|i| self.directories.get(i)).copied().unwrap_or(DirectoryId::UNASSIGNED)
     }

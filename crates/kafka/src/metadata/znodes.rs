@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The leader epoch and partition epoch of a partition whose state node doesn't exist yet.
-pub const NO_STATE: i32 = -1;
+pub(crate) const NO_STATE: i32 = -1;
 
 /// A write to ZooKeeper by the controller. Each variant names the path that it changes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -35,14 +35,14 @@ pub enum ZkWrite {
 
 impl ZkWrite {
     /// Whether the node still has the expected version.
-    pub fn version_matches(&self, image: &MetadataImage) -> bool {
+    pub(crate) fn version_matches(&self, image: &MetadataImage) -> bool {
         match self {
             ZkWrite::State { partition, version, .. } => image.partition(partition).is_none_or(|p| p.partition_epoch == *version),
             _ => true,
         }
     }
 
-    pub fn apply(&self, image: &mut MetadataImage) {
+    pub(crate) fn apply(&self, image: &mut MetadataImage) {
         image.end_offset += 1;
         match self {
             ZkWrite::Topic { topic, id, assignments } => {
@@ -92,6 +92,6 @@ fn slot<'a>(image: &'a mut MetadataImage, partition: &TopicPartition) -> Option<
 }
 
 /// Builds the registration of a broker in `/brokers/ids`. A broker with a node there is alive, so it is never fenced.
-pub fn registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
+pub(crate) fn registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
     BrokerRegistration { incarnation: session, epoch, rack, fenced: false, in_controlled_shutdown: false, directories: Rc::from([]) }
 }

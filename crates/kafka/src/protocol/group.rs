@@ -39,12 +39,12 @@ impl JoinGroup {
     pub const LATEST_VERSION: i16 = 9;
 
     /// Whether a dynamic member gets its id first, and joins with a second request (JoinGroupRequest.requiresKnownMemberId).
-    pub fn requires_known_member_id(&self) -> bool {
+    pub(crate) fn requires_known_member_id(&self) -> bool {
         self.version >= 4 && self.instance_id.is_none()
     }
 
     /// Whether the group leader can be told to skip computing an assignment (`JoinGroupRequest.supportsSkippingAssignment`).
-    pub fn can_skip_assignment(&self) -> bool {
+    pub(crate) fn can_skip_assignment(&self) -> bool {
         self.version >= 9
     }
 }
@@ -152,7 +152,7 @@ pub enum GroupRequest {
 
 impl GroupRequest {
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self {
             GroupRequest::FindCoordinator { .. } => Api::FindCoordinator,
             GroupRequest::JoinGroup(_) => Api::JoinGroup,
@@ -169,7 +169,7 @@ impl GroupRequest {
     }
 
     /// The group whose coordinator receives the request; `None` for FindCoordinator.
-    pub fn group(&self) -> Option<&Rc<str>> {
+    pub(crate) fn group(&self) -> Option<&Rc<str>> {
         match self {
             GroupRequest::FindCoordinator { .. } => None,
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some(&heartbeat.group),
@@ -189,7 +189,7 @@ impl GroupRequest {
 impl GroupResponse {
     /// Returns an error response of the same type. Only JoinGroup, LeaveGroup, OffsetDelete and ConsumerGroupHeartbeat responses are
     /// changed.
-    pub fn with_error(&self, error: ErrorCode) -> GroupResponse {
+    pub(crate) fn with_error(&self, error: ErrorCode) -> GroupResponse {
         match self {
             GroupResponse::ConsumerGroupHeartbeat { .. } => {
                 GroupResponse::ConsumerGroupHeartbeat { error, epoch: -1, heartbeat_interval_ms: 0, assignment: None }

@@ -192,7 +192,7 @@ pub enum ElectionType {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AlterPartitionItem {
     pub partition: TopicPartition,
-    pub topic_id: TopicId,
+    pub(crate) topic_id: TopicId,
     pub leader_epoch: i32,
     pub partition_epoch: i32,
     pub new_isr: Vec<BrokerEpoch>,
@@ -204,14 +204,14 @@ pub struct AlteredPartition {
     pub partition: TopicPartition,
     pub error: ErrorCode,
     pub leader: i32,
-    pub leader_epoch: i32,
+    pub(crate) leader_epoch: i32,
     pub isr: Vec<i32>,
     pub partition_epoch: i32,
 }
 
 impl AlteredPartition {
     /// Builds the result from `current`, the partition's state, which is `None` if the partition doesn't exist.
-    pub fn new(partition: &TopicPartition, error: ErrorCode, current: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
+    pub(crate) fn new(partition: &TopicPartition, error: ErrorCode, current: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
         AlteredPartition {
             partition: partition.clone(),
             error,
@@ -234,41 +234,41 @@ pub struct QuorumLeader {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchMetadata {
     /// The voter or the broker that fetches.
-    pub replica: i32,
+    pub(crate) replica: i32,
     /// The quorum's epoch as far as the fetcher knows, or -1.
     pub epoch: i32,
-    pub offset: i64,
+    pub(crate) offset: i64,
     /// The epoch of the fetcher's last record; -1 for brokers, which hold only committed records.
-    pub last_fetched_epoch: i32,
+    pub(crate) last_fetched_epoch: i32,
     /// The high watermark as far as the fetcher knows.
-    pub high_watermark: i64,
+    pub(crate) high_watermark: i64,
     /// How long the leader may wait for new records.
-    pub max_wait: Micros,
+    pub(crate) max_wait: Micros,
 }
 
 /// The response to a fetch of the metadata log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchedMetadata {
-    pub error: ErrorCode,
-    pub quorum: QuorumLeader,
+    pub(crate) error: ErrorCode,
+    pub(crate) quorum: QuorumLeader,
     /// The leader's high watermark, or -1 on an error.
-    pub high_watermark: i64,
+    pub(crate) high_watermark: i64,
     /// The epoch and end offset where the fetcher's log diverges from the leader's.
-    pub diverging: Option<(i32, i64)>,
+    pub(crate) diverging: Option<(i32, i64)>,
     pub batches: Vec<MetadataBatch>,
 }
 
 /// A broker's request to register with the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BrokerRegistrationRequest {
-    pub broker: i32,
+    pub(crate) broker: i32,
     /// Identifies the process that registers.
-    pub incarnation: u64,
+    pub(crate) incarnation: u64,
     pub rack: Option<Rc<str>>,
     /// The broker epoch of the last clean shutdown, or -1 (KIP-966).
-    pub previous_epoch: i64,
+    pub(crate) previous_epoch: i64,
     /// The log directories that are online.
-    pub directories: Rc<[DirectoryId]>,
+    pub(crate) directories: Rc<[DirectoryId]>,
 }
 
 /// A request from one node to another. Large, rare payloads are boxed, since an enum is as large as its largest variant.
@@ -360,7 +360,7 @@ pub enum Inquiry {
 
 impl Inquiry {
     /// The API that the request belongs to.
-    pub fn api(self) -> Api {
+    pub(crate) fn api(self) -> Api {
         match self {
             Inquiry::ApiVersions => Api::ApiVersions,
             Inquiry::DescribeCluster => Api::DescribeCluster,
@@ -478,7 +478,7 @@ pub struct ListedOffset {
 
 impl ListedOffset {
     /// The response for a partition that cannot be read.
-    pub fn failed(partition: TopicPartition, error: ErrorCode) -> ListedOffset {
+    pub(crate) fn failed(partition: TopicPartition, error: ErrorCode) -> ListedOffset {
         ListedOffset { partition, error, offset: -1, leader_epoch: -1 }
     }
 }
@@ -628,7 +628,7 @@ impl AdminRequest {
     }
 
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self {
             AdminRequest::CreateTopics(_) => Api::CreateTopics,
             AdminRequest::CreatePartitions { .. } => Api::CreatePartitions,

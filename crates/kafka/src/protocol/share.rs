@@ -95,7 +95,7 @@ impl ShareRequest {
     }
 
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self {
             ShareRequest::Heartbeat { .. } => Api::ShareGroupHeartbeat,
             ShareRequest::Fetch(_) => Api::ShareFetch,
@@ -110,7 +110,7 @@ impl ShareRequest {
         }
     }
 
-    pub fn group(&self) -> &Rc<str> {
+    pub(crate) fn group(&self) -> &Rc<str> {
         match self {
             ShareRequest::Fetch(fetch) => &fetch.group,
             ShareRequest::Heartbeat { group, .. }

@@ -82,7 +82,7 @@ fn version_of(bytes: &[u8]) -> Option<i16> {
 }
 
 /// Encodes partitions, grouped by topic.
-pub fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
+pub(crate) fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
     let mut by_topic: Vec<(&Topic, Vec<i32>)> = Vec::new();
     for TopicPartition { topic, partition } in partitions {
         match by_topic.iter_mut().find(|(known, _)| *known == topic) {
@@ -99,7 +99,7 @@ pub fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
 }
 
 /// Decodes partitions written by [`put_partitions`].
-pub fn read_partitions(fields: &mut FieldReader, known: &[Topic]) -> Option<Vec<TopicPartition>> {
+pub(crate) fn read_partitions(fields: &mut FieldReader, known: &[Topic]) -> Option<Vec<TopicPartition>> {
     let by_topic = list(fields, |fields| {
         let topic = intern_topic(text(fields)??, known);
         list(fields, |fields| Some(TopicPartition::new(&topic, fields.int32()?)))

@@ -10,11 +10,11 @@ use std::rc::Rc;
 /// A WriteTxnMarkers request: ends a transaction in the listed partitions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EndMarkers {
-    pub id: Rc<str>,
+    pub(crate) id: Rc<str>,
     pub producer: ProducerIdAndEpoch,
-    pub commit: bool,
+    pub(crate) commit: bool,
     /// The coordinator's leader epoch, used to fence earlier coordinators.
-    pub coordinator_epoch: i32,
+    pub(crate) coordinator_epoch: i32,
     /// Whether ending the transaction bumps the producer epoch, which allows a late marker to be detected (KIP-1228).
     pub bumps_epoch: bool,
     pub partitions: Vec<TopicPartition>,
@@ -39,7 +39,7 @@ pub enum TransactionRequest {
 
 impl TransactionRequest {
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self {
             TransactionRequest::FindCoordinator { .. } => Api::FindCoordinator,
             TransactionRequest::InitProducerId { .. } => Api::InitProducerId,
@@ -50,7 +50,7 @@ impl TransactionRequest {
     }
 
     /// The transactional id.
-    pub fn id(&self) -> &Rc<str> {
+    pub(crate) fn id(&self) -> &Rc<str> {
         match self {
             TransactionRequest::FindCoordinator { id }
             | TransactionRequest::InitProducerId { id, .. }

@@ -13,13 +13,13 @@ use std::rc::Rc;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct WatchedZxids {
     /// `/controller`.
-    pub controller: i64,
+    pub(crate) controller: i64,
     /// The children of `/brokers/ids`.
-    pub brokers: i64,
+    pub(crate) brokers: i64,
     /// `/config/changes`.
-    pub configs: i64,
+    pub(crate) configs: i64,
     /// `/log_dir_event_notification`.
-    pub log_dirs: i64,
+    pub(crate) log_dirs: i64,
 }
 
 /// A broker's request to ZooKeeper. There are no read requests: the data comes with the response to the watch that fired.
@@ -43,7 +43,7 @@ pub enum ZkRequest {
 
 impl ZkRequest {
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self {
             ZkRequest::Connect { .. } => Api::ZkCreateSession,
             ZkRequest::Close { .. } => Api::ZkCloseSession,
@@ -56,7 +56,7 @@ impl ZkRequest {
     }
 
     /// The request's session id, or 0 if it creates a session.
-    pub fn session(&self) -> u64 {
+    pub(crate) fn session(&self) -> u64 {
         match self {
             ZkRequest::Connect { session, .. }
             | ZkRequest::Close { session }
@@ -107,17 +107,17 @@ impl ZkResponse {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartitionState {
     pub partition: TopicPartition,
-    pub topic_id: TopicId,
-    pub registration: Rc<PartitionRegistration>,
+    pub(crate) topic_id: TopicId,
+    pub(crate) registration: Rc<PartitionRegistration>,
 }
 
 /// A request from the controller to a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ControlRequest {
-    pub controller: i32,
-    pub controller_epoch: i32,
+    pub(crate) controller: i32,
+    pub(crate) controller_epoch: i32,
     /// The epoch of the target broker.
-    pub broker_epoch: i64,
+    pub(crate) broker_epoch: i64,
     pub control: ControlRequestBody,
 }
 
@@ -134,7 +134,7 @@ pub enum ControlRequestBody {
 
 impl ControlRequest {
     /// The API that the request belongs to.
-    pub fn api(&self) -> Api {
+    pub(crate) fn api(&self) -> Api {
         match self.control {
             ControlRequestBody::LeaderAndIsr(_) => Api::LeaderAndIsr,
             ControlRequestBody::UpdateMetadata { .. } => Api::UpdateMetadata,

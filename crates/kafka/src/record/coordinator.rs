@@ -50,7 +50,7 @@ pub struct CommittedOffset {
 pub struct GroupMetadata {
     /// `None` if the group never had members.
     pub protocol_type: Option<Rc<str>>,
-    pub generation: i32,
+    pub(crate) generation: i32,
     /// The chosen assignor; `None` for an empty group.
     pub protocol: Option<Rc<str>>,
     /// The id of the group leader, the member that computes the assignment.
@@ -62,13 +62,13 @@ pub struct GroupMetadata {
 /// A member of a classic group, as stored in `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredMember {
-    pub client_id: Rc<str>,
+    pub(crate) client_id: Rc<str>,
     /// `group.instance.id`; set only for static members.
-    pub instance_id: Option<Rc<str>>,
-    pub session_timeout_ms: i32,
-    pub rebalance_timeout_ms: i32,
+    pub(crate) instance_id: Option<Rc<str>>,
+    pub(crate) session_timeout_ms: i32,
+    pub(crate) rebalance_timeout_ms: i32,
     pub subscription: OpaqueBytes,
-    pub assignment: OpaqueBytes,
+    pub(crate) assignment: OpaqueBytes,
 }
 
 /// A producer id with its epoch, which distinguishes the producer from earlier ones with the same id.
@@ -130,9 +130,9 @@ pub struct TransactionMetadata {
     /// The previous producer id, or -1.
     pub previous_id: i64,
     /// The producer id to use after this transaction, if the current id's epochs are exhausted.
-    pub next_id: Option<i64>,
+    pub(crate) next_id: Option<i64>,
     /// The previous producer epoch, or -1.
-    pub last_epoch: i16,
+    pub(crate) last_epoch: i16,
     /// `transaction.timeout.ms` of the producer.
     pub timeout_ms: i32,
     pub state: TransactionState,
@@ -141,7 +141,7 @@ pub struct TransactionMetadata {
     /// When the transaction's first partition was added, or -1.
     pub started_at_ms: i64,
     /// Whether ending the last transaction bumped the producer epoch (`clientTransactionVersion`).
-    pub bumps_epoch: bool,
+    pub(crate) bumps_epoch: bool,
 }
 
 /// A record of a group with the consumer protocol (KIP-848). In each, `None` is a tombstone.
@@ -165,13 +165,13 @@ pub struct MemberMetadata {
     pub client_id: Rc<str>,
     /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
-    pub rebalance_timeout_ms: i32,
+    pub(crate) rebalance_timeout_ms: i32,
     /// The subscribed topics, in ascending order.
     pub topics: Vec<Topic>,
     /// The subscription pattern, if the member subscribes by regular expression.
     pub regex: Option<Rc<str>>,
     /// The server-side assignor that the member requests.
-    pub assignor: Option<Rc<str>>,
+    pub(crate) assignor: Option<Rc<str>>,
     /// Set only for members that still use the classic protocol.
     pub classic: Option<ClassicMember>,
 }
@@ -179,9 +179,9 @@ pub struct MemberMetadata {
 /// Additional metadata of a member that uses the classic protocol (`ClassicMemberMetadata`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClassicMember {
-    pub session_timeout_ms: i32,
+    pub(crate) session_timeout_ms: i32,
     /// The client's assignors, each with its subscription. The assignors are only used again if the group returns to the classic protocol.
-    pub protocols: Vec<(Rc<str>, OpaqueBytes)>,
+    pub(crate) protocols: Vec<(Rc<str>, OpaqueBytes)>,
 }
 
 /// A member's partitions, each with the epoch in which it was assigned to the member (KIP-1251).

@@ -11,8 +11,8 @@ const ATTRIBUTES_OFFSET: usize = 21;
 
 // Bits of a batch's attributes.
 pub const COMPRESSION_MASK: i16 = 0x07;
-pub const LOG_APPEND_TIME_FLAG: i16 = 0x08;
-pub const TRANSACTIONAL_FLAG: i16 = 0x10;
+pub(crate) const LOG_APPEND_TIME_FLAG: i16 = 0x08;
+pub(crate) const TRANSACTIONAL_FLAG: i16 = 0x10;
 pub const CONTROL_FLAG: i16 = 0x20;
 
 /// The reason why bytes could not be parsed as a record batch.
@@ -33,22 +33,22 @@ pub struct Header {
     /// The size of the whole batch in bytes.
     pub size: usize,
     /// The CRC-32C of everything from the attributes on, which excludes the base offset and leader epoch.
-    pub crc: u32,
+    pub(crate) crc: u32,
     pub attributes: i16,
-    pub last_offset_delta: i32,
-    pub base_timestamp_ms: i64,
-    pub max_timestamp_ms: i64,
-    pub producer_id: i64,
-    pub producer_epoch: i16,
-    pub base_sequence: i32,
-    pub count: i32,
+    pub(crate) last_offset_delta: i32,
+    pub(crate) base_timestamp_ms: i64,
+    pub(crate) max_timestamp_ms: i64,
+    pub(crate) producer_id: i64,
+    pub(crate) producer_epoch: i16,
+    pub(crate) base_sequence: i32,
+    pub(crate) count: i32,
 }
 
 /// A record borrowed from an encoded batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EncodedRecord<'a> {
     /// The whole encoded record, including its length prefix.
-    pub bytes: &'a [u8],
+    pub(crate) bytes: &'a [u8],
     pub offset_delta: i32,
     pub timestamp_ms: i64,
     pub key: Option<&'a [u8]>,
@@ -93,7 +93,7 @@ impl Header {
     }
 
     /// Returns the header with its timestamps moved back by `by_ms`.
-    pub fn shifted_back(self, by_ms: i64) -> Header {
+    pub(crate) fn shifted_back(self, by_ms: i64) -> Header {
         let (base_timestamp_ms, max_timestamp_ms) = (self.base_timestamp_ms.wrapping_sub(by_ms), self.max_timestamp_ms.wrapping_sub(by_ms));
         Header { base_timestamp_ms, max_timestamp_ms, ..self }
     }
@@ -125,7 +125,7 @@ impl Header {
     }
 
     /// Encodes a batch from this header and the uncompressed `records`, computing its size and checksum.
-    pub fn write(mut self, records: &[u8]) -> Vec<u8> {
+    pub(crate) fn write(mut self, records: &[u8]) -> Vec<u8> {
         self.attributes &= !COMPRESSION_MASK;
         let mut batch = Vec::with_capacity(HEADER_BYTES + records.len());
         batch.extend(self.base_offset.to_be_bytes());
@@ -147,7 +147,7 @@ impl Header {
     }
 
     /// Appends a record without headers to the records of a batch.
-    pub fn put_record(&self, offset_delta: i32, timestamp_ms: i64, key: Option<&[u8]>, value: Option<&[u8]>, records: &mut Vec<u8>) {
+    pub(crate) fn put_record(&self, offset_delta: i32, timestamp_ms: i64, key: Option<&[u8]>, value: Option<&[u8]>, records: &mut Vec<u8>) {
         let mut record = vec![0];
         put_varint(timestamp_ms.wrapping_sub(self.base_timestamp_ms), &mut record);
         put_varint(offset_delta.into(), &mut record);
@@ -222,14 +222,14 @@ impl<'a> FieldReader<'a> {
     }
 
     /// Reads a zigzag-encoded signed varint, as used in a record's fields.
-    pub fn varint(&mut self) -> Option<i64> {
+    pub(crate) fn varint(&mut self) -> Option<i64> {
         let value = self.unsigned_varint()?;
         Some((value >> 1) as i64 ^ -((value & 1) as i64))
     }
 
     /// Reads nullable bytes with a varint length prefix, such as a record's key or value.
     #[allow(clippy::option_option)] // The outer `None` is truncated input, the inner one a null value.
-    pub fn counted_bytes(&mut self) -> Option<Option<&'a [u8]>> {
+    pub(crate) fn counted_bytes(&mut self) -> Option<Option<&'a [u8]>> {
         match usize::try_from(self.varint()?) {
             Ok(length) => self.take(length).map(Some),
             Err(_) => Some(None),

@@ -40,7 +40,7 @@ pub struct DirectoryId(pub u64);
 
 impl DirectoryId {
     /// Not known yet: the broker has several directories and hasn't reported which one it chose.
-    pub const UNASSIGNED: DirectoryId = DirectoryId(0);
+    pub(crate) const UNASSIGNED: DirectoryId = DirectoryId(0);
 }
 
 /// A topic name and partition number. Displays as in Kafka: `orders-0`.
@@ -82,7 +82,7 @@ impl Ord for TopicPartition {
 }
 
 /// Compares topic names lexicographically, with a fast path for the same `Rc`.
-pub fn compare_topics(one: &Topic, other: &Topic) -> Ordering {
+pub(crate) fn compare_topics(one: &Topic, other: &Topic) -> Ordering {
     if Rc::ptr_eq(one, other) { Ordering::Equal } else { one.cmp(other) }
 }
 
@@ -117,13 +117,13 @@ pub struct Record {
 
 impl Record {
     /// The size in bytes without the batch header, as both the producer's accumulator and the broker count it.
-    pub fn size_bytes(&self) -> i32 {
+    pub(crate) fn size_bytes(&self) -> i32 {
         let text = |t: &Option<Rc<str>>| t.as_ref().map_or(0, |t| t.len() as i32);
         12 + text(&self.key) + text(&self.value)
     }
 
     /// The epoch of the transaction coordinator that wrote this marker, or -1.
-    pub fn coordinator_epoch(&self) -> i32 {
+    pub(crate) fn coordinator_epoch(&self) -> i32 {
         match self.coordinator.as_deref() {
             Some(CoordinatorRecord::EndMarker { coordinator_epoch, .. }) => *coordinator_epoch,
             _ => -1,
@@ -132,7 +132,7 @@ impl Record {
 }
 
 /// The size of a record batch's header (DefaultRecordBatch.RECORD_BATCH_OVERHEAD).
-pub const BATCH_HEADER_BYTES: i32 = format::HEADER_BYTES as i32;
+pub(crate) const BATCH_HEADER_BYTES: i32 = format::HEADER_BYTES as i32;
 
 /// The producer id of a batch that isn't idempotent.
 pub const NO_PRODUCER_ID: i64 = -1;
@@ -221,7 +221,7 @@ impl RecordBatch {
     }
 
     /// The sequence number of the last record; it wraps from 2147483647 to 0 (DefaultRecordBatch.incrementSequence).
-    pub fn last_sequence(&self) -> i32 {
+    pub(crate) fn last_sequence(&self) -> i32 {
         if self.base_sequence < 0 {
             return -1;
         }
@@ -238,7 +238,7 @@ impl RecordBatch {
     }
 
     /// The largest record timestamp, or `None` if compaction has removed all records.
-    pub fn max_timestamp_ms(&self) -> Option<i64> {
+    pub(crate) fn max_timestamp_ms(&self) -> Option<i64> {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
             BatchRecords::Raw(sent) => Some(sent.max_timestamp_ms()),

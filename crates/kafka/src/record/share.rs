@@ -11,7 +11,7 @@ use std::rc::Rc;
 pub struct ShareKey {
     pub group: Rc<str>,
     pub partition: TopicPartition,
-    pub topic_id: TopicId,
+    pub(crate) topic_id: TopicId,
 }
 
 /// The delivery state of a record in a share group (`RecordState`).
@@ -42,7 +42,7 @@ pub struct StateBatch {
     pub first: i64,
     pub last: i64,
     pub state: RecordState,
-    pub delivery_count: i32,
+    pub(crate) delivery_count: i32,
 }
 
 /// The state that a share coordinator stores for a share partition (`ShareGroupOffset`).
@@ -51,7 +51,7 @@ pub struct ShareState {
     /// The share partition's start offset, or -1 until it has been written.
     pub start_offset: i64,
     /// Changes whenever an administrator sets the start offset.
-    pub state_epoch: i32,
+    pub(crate) state_epoch: i32,
     /// The epoch of the leader that last read or wrote this state.
     pub leader_epoch: i32,
     /// The stored states of records from the start offset on, sorted by offset.
@@ -59,7 +59,7 @@ pub struct ShareState {
 }
 
 /// A partition together with its topic's id.
-pub type IdPartition = (TopicPartition, TopicId);
+pub(crate) type IdPartition = (TopicPartition, TopicId);
 
 /// A share group as it is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ pub struct ShareGroupMetadata {
     /// The members by id.
     pub members: SortedMap<Rc<str>, ShareMember>,
     /// The partitions whose state a share coordinator has initialized. Only these are assigned.
-    pub initialized: BTreeSet<IdPartition>,
+    pub(crate) initialized: BTreeSet<IdPartition>,
 }
 
 /// A member of a share group.
@@ -79,10 +79,10 @@ pub struct ShareGroupMetadata {
 pub struct ShareMember {
     pub client_id: Rc<str>,
     pub epoch: i32,
-    pub previous_epoch: i32,
+    pub(crate) previous_epoch: i32,
     pub topics: Vec<Topic>,
     /// The target assignment, which the member receives with its next heartbeat.
-    pub target: Vec<TopicPartition>,
+    pub(crate) target: Vec<TopicPartition>,
     /// The member's current assignment, in ascending order.
     pub assignment: Vec<TopicPartition>,
 }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 /// The partition of `__share_group_state` that holds this share partition, out of `partitions` (SharePartitionKey.asCoordinatorKey).
-pub fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
+pub(crate) fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
     let text = format!("{}:{}:{}", key.group, key.topic_id.0, key.partition.partition);
     group::partition_for(&text, partitions as u32) as i32
 }
@@ -33,7 +33,7 @@ impl ShareCoordinator {
     }
 
     /// Loads a partition from its records, the last one of each key.
-    pub fn load<'r>(&mut self, partition: i32, records: impl Iterator<Item = &'r Record>) {
+    pub(crate) fn load<'r>(&mut self, partition: i32, records: impl Iterator<Item = &'r Record>) {
         let mut states = SortedMap::new();
         for record in records {
             if let Some(CoordinatorRecord::ShareState { key, state }) = record.coordinator.as_deref() {
@@ -47,16 +47,16 @@ impl ShareCoordinator {
     }
 
     /// Unloads a `__share_group_state` partition that this broker no longer leads.
-    pub fn resign(&mut self, partition: i32) {
+    pub(crate) fn resign(&mut self, partition: i32) {
         self.led_partitions.remove(&partition);
     }
 
     /// Whether this broker has loaded this partition of `__share_group_state`.
-    pub fn leads(&self, partition: i32) -> bool {
+    pub(crate) fn leads(&self, partition: i32) -> bool {
         self.led_partitions.contains_key(&partition)
     }
 
-    pub fn state(&self, partition: i32, key: &ShareKey) -> Option<&ShareState> {
+    pub(crate) fn state(&self, partition: i32, key: &ShareKey) -> Option<&ShareState> {
         self.led_partitions.get(&partition)?.get(key)
     }
 
@@ -65,7 +65,7 @@ impl ShareCoordinator {
     /// # Errors
     ///
     /// Fails if this broker is not the coordinator, the request has a fenced epoch, or the share partition is not initialized.
-    pub fn next_state(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
+    pub(crate) fn next_state(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
         let states = self.led_partitions.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
         match request {
             ShareRequest::InitializeState { key, state_epoch, start_offset } => {
@@ -99,7 +99,7 @@ impl ShareCoordinator {
     }
 
     /// Stores a state that is being written, or removes it if `state` is `None`.
-    pub fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
+    pub(crate) fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
         if let Some(states) = self.led_partitions.get_mut(&partition) {
             match state {
                 Some(state) => states.insert(key.clone(), state),
@@ -109,7 +109,7 @@ impl ShareCoordinator {
     }
 
     /// Returns the keys of a topic's share partitions, each with the `__share_group_state` partition that stores it.
-    pub fn keys_of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
+    pub(crate) fn keys_of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
         let of = |(partition, states): (&i32, &SortedMap<ShareKey, ShareState>)| {
             let keys = states.keys().filter(|key| *key.partition.topic == *topic);
             keys.map(|key| (*partition, key.clone())).collect::<Vec<_>>()
@@ -119,7 +119,7 @@ impl ShareCoordinator {
 }
 
 /// Builds the record that stores a state, or a tombstone if `state` is `None`.
-pub fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
+pub(crate) fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
     let value =
         state.map(|state| format!("start={} epoch={} batches={}", state.start_offset, state.state_epoch, state.batches.len()).into());
     let typed = CoordinatorRecord::ShareState { key: key.clone(), state: state.cloned() };

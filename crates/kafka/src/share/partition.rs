@@ -20,11 +20,11 @@ pub struct ShareLimits {
     /// `share.delivery.count.limit`.
     pub max_deliveries: i32,
     /// `share.partition.max.record.locks`.
-    pub max_record_locks: i64,
+    pub(crate) max_record_locks: i64,
     /// `share.renew.acknowledge.enable`.
-    pub renewable: bool,
+    pub(crate) renewable: bool,
     /// Whether the group has a dead-letter queue.
-    pub dead_letters: bool,
+    pub(crate) dead_letters: bool,
 }
 
 impl ShareLimits {
@@ -46,14 +46,14 @@ impl ShareLimits {
 
 /// A member's request to acquire records.
 #[derive(Clone, Copy, Debug)]
-pub struct AcquireRequest<'a> {
-    pub member: &'a Rc<str>,
+pub(crate) struct AcquireRequest<'a> {
+    pub(crate) member: &'a Rc<str>,
     /// `max.poll.records`.
-    pub max_records: i32,
+    pub(crate) max_records: i32,
     /// How many records the fetch may still acquire after the partitions handled before this one.
-    pub remaining: i64,
+    pub(crate) remaining: i64,
     /// Whether the record count is a strict limit (`share.acquire.mode=record_limit`). Otherwise whole batches are acquired.
-    pub is_strict_limit: bool,
+    pub(crate) is_strict_limit: bool,
 }
 
 /// The state of a record between the start offset and the last acquired offset (InFlightState).
@@ -97,9 +97,9 @@ pub struct ShareRecordStatus<'a> {
 /// The delivery state that a partition leader keeps for one share group (SharePartition).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct SharePartition {
-    pub key: ShareKey,
-    pub leader_epoch: i32,
-    pub state_epoch: i32,
+    pub(crate) key: ShareKey,
+    pub(crate) leader_epoch: i32,
+    pub(crate) state_epoch: i32,
     /// Whether the state has been read from the share coordinator.
     pub is_loaded: bool,
     start_offset: i64,
@@ -111,7 +111,7 @@ pub struct SharePartition {
 }
 
 impl SharePartition {
-    pub fn new(key: ShareKey, leader_epoch: i32) -> SharePartition {
+    pub(crate) fn new(key: ShareKey, leader_epoch: i32) -> SharePartition {
         SharePartition {
             key,
             leader_epoch,
@@ -132,12 +132,12 @@ impl SharePartition {
     }
 
     /// The earliest time at which an acquisition lock may expire.
-    pub fn next_lock_expiry(&self) -> Option<Micros> {
+    pub(crate) fn next_lock_expiry(&self) -> Option<Micros> {
         self.next_lock_expiry
     }
 
     /// The records that members hold, each with its member and delivery count.
-    pub fn held(&self) -> impl Iterator<Item = (i64, &Rc<str>, i32)> {
+    pub(crate) fn held(&self) -> impl Iterator<Item = (i64, &Rc<str>, i32)> {
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
         records.filter_map(|(offset, record)| Some((offset, record.member.as_ref()?, record.delivery_count)))
     }
@@ -164,7 +164,7 @@ impl SharePartition {
     }
 
     /// The first offset that a member could acquire.
-    pub fn next_fetch_offset(&self) -> i64 {
+    pub(crate) fn next_fetch_offset(&self) -> i64 {
         match self.last_cached() {
             Some(last) if self.start_offset <= last => {
                 let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
@@ -179,7 +179,7 @@ impl SharePartition {
     }
 
     /// Whether a member may be able to acquire records, given `share.partition.max.record.locks`.
-    pub fn can_acquire(&self, limits: &ShareLimits) -> bool {
+    pub(crate) fn can_acquire(&self, limits: &ShareLimits) -> bool {
         self.is_loaded && (self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < limits.max_record_locks)
     }
 
@@ -187,7 +187,7 @@ impl SharePartition {
 
     /// Initializes the partition from the share coordinator's state. Returns the batches that still have to be written to the dead-letter
     /// queue.
-    pub fn load(&mut self, state: &ShareState, start_offset: i64) -> Vec<StateBatch> {
+    pub(crate) fn load(&mut self, state: &ShareState, start_offset: i64) -> Vec<StateBatch> {
         self.is_loaded = true;
         self.state_epoch = state.state_epoch;
         self.start_offset = start_offset;
@@ -214,7 +214,7 @@ impl SharePartition {
     // ---- acquiring records
 
     /// Acquires records for a member from `data`, which was read from the log starting at `fetch_offset`.
-    pub fn acquire(
+    pub(crate) fn acquire(
         &mut self,
         now: Micros,
         demand: &AcquireRequest,
@@ -374,7 +374,7 @@ impl SharePartition {
 
     /// Archives the newly acquired records that belong to aborted transactions, and returns the rest. `aborted` holds each transaction's
     /// producer id and first offset (SharePartition.filterAbortedTransactionalAcquiredRecords).
-    pub fn without_aborted(
+    pub(crate) fn without_aborted(
         &mut self,
         acquired: Vec<AcquiredRecords>,
         data: &[Rc<RecordBatch>],
@@ -419,7 +419,7 @@ impl SharePartition {
     /// # Errors
     ///
     /// Returns INVALID_RECORD_STATE if the member does not hold one of the records, or renews a lock although renewal is disabled.
-    pub fn acknowledge(
+    pub(crate) fn acknowledge(
         &mut self,
         now: Micros,
         member: &Rc<str>,
@@ -454,7 +454,7 @@ impl SharePartition {
     }
 
     /// Releases all records held by a member that has left. Returns the state changes to persist.
-    pub fn release(&mut self, member: &Rc<str>, limits: &ShareLimits) -> Vec<StateBatch> {
+    pub(crate) fn release(&mut self, member: &Rc<str>, limits: &ShareLimits) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         for (first, records) in &mut self.batches {
             for (offset, record) in (*first..).zip(records) {
@@ -468,7 +468,7 @@ impl SharePartition {
 
     /// Releases records whose acquisition lock has expired. Returns the state changes to persist. They take effect immediately, without
     /// `complete_write`.
-    pub fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
+    pub(crate) fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
         let (mut changes, mut next) = (Vec::new(), None::<Micros>);
         if self.next_lock_expiry.is_none_or(|at| at > now) {
             return changes;
@@ -488,7 +488,7 @@ impl SharePartition {
     }
 
     /// Completes persisted state changes, or rolls them back if `done` is false. Returns whether the start offset advanced.
-    pub fn complete_write(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
+    pub(crate) fn complete_write(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
         for batch in changes {
             for offset in batch.first..=batch.last {
                 let Some(record) = self.record_mut(offset).filter(|record| record.is_changing) else { continue };
@@ -508,7 +508,7 @@ impl SharePartition {
 
     /// Archives records that have been written to the dead-letter queue. Returns the state changes to persist. They take effect
     /// immediately, without `complete_write`.
-    pub fn archive(&mut self, first: i64, last: i64) -> Vec<StateBatch> {
+    pub(crate) fn archive(&mut self, first: i64, last: i64) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         for offset in first..=last {
             if let Some(record) = self.record_mut(offset).filter(|record| record.state == RecordState::Archiving) {
@@ -521,7 +521,7 @@ impl SharePartition {
 
     /// Advances the start offset past acknowledged and archived records (SharePartition.maybeUpdateCachedStateAndOffsets). Returns whether
     /// it moved.
-    pub fn advance_start(&mut self) -> bool {
+    pub(crate) fn advance_start(&mut self) -> bool {
         let start = self.start_offset;
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
         let open = records.into_iter().find(|(offset, r)| *offset >= start && (r.is_changing || !r.state.is_terminal()));
@@ -541,7 +541,7 @@ impl SharePartition {
     }
 
     /// Advances the start offset to the log start offset after records were deleted (SharePartition.updateCacheAndOffsets).
-    pub fn follow_log_start(&mut self, log_start: i64) {
+    pub(crate) fn follow_log_start(&mut self, log_start: i64) {
         if log_start <= self.start_offset {
             return;
         }

@@ -16,7 +16,7 @@ use std::hash::{Hash, Hasher};
 pub type Micros = i64;
 
 /// A short-lived, usually short list. Up to four items need no heap allocation.
-pub type ShortVec<T> = smallvec::SmallVec<[T; 4]>;
+pub(crate) type ShortVec<T> = smallvec::SmallVec<[T; 4]>;
 
 pub const MILLISECOND: Micros = 1_000;
 pub const SECOND: Micros = 1_000_000;

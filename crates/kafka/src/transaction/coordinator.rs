@@ -23,11 +23,11 @@ pub struct TransactionEffects {
     pub appends: Vec<CoordinatorAppend>,
     /// Transaction markers to send to the leaders of their partitions.
     pub markers: Vec<EndMarkers>,
-    pub facts: Vec<Fact>,
+    pub(crate) facts: Vec<Fact>,
     /// Whether a request failed because the broker had no unused producer id.
-    pub lacks_producer_id: bool,
+    pub(crate) lacks_producer_id: bool,
     /// Whether writing a transaction's completion failed. Call [`TransactionCoordinator::complete_all`] later to retry.
-    pub retry: bool,
+    pub(crate) retry: bool,
 }
 
 /// The coordinator's state for one transactional id.
@@ -134,7 +134,7 @@ impl TransactionCoordinator {
     }
 
     /// Unloads the transactions of a partition that this broker no longer leads. Waiting requests get NOT_COORDINATOR.
-    pub fn resign(&mut self, partition: i32, out: &mut TransactionEffects) {
+    pub(crate) fn resign(&mut self, partition: i32, out: &mut TransactionEffects) {
         self.led_partitions.remove(&partition);
         for (_, write) in self.writes.iter().filter(|(_, write)| write.partition == partition) {
             respond_with_error(&write.purpose, ErrorCode::NotCoordinator, out);
@@ -428,7 +428,7 @@ impl TransactionCoordinator {
     }
 
     /// Discards a state change whose write failed. Only the completion of a transaction is retried.
-    pub fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
+    pub(crate) fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
         let Some(PendingWrite { id, purpose, .. }) = self.writes.remove(&append) else { return };
         if let Some(transaction) = self.transactions.get_mut(&id) {
             transaction.pending = false;
@@ -459,7 +459,7 @@ impl TransactionCoordinator {
     }
 
     /// Whether these markers still have to be written.
-    pub fn needs_markers(&self, markers: &EndMarkers) -> bool {
+    pub(crate) fn needs_markers(&self, markers: &EndMarkers) -> bool {
         let led = self.led_partitions.get(&self.partition_for(&markers.id)) == Some(&markers.coordinator_epoch);
         let is_it = |t: &TransactionEntry| t.metadata.state.is_prepared() && t.metadata.producer == markers.producer;
         led && self.transactions.get(&markers.id).is_some_and(is_it)
@@ -486,7 +486,7 @@ impl TransactionCoordinator {
     }
 
     /// Retries completing the transactions whose final write failed.
-    pub fn complete_all(&mut self, now: Micros, out: &mut TransactionEffects) {
+    pub(crate) fn complete_all(&mut self, now: Micros, out: &mut TransactionEffects) {
         let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
         for id in prepared {
             self.complete(now, &id, out);

@@ -8,7 +8,7 @@ mod dump;
 pub mod events;
 pub mod past;
 pub mod reader;
-pub mod record;
+pub(crate) mod record;
 pub mod replica;
 pub mod report;
 pub mod simulate;

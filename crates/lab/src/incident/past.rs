@@ -57,12 +57,12 @@ pub enum ChangeSubject {
 /// One change to a broker, partition, topic, configuration or the active controller. This module calls such a change a "moment".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetadataChange {
-    pub offset: i64,
+    pub(crate) offset: i64,
     /// Milliseconds since the Unix epoch.
     pub time: i64,
     /// The base offset of the record's batch. Changes in the same batch belong together.
-    pub batch: i64,
-    pub subject: ChangeSubject,
+    pub(crate) batch: i64,
+    pub(crate) subject: ChangeSubject,
 }
 
 /// The history of a topic. A topic that is recreated under the same name counts as a different topic.
@@ -71,8 +71,8 @@ pub struct TopicHistory {
     pub name: Rc<str>,
     pub partitions: BTreeMap<i32, StateHistory<Rc<PartitionRegistration>>>,
     /// The index of the moment that created the topic.
-    pub created: usize,
-    pub removed: Option<usize>,
+    pub(crate) created: usize,
+    pub(crate) removed: Option<usize>,
 }
 
 impl TopicHistory {
@@ -84,9 +84,9 @@ impl TopicHistory {
 /// The history of one configuration key on one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigHistory {
-    pub resource: Resource,
+    pub(crate) resource: Resource,
     pub name: Rc<str>,
-    pub past: StateHistory<Option<Rc<str>>>,
+    pub(crate) past: StateHistory<Option<Rc<str>>>,
 }
 
 /// An active controller.
@@ -94,7 +94,7 @@ pub struct ConfigHistory {
 pub struct ElectedController {
     pub id: i32,
     /// When the previous controller wrote its last record. `None` if the gap may have been ordinary idle time rather than an outage.
-    pub silent_since: Option<i64>,
+    pub(crate) silent_since: Option<i64>,
 }
 
 /// The timing of the NoOpRecords that an idle controller writes. Not every Kafka version writes them.
@@ -125,7 +125,7 @@ pub struct Incident {
     pub brokers: BTreeMap<i32, StateHistory<Option<BrokerRegistration>>>,
     pub topics: Vec<TopicHistory>,
     pub configs: Vec<ConfigHistory>,
-    pub features: BTreeMap<Rc<str>, StateHistory<i16>>,
+    pub(crate) features: BTreeMap<Rc<str>, StateHistory<i16>>,
     pub controllers: StateHistory<ElectedController>,
     /// The first and last offset for which the state is known. `times` has their timestamps.
     pub offsets: Option<(i64, i64)>,
@@ -163,7 +163,7 @@ impl Incident {
     }
 
     /// Returns the cluster's metadata after the first `moments` changes.
-    pub fn image(&self, moments: usize) -> MetadataImage {
+    pub(crate) fn image(&self, moments: usize) -> MetadataImage {
         let mut image =
             MetadataImage { end_offset: self.moments.get(moments).map_or(0, |moment| moment.offset), ..MetadataImage::default() };
         for (id, past) in &self.brokers {
@@ -199,7 +199,7 @@ impl Incident {
     }
 
     /// Returns the history of the configuration `name` on `resource`.
-    pub fn config(&self, resource: Resource, name: &str) -> Option<&StateHistory<Option<Rc<str>>>> {
+    pub(crate) fn config(&self, resource: Resource, name: &str) -> Option<&StateHistory<Option<Rc<str>>>> {
         let index = *self.by_config.get(&(resource, name.into()))?;
         self.configs.get(index as usize).map(|config| &config.past)
     }

@@ -10,11 +10,11 @@ use crate::kafka::record::format::FieldReader;
 use std::rc::Rc;
 
 /// The id of a topic.
-pub type Uuid = u128;
+pub(crate) type Uuid = u128;
 
 /// A decoded metadata record, independent of its schema version.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DecodedRecord {
+pub(crate) enum DecodedRecord {
     RegisterBroker {
         broker: i32,
         registration: BrokerRegistration,
@@ -80,17 +80,17 @@ pub enum DecodedRecord {
 
 /// A change to a broker's registration. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct BrokerChange {
-    pub broker: i32,
-    pub fenced: Option<bool>,
+pub(crate) struct BrokerChange {
+    pub(crate) broker: i32,
+    pub(crate) fenced: Option<bool>,
     /// Whether the broker starts a controlled shutdown. `false` means no change: only a new registration clears the flag.
-    pub in_controlled_shutdown: bool,
-    pub directories: Option<Rc<[DirectoryId]>>,
+    pub(crate) in_controlled_shutdown: bool,
+    pub(crate) directories: Option<Rc<[DirectoryId]>>,
 }
 
 /// The resource that a ConfigRecord applies to: the relevant subset of ConfigResource.Type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Resource {
+pub(crate) enum Resource {
     Topic(Rc<str>),
     /// One broker, or the default for all.
     Broker(Option<i32>),

@@ -117,7 +117,7 @@ pub struct IncidentReport {
 
 /// `min.insync.replicas` of a topic over time.
 #[derive(Clone, Copy, Debug)]
-pub struct MinIsr<'a> {
+pub(crate) struct MinIsr<'a> {
     topic: Option<&'a StateHistory<Option<Rc<str>>>>,
     default: Option<&'a StateHistory<Option<Rc<str>>>>,
 }
@@ -125,7 +125,7 @@ pub struct MinIsr<'a> {
 pub(super) const MIN_ISR: &str = "min.insync.replicas";
 
 impl MinIsr<'_> {
-    pub fn new(incident: &Incident, topic: Rc<str>) -> MinIsr<'_> {
+    pub(crate) fn new(incident: &Incident, topic: Rc<str>) -> MinIsr<'_> {
         let of = |resource| incident.config(resource, MIN_ISR);
         MinIsr { topic: of(Resource::Topic(topic)), default: of(Resource::Broker(None)) }
     }
@@ -136,7 +136,7 @@ impl MinIsr<'_> {
     }
 
     /// Whether the ISR satisfies `min.insync.replicas`, which is capped at the number of replicas (Partition.effectiveMinIsr).
-    pub fn is_met(&self, state: &PartitionRegistration, moments: usize) -> bool {
+    pub(crate) fn is_met(&self, state: &PartitionRegistration, moments: usize) -> bool {
         state.isr.len() >= self.after(moments).unwrap_or(1).min(state.replicas.len())
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// More partitions would make the simulation slow.
-pub const MAX_SIMULATED_PARTITIONS: usize = 100;
+pub(crate) const MAX_SIMULATED_PARTITIONS: usize = 100;
 
 /// Scenario lines that let the setup and its captions finish before the user sees the cluster.
 const SETTLE_COMMANDS: &str = "wait 5s\nwait 1s\n";

@@ -6,13 +6,13 @@ use std::rc::Rc;
 
 /// A metadata record with its offset, timestamp and batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MetadataEntry {
-    pub offset: i64,
+pub(crate) struct MetadataEntry {
+    pub(crate) offset: i64,
     /// The record's CreateTime, in milliseconds since the Unix epoch.
-    pub time: i64,
+    pub(crate) time: i64,
     /// The base offset of the record's batch. The controller commits a batch atomically.
-    pub batch: i64,
-    pub record: DecodedRecord,
+    pub(crate) batch: i64,
+    pub(crate) record: DecodedRecord,
 }
 
 /// The reason why a file cannot be read any further.

@@ -196,12 +196,12 @@ impl RunDigest {
         heard
     }
 
-    pub fn metrics(&self) -> &RunMetrics {
+    pub(crate) fn metrics(&self) -> &RunMetrics {
         &self.metrics
     }
 
     /// Processes at most `limit` further facts of a run, up to its playhead. Returns true if more facts remain.
-    pub fn update(&mut self, run: &Lab, limit: usize) -> bool {
+    pub(crate) fn update(&mut self, run: &Lab, limit: usize) -> bool {
         let (facts, world) = (run.facts(), run.world());
         if self.next < facts.first() {
             run.replay_dropped_facts(|number, entry| self.on_fact(world, number, entry));

@@ -36,7 +36,7 @@ impl<'a> Facts<'a> {
     }
 
     /// The facts with these numbers, oldest first.
-    pub fn range(self, numbers: Range<u64>) -> impl DoubleEndedIterator<Item = (u64, &'a Rc<TraceEntry>)> + Clone {
+    pub(crate) fn range(self, numbers: Range<u64>) -> impl DoubleEndedIterator<Item = (u64, &'a Rc<TraceEntry>)> + Clone {
         let to = numbers.end.clamp(self.first, self.end);
         let from = numbers.start.clamp(self.first, to);
         let known = self.retained.range((from - self.first) as usize..(to - self.first) as usize);

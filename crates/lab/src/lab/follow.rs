@@ -145,7 +145,7 @@ impl Lab {
     }
 
     /// Simulates at most `limit` steps of the remote run's pending updates, without moving the playhead.
-    pub fn catch_up(&mut self, mut limit: usize) {
+    pub(crate) fn catch_up(&mut self, mut limit: usize) {
         let Some(RemoteRun { end, pending: news, differs_since }) = &mut self.followed else { return };
         while let Some((when, new)) = news.front().filter(|_| limit > 0) {
             limit -= 1;

@@ -44,7 +44,7 @@ impl GroupProtocol {
     }
 
     /// The consumer configurations that select this protocol and assignor.
-    pub fn configs(self) -> [(&'static str, String); 2] {
+    pub(crate) fn configs(self) -> [(&'static str, String); 2] {
         match self {
             GroupProtocol::Classic(assignor) => [
                 ("group.protocol", "classic".to_owned()),

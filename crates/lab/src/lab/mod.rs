@@ -47,9 +47,9 @@ const MAX_FACTS: usize = 200_000;
 /// A recorded command, with the position in the run at which it was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordedCommand {
-    pub id: CommandId,
+    pub(crate) id: CommandId,
     /// The number of simulation steps executed before this command.
-    pub step: u64,
+    pub(crate) step: u64,
     pub when: When,
     pub command: Rc<Command>,
 }
@@ -168,7 +168,7 @@ impl Lab {
     }
 
     /// The consumers of a group, each with the time since which it has been a member. A reopened consumer may change its group.
-    pub fn members_since(&self, group: &str) -> BTreeMap<NodeId, Micros> {
+    pub(crate) fn members_since(&self, group: &str) -> BTreeMap<NodeId, Micros> {
         let mut since = BTreeMap::new();
         for recorded in &self.commands()[..self.playhead.applied] {
             if let Command::Consumer { consumer, group: own, .. } = &*recorded.command

@@ -18,7 +18,7 @@ impl CommandPrefix {
     }
 
     /// The number of commands in the prefix.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.count
     }
 

@@ -54,7 +54,7 @@ impl Routine {
 
     /// Appends the steps of `next` to this routine.
     #[must_use]
-    pub fn then(mut self, next: Routine) -> Routine {
+    pub(crate) fn then(mut self, next: Routine) -> Routine {
         self.steps.extend(next.steps);
         self
     }

@@ -18,7 +18,7 @@ pub const DEFAULT_FAULT_STEPS: u64 = 8_000;
 /// A world under random faults.
 pub struct Storm {
     pub world: World,
-    pub checker: Checker,
+    pub(crate) checker: Checker,
     rng: Rng,
     /// A separate random stream for generating `on` commands.
     trigger_rng: Rng,
@@ -264,7 +264,7 @@ impl Storm {
     ///
     /// # Errors
     /// Describes the part of the cluster that has not recovered.
-    pub fn settle(&mut self) -> Result<(), String> {
+    pub(crate) fn settle(&mut self) -> Result<(), String> {
         self.command("on off")?;
         self.command("heal")?;
         let mut nodes = self.controller_nodes();

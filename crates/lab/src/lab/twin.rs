@@ -33,7 +33,7 @@ pub struct Twin {
     pub lab: Lab,
     pub stopped: Option<TwinStopReason>,
     /// The ids of the changed commands, in the original run and in the twin.
-    pub changed: [Vec<u64>; 2],
+    pub(crate) changed: [Vec<u64>; 2],
     /// The index of the first command that the change affects.
     first: usize,
     /// The commands of the original run that the twin has processed.

@@ -8,7 +8,7 @@ use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
 /// With this many brokers or more, only pairs that share a partition are examined.
-pub const LARGE_CLUSTER_BROKERS: usize = 13;
+pub(crate) const LARGE_CLUSTER_BROKERS: usize = 13;
 /// The maximum time that a fork runs after the brokers have come back.
 const RECOVERY_TIMEOUT: Micros = 90 * SECOND;
 /// How long a fork runs if the brokers never come back. Producers give up after two minutes.
@@ -106,7 +106,7 @@ impl WhatIfRow {
 /// The "What if" table for one instant, filled in row by row.
 #[derive(Clone, Debug)]
 pub struct WhatIfTable {
-    pub failure: BrokerFailure,
+    pub(crate) failure: BrokerFailure,
     /// Single brokers, then racks of several brokers, then pairs.
     pub rows: Vec<WhatIfRow>,
     base: Rc<World>,
@@ -117,7 +117,7 @@ pub struct WhatIfTable {
 /// A copy of the world into which a failure has been injected.
 #[derive(Clone, Debug)]
 pub struct Fork {
-    pub world: World,
+    pub(crate) world: World,
     account: Account,
     /// When the failure ends, or `None` if it is permanent.
     back_at: Option<Micros>,

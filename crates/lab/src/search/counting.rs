@@ -2,7 +2,7 @@
 //! opposite one. The user can open any of the runs.
 
 use super::SearchError;
-use super::inquiry::{JobControl, JobProgress, TimeSlice};
+use super::job::{JobControl, JobProgress, TimeSlice};
 use super::odds::{OddsPlan, OddsSampler, PointOfNoReturn, TrialOutcome};
 use super::remedy::{current_acks, other_acks};
 use super::report::Shard;

@@ -113,12 +113,12 @@ impl From<NodeSelector> for String {
 
 /// A fault at a specific node or link, with the commands that start and end it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CandidateFault {
-    pub kind: FaultKind,
+pub(crate) struct CandidateFault {
+    pub(crate) kind: FaultKind,
     /// The affected node, or the two ends of the affected link.
-    pub nodes: Vec<NodeId>,
-    pub begin: Command,
-    pub end: Command,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) begin: Command,
+    pub(crate) end: Command,
     /// How long other nodes take to react to the fault. Messages in flight during this time can arrive before or after the reaction.
     pub(super) reaction_time: Micros,
 }
@@ -132,7 +132,7 @@ impl fmt::Display for CandidateFault {
 
 impl CandidateFault {
     /// Returns every fault of these kinds at one of these nodes, or on a link between two of them of which at least one is a broker.
-    pub fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
+    pub(crate) fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
         kinds.dedup();
@@ -195,7 +195,7 @@ impl CandidateFault {
     }
 
     /// Returns the commands that start the fault now and end it after `lasts`.
-    pub fn commands(&self, lasts: Micros) -> impl Iterator<Item = Command> {
+    pub(crate) fn commands(&self, lasts: Micros) -> impl Iterator<Item = Command> {
         let end = Command::After { delay: lasts, command: Rc::new(self.end.clone()) };
         [self.begin.clone(), end].into_iter()
     }

@@ -6,8 +6,8 @@
 
 pub mod counting;
 pub mod fault;
-pub mod inquiry;
 mod instants;
+pub mod job;
 pub mod odds;
 mod outline;
 mod random;
@@ -197,7 +197,7 @@ impl FaultSearch {
 
     /// Replays the scenario `run` and returns whether it keeps the promise from the start of the search on. Returns `None` if the scenario
     /// cannot be run.
-    pub fn keeps_promise(&self, run: &str) -> Option<bool> {
+    pub(crate) fn keeps_promise(&self, run: &str) -> Option<bool> {
         let mut lab = Player::open(run).ok()?.lab;
         lab.seek(self.base.world.now);
         lab.review_since(lab.world()).verdicts.iter().find(|verdict| verdict.promise == self.promise).map(|verdict| verdict.is_kept)
@@ -216,11 +216,6 @@ impl FaultSearch {
     /// The results so far.
     pub fn report(&self) -> &SearchReport {
         &self.report
-    }
-
-    /// The simulated time at which the search begins, measured from the start of the scenario.
-    pub fn begins_at(&self) -> Micros {
-        self.base.world.now - EPOCH
     }
 
     /// Runs at most `steps` simulation steps. Returns `false` once the search is finished.
@@ -248,7 +243,7 @@ impl FaultSearch {
 
     /// Estimates the number of cases with one fault, with two, and so on up to `faults`. Also returns how many sample runs the estimate
     /// took. The run without faults must have finished.
-    pub fn estimate_cases(&self, faults: usize) -> (Vec<u64>, Micros) {
+    pub(crate) fn estimate_cases(&self, faults: usize) -> (Vec<u64>, Micros) {
         let one = self.first_faults.len() as u64;
         let (mut next, mut runs) = (0, 0);
         for row in self.first_faults.chunk_by(|a, b| a.fault == b.fault) {
@@ -284,7 +279,7 @@ impl FaultSearch {
     }
 
     /// Returns a run for the first-fault case with this index: one that breaks the promise or, if none does, the run with only that fault.
-    pub fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
+    pub(crate) fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
         let alone = self.schedule_of(*self.first_faults.get(square)?);
         let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
         let breaking = is_broken.then(|| self.find_breaking_schedule(alone.clone(), self.level().faults)).flatten();

@@ -45,7 +45,7 @@ pub fn remedies(scenario: &str) -> Vec<Remedy> {
 }
 
 /// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.
-pub fn current_acks(world: &World) -> String {
+pub(crate) fn current_acks(world: &World) -> String {
     let running = world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config().acks);
     let settings: BTreeSet<String> = running.map(|acks| if acks < 0 { ACKS_ALL.into() } else { format!("acks={acks}") }).collect();
     Vec::from_iter(settings).join(", ")

@@ -87,11 +87,11 @@ pub struct CaseTally {
     /// The cases that were simulated.
     pub run: u64,
     /// The cases that were skipped as equivalent to a simulated case.
-    pub same: u64,
+    pub(crate) same: u64,
     /// The simulated or skipped cases that break the promise.
     pub broken: u64,
     /// The number of cases that extend these by one more fault.
-    pub next: u64,
+    pub(crate) next: u64,
 }
 
 impl CaseTally {

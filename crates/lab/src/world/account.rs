@@ -666,7 +666,7 @@ impl Account {
     }
 
     /// The report up to `now`, assuming that nothing else happens before then. Ongoing waits are counted until `now`.
-    pub fn report_until(&self, world: &World, now: Micros) -> AccountReport {
+    pub(crate) fn report_until(&self, world: &World, now: Micros) -> AccountReport {
         let (mut clients, mut acks) = (self.clients.clone(), self.acks.clone());
         let mut partitions: SortedMap<TopicPartition, ClientStats> =
             self.partitions.iter().map(|(partition, of)| (partition.clone(), of.tally.clone())).collect();
@@ -825,7 +825,7 @@ fn offline(world: &World) -> impl Iterator<Item = (TopicPartition, &[i32])> {
 }
 
 /// Acknowledged records that the leader lacks or, without a leader, that no replica has.
-pub fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+pub(crate) fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
     let mut lost: Vec<_> = world.ledger.lost().map(|(partition, position)| (partition.clone(), position)).collect();
     for (partition, replicas) in offline(world) {
         let logs = replicas.iter().filter_map(|id| world.brokers.get(id)?.log(&partition));

@@ -13,7 +13,7 @@ use std::fmt::{self, Write};
 use std::rc::Rc;
 
 /// Displays an instant as seconds since the start of the run: `12.000345`.
-pub struct Instant(pub Micros);
+pub(crate) struct Instant(pub Micros);
 
 impl fmt::Display for Instant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,7 +32,7 @@ pub fn line(cluster: &Cluster, entry: &TraceEntry) -> String {
 }
 
 /// Appends [`line`] to `text`.
-pub fn write_line(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
+pub(crate) fn write_line(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
     let _ = write!(text, "{} {} ", Instant(entry.at), cluster.name(entry.node));
     write_fact(cluster, &entry.fact, text);
 }
@@ -45,7 +45,7 @@ pub fn fact(cluster: &Cluster, fact: &Fact) -> String {
 }
 
 /// A record's identity: its producer and its sequence number, as `p1#17`.
-pub fn record(cluster: &Cluster, record: &RecordId) -> String {
+pub(crate) fn record(cluster: &Cluster, record: &RecordId) -> String {
     format!("{}#{}", cluster.name(NodeId(record.producer)), record.number)
 }
 
@@ -259,7 +259,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
 }
 
 /// The canonical text of a world: the output of [`state`], and the facts not drained yet.
-pub fn text(world: &World) -> String {
+pub(crate) fn text(world: &World) -> String {
     let mut text = format!("step={} now={} stated={}\n{}", world.step, Instant(world.now), world.fact_count, state(world));
     for entry in &world.facts {
         write_line(world, entry, &mut text);

@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 /// A property that must always hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Invariant {
+pub(crate) enum Invariant {
     /// If two logs have a batch with the same offset and leader epoch, all batches before it are equal too.
     LogMatching,
     /// The offsets of a log are contiguous, and its leader epochs never decrease.
@@ -66,13 +66,13 @@ pub enum Invariant {
 /// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    pub invariant: Invariant,
-    pub partition: TopicPartition,
-    pub found: String,
+    pub(crate) invariant: Invariant,
+    pub(crate) partition: TopicPartition,
+    pub(crate) found: String,
     /// The simulation step at which the violation was found.
-    pub step: u64,
+    pub(crate) step: u64,
     /// The canonical line of the fact that caused the violation, or empty if the violation was not found by checking a fact.
-    pub event: String,
+    pub(crate) event: String,
 }
 
 impl fmt::Display for Violation {
@@ -280,7 +280,7 @@ impl Checker {
     ///
     /// # Errors
     /// Returns the first violation found.
-    pub fn check_settled(&self, cluster: &Cluster) -> Result<(), Violation> {
+    pub(crate) fn check_settled(&self, cluster: &Cluster) -> Result<(), Violation> {
         let Some(image) = cluster.metadata() else { return Ok(()) };
         for (topic, t) in &image.topics {
             for (index, registration) in (0..).zip(&t.partitions) {
@@ -315,7 +315,7 @@ impl Checker {
     }
 
     /// The number of acknowledged records that are guaranteed not to be lost.
-    pub fn guaranteed_record_count(&self) -> usize {
+    pub(crate) fn guaranteed_record_count(&self) -> usize {
         self.partitions.values().filter(|m| !m.may_lose).map(|m| m.acknowledged.len()).sum()
     }
 }

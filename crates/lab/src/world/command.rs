@@ -60,7 +60,7 @@ impl Profile {
     }
 
     /// Whether a broker of this version knows a configuration.
-    pub fn knows(self, key: &ConfigKey) -> bool {
+    pub(crate) fn knows(self, key: &ConfigKey) -> bool {
         match key.versions {
             KafkaVersions::All => true,
             KafkaVersions::Before40 => !matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40),
@@ -70,37 +70,37 @@ impl Profile {
     }
 
     /// Whether clusters of this version have eligible leader replicas by default (KIP-966).
-    pub fn has_elr(self) -> bool {
+    pub(crate) fn has_elr(self) -> bool {
         matches!(self, Profile::Kafka44 | Profile::Kafka41)
     }
 
     /// Whether brokers know the consumer protocol of KIP-848 (`group.version` 1).
-    pub fn has_consumer_protocol(self) -> bool {
+    pub(crate) fn has_consumer_protocol(self) -> bool {
         matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
     }
 
     /// Whether the high watermark waits while the ISR is smaller than `min.insync.replicas` (since 3.7).
-    pub fn min_isr_gates_high_watermark(self) -> bool {
+    pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)
     }
 
     /// Whether a late transaction marker is rejected (since 4.2, KIP-1228).
-    pub fn refuses_late_markers(self) -> bool {
+    pub(crate) fn refuses_late_markers(self) -> bool {
         self == Profile::Kafka44
     }
 
     /// Whether a reassignment also waits for the replicas that are retained (up to 4.1, KAFKA-19975).
-    pub fn reassignment_awaits_all(self) -> bool {
+    pub(crate) fn reassignment_awaits_all(self) -> bool {
         self != Profile::Kafka44
     }
 
     /// Whether a shrinking ISR increases the leader epoch in KRaft (before metadata version 3.6).
-    pub fn bumps_leader_epoch_on_isr_shrink(self) -> bool {
+    pub(crate) fn bumps_leader_epoch_on_isr_shrink(self) -> bool {
         self == Profile::Kafka34Kraft
     }
 
     /// Broker configurations whose defaults differ from the current ones (KIP-537 changed them in 2.5).
-    pub fn defaults(self) -> &'static [(&'static str, &'static str)] {
+    pub(crate) fn defaults(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Profile::Kafka23Zk => &[("replica.lag.time.max.ms", "10000"), ("zookeeper.session.timeout.ms", "6000")],
             _ => &[],
@@ -130,14 +130,14 @@ pub struct Rate {
 pub struct NewCluster {
     pub brokers: i32,
     /// One id per broker, or empty for the ids 1 to `brokers`.
-    pub ids: Vec<i32>,
+    pub(crate) ids: Vec<i32>,
     /// The number of controllers. Their ids begin at 3001. Ignored in ZooKeeper profiles.
     pub controllers: i32,
     /// The brokers' racks in order, repeated if there are more brokers. An empty name means no rack.
-    pub racks: Vec<Rc<str>>,
+    pub(crate) racks: Vec<Rc<str>>,
     pub profile: Profile,
     /// The seed of all random numbers.
-    pub seed: Option<u64>,
+    pub(crate) seed: Option<u64>,
     /// Whether to have eligible leader replicas; `None` for the profile's default.
     pub elr: Option<bool>,
     /// How followers truncate their logs.
@@ -148,7 +148,7 @@ pub struct NewCluster {
     /// How long a message takes between brokers or controllers.
     pub latency: Option<Micros>,
     /// Whether processing and network times vary widely, as on busy machines.
-    pub uneven: bool,
+    pub(crate) uneven: bool,
     /// Broker configurations, in the order written.
     pub configs: Configs,
 }
@@ -243,22 +243,22 @@ pub struct Trigger {
     /// The name of the request's API, or of the fact.
     pub name: Cow<'static, str>,
     /// The topic, partition, group, transactional id or node that the request or fact must concern.
-    pub about: Option<Rc<str>>,
+    pub(crate) about: Option<Rc<str>>,
     /// The node that sends the request or emits the fact.
-    pub from: Option<NodeName>,
+    pub(crate) from: Option<NodeName>,
     /// The node that receives the request.
-    pub to: Option<NodeName>,
+    pub(crate) to: Option<NodeName>,
     /// Fire on the nth match, counting from 1.
-    pub nth: u32,
+    pub(crate) nth: u32,
 }
 
 /// Selects a request that a client has sent and that has no response yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestSelector {
-    pub client: NodeName,
-    pub server: NodeName,
+    pub(crate) client: NodeName,
+    pub(crate) server: NodeName,
     /// The position among the outstanding requests from `client` to `server`, counting from 1.
-    pub nth: u32,
+    pub(crate) nth: u32,
 }
 
 type PartitionListAccessor = fn(&mut PartitionRegistration) -> &mut Vec<i32>;

@@ -54,13 +54,13 @@ fn describe_topic(world: &World, topic: &Rc<str>) -> Vec<String> {
 }
 
 /// The output of `describe topic`.
-pub fn topic_lines(image: &MetadataImage, topic: &Topic) -> Vec<String> {
+pub(crate) fn topic_lines(image: &MetadataImage, topic: &Topic) -> Vec<String> {
     let Some(t) = image.topics.get(topic) else { return vec![UNKNOWN.into()] };
     t.partitions.iter().enumerate().map(|(i, r)| partition_line(&TopicPartition::new(topic, i as i32), r)).collect()
 }
 
 /// A partition's registration: `orders-0 leader=1 leaderEpoch=0 …`.
-pub fn partition_line(partition: &TopicPartition, r: &PartitionRegistration) -> String {
+pub(crate) fn partition_line(partition: &TopicPartition, r: &PartitionRegistration) -> String {
     let leader = if r.leader == NO_LEADER { "none".to_string() } else { r.leader.to_string() };
     let mut line = format!(
         "{partition} leader={leader} leaderEpoch={} partitionEpoch={} replicas={} isr={}",
@@ -151,7 +151,7 @@ fn batch_summary(batch: &RecordBatch) -> String {
 }
 
 /// `key=value`, with `-` for a missing key and `null` for a missing value.
-pub fn key_value(record: &Record) -> String {
+pub(crate) fn key_value(record: &Record) -> String {
     format!("{}={}", record.key.as_deref().unwrap_or("-"), record.value.as_deref().unwrap_or("null"))
 }
 
@@ -160,7 +160,7 @@ fn describe_brokers(world: &World) -> Vec<String> {
 }
 
 /// The output of `describe brokers`.
-pub fn broker_lines(image: &MetadataImage) -> Vec<String> {
+pub(crate) fn broker_lines(image: &MetadataImage) -> Vec<String> {
     let state = |b: &BrokerRegistration| match (b.fenced, b.in_controlled_shutdown) {
         (true, _) => "fenced",
         (false, true) => "stopping",

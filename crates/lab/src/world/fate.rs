@@ -65,9 +65,9 @@ impl LedgerSend {
 /// What happened to a record in a log. Several flags can be set at once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fate {
-    pub acknowledged: bool,
+    pub(crate) acknowledged: bool,
     /// The producer reported the record as failed, although a leader had appended it.
-    pub failed: bool,
+    pub(crate) failed: bool,
     /// The high watermark has passed the record, so every replica in the ISR had it.
     pub committed: bool,
     pub read: bool,
@@ -495,17 +495,17 @@ impl RecordLedger {
     }
 
     /// Records that were read and then lost, acknowledged or not.
-    pub fn lost_after_read(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub(crate) fn lost_after_read(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).read)
     }
 
     /// Records that were read, and lost without ever being acknowledged.
-    pub fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub(crate) fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == RecordVerdict::Vanished)
     }
 
     /// Records that were appended twice, at all their positions.
-    pub fn duplicated(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub(crate) fn duplicated(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.duplicated)
     }
 
@@ -515,7 +515,7 @@ impl RecordLedger {
     }
 
     /// Records that an external client retried, and that were therefore stored after its later records.
-    pub fn stored_late(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub(crate) fn stored_late(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
@@ -525,7 +525,7 @@ impl RecordLedger {
     }
 
     /// The producer that sent a record.
-    pub fn producer_of(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NodeId> {
+    pub(crate) fn producer_of(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NodeId> {
         let records = self.partitions.get(partition)?;
         records.producers.iter().find(|(_, sent)| sent.has(position)).map(|(producer, _)| NodeId(*producer))
     }

@@ -112,7 +112,7 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
 const CLUSTER_OPTIONS: &[&str] =
     &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
 /// The Kafka versions that a cluster can simulate, by name.
-pub const PROFILES: &[(&str, Profile)] = &[
+pub(crate) const PROFILES: &[(&str, Profile)] = &[
     ("4.4", Profile::Kafka44),
     ("4.1", Profile::Kafka41),
     ("4.0", Profile::Kafka40),
@@ -122,7 +122,7 @@ pub const PROFILES: &[(&str, Profile)] = &[
     ("2.3-zk", Profile::Kafka23Zk),
 ];
 /// The follower log truncation modes, by name.
-pub const TRUNCATIONS: &[(&str, Truncation)] =
+pub(crate) const TRUNCATIONS: &[(&str, Truncation)] =
     &[("hw", Truncation::HighWatermark), ("kip101", Truncation::Kip101), ("kip279", Truncation::Kip279), ("kip320", Truncation::Kip320)];
 pub(super) const ELECTIONS: &[(&str, ElectionType)] = &[("preferred", ElectionType::Preferred), ("unclean", ElectionType::Unclean)];
 pub(super) const ON_OFF: &[(&str, bool)] = &[("on", true), ("off", false)];
@@ -136,9 +136,9 @@ pub(super) const DURATION_UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000),
 /// A century, so that adding a duration to an instant can't overflow.
 const MAX_DURATION: Micros = 100 * 365 * 24 * 3_600_000_000;
 /// The highest broker id. Higher ids belong to controllers.
-pub const MAX_BROKER_ID: i32 = 3_000;
+pub(crate) const MAX_BROKER_ID: i32 = 3_000;
 // More brokers in a new cluster, or more records from one command, would freeze the browser.
-pub const MAX_BROKERS: i64 = 100;
+pub(crate) const MAX_BROKERS: i64 = 100;
 const MAX_RECORDS_PER_COMMAND: i64 = 10_000;
 
 /// The input that the parser expected at the position of a [`ParseError`].

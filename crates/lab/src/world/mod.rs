@@ -4,7 +4,7 @@ pub mod account;
 mod answers;
 pub mod canon;
 pub mod check;
-pub mod cluster;
+pub(crate) mod cluster;
 pub mod command;
 pub mod describe;
 pub mod error;
@@ -81,7 +81,7 @@ impl World {
     }
 
     /// A new, empty world with the same loader as this one.
-    pub fn blank(&self) -> World {
+    pub(crate) fn blank(&self) -> World {
         World::with_loader(self.load)
     }
 
@@ -155,7 +155,7 @@ impl World {
     }
 
     /// The `on` commands that have not fired so far.
-    pub fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
+    pub(crate) fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
         self.later.never_fired()
     }
 
@@ -230,7 +230,7 @@ impl World {
     }
 
     /// Handles the next event and returns `true` if one is due by `at`. Otherwise sets the clock to `at`.
-    pub fn step_until(&mut self, at: Micros) -> bool {
+    pub(crate) fn step_until(&mut self, at: Micros) -> bool {
         if self.next_at().is_some_and(|next| next <= at) {
             return self.step();
         }
@@ -249,7 +249,7 @@ impl World {
     }
 
     /// Reseeds the randomness of message latencies, so that the run continues with different timing.
-    pub fn reseed(&mut self, number: u64) {
+    pub(crate) fn reseed(&mut self, number: u64) {
         self.cluster.reseed(number);
     }
 

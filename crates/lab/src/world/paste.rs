@@ -157,11 +157,11 @@ pub struct Paste {
     /// Configurations of the brokers.
     pub configs: Configs,
     /// Whether the cluster has eligible leader replicas, as far as its partitions show.
-    pub has_elr: bool,
+    pub(crate) has_elr: bool,
     /// Brokers that are known to be up even if they are in no ISR. The tools' output does not include this.
-    pub running: Vec<i32>,
+    pub(crate) running: Vec<i32>,
     /// Nodes that follow the quorum without a vote: brokers, or controllers that are not voters.
-    pub observers: Vec<i32>,
+    pub(crate) observers: Vec<i32>,
     pub remarks: Vec<Remark>,
 }
 

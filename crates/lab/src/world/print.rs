@@ -21,7 +21,7 @@ impl fmt::Display for QuoteIfNeeded<'_> {
 }
 
 /// A JSON string.
-pub struct Quoted<'a>(pub &'a str);
+pub(crate) struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

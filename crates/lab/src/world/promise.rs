@@ -39,10 +39,10 @@ impl PromiseVerdict {
 
 impl Promise {
     /// The promises that apply to every application that relies on Kafka's guarantees. They are checked if a run declares no promises.
-    pub const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
+    pub(crate) const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
 
     /// Evaluates the promise against a run's report and its final world.
-    pub fn judge(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
+    pub(crate) fn judge(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
         let worst = &report.worst;
         let acknowledged = || report.total(|tally| tally.acknowledged);
         let verdict = |wrong: u64, judged: u64, worst: &Option<WorstCase>| {

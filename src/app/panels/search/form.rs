@@ -5,7 +5,7 @@ use crate::app::stage::rings::Ring;
 use crate::app::ui::{FormFields, Ui, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
-use kafka_playground::search::inquiry::{Estimate, MAX_ESTIMATED_FAULTS};
+use kafka_playground::search::job::{Estimate, MAX_ESTIMATED_FAULTS};
 use kafka_playground::search::parse_promise;
 use kafka_playground::search::traffic::{has_something_to_lose, senders, topics};
 use kafka_playground::sim::Micros;

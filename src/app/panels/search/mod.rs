@@ -21,7 +21,7 @@ use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::NodeSelector;
-use kafka_playground::search::inquiry::{Estimate, JobControl, JobProgress, JobRequest, RemedyResult};
+use kafka_playground::search::job::{Estimate, JobControl, JobProgress, JobRequest, RemedyResult};
 use kafka_playground::search::remedy::{ACKS_1, other_acks};
 use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::search::schedule::ReportedRun;

@@ -8,7 +8,7 @@ use crate::app::stage::why::row_with_action;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::FaultKind;
-use kafka_playground::search::inquiry::RemedyResult;
+use kafka_playground::search::job::RemedyResult;
 use kafka_playground::search::report::{SearchLevel, SearchReport};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{

@@ -2,7 +2,7 @@
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
 use js_sys::Date;
-use kafka_playground::search::inquiry::{Job, JobProgress, JobRequest};
+use kafka_playground::search::job::{Job, JobProgress, JobRequest};
 use kafka_playground::sim::Micros;
 use wasm_bindgen::prelude::*;
 
@@ -14,7 +14,7 @@ pub struct Work {
 
 #[wasm_bindgen]
 impl Work {
-    /// Creates the job for a serialized [`Task`].
+    /// Creates the job for a serialized [`JobRequest`].
     #[wasm_bindgen(constructor)]
     pub fn new(task: JsValue) -> Result<Work, JsValue> {
         let (inquiry, refused) = match Job::new(serde_wasm_bindgen::from_value::<JobRequest>(task)?) {

@@ -285,8 +285,8 @@ impl SideBySideState {
     /// Renders the two runs in place of the scene, if a comparison is open.
     pub(crate) fn view(&self, ui: &Ui, selected: &Option<Selected>) -> Option<Html> {
         let uis = [ui.clone(), self.twin_ui(ui)];
-        let racks = || self.scenes.iter().zip(&self.sides).zip(&uis);
-        let stages = || racks().map(|((scene, side), ui)| view::side(ui, scene, side, selected)).collect::<Html>();
+        let sides = || self.scenes.iter().zip(&self.sides).zip(&uis);
+        let stages = || sides().map(|((scene, side), ui)| view::side(ui, scene, side, selected)).collect::<Html>();
         self.is_open().then(|| html! { <SideBySide {ui} view={&self.view}>{ stages() }</SideBySide> })
     }
 }

@@ -39,8 +39,8 @@ pub(in crate::app::stage) fn render_side(props: &StageProps, side: &SideView, ta
     html! {
         <>
             <g aria-hidden="true">
-                <circle class="racks-letter" cx={n(x + 10.0)} cy="13" r="10" />
-                <text class="racks-letter-text text-12 strong" text-anchor="middle" x={n(x + 10.0)} y="17.2">{ letter_of(side.side) }</text>
+                <circle class="side-by-side-letter" cx={n(x + 10.0)} cy="13" r="10" />
+                <text class="side-by-side-letter-text text-12 strong" text-anchor="middle" x={n(x + 10.0)} y="17.2">{ letter_of(side.side) }</text>
                 <text class="text-12" x={n(x + 28.0)} y="17.2">
                     for piece in &side.title.0 {
                         <tspan class={if piece.kind == PieceStyle::Code { "mono strong" } else { "dim" }}>{ &piece.text }{ &piece.tail }</tspan>
@@ -81,7 +81,7 @@ fn consumer_line(ui: &Ui, view: &ConsumerView, at: Rect, is_selected: bool, diff
         <>
             <span class="dim">{ ui.say(if view.positions.is_empty() { Word::NoPartition } else { Word::Next }) }</span>
             for position in &view.positions {
-                <span class="racks-next">
+                <span class="side-by-side-next">
                     { partition_name(&position.partition, "") }
                     <span class={classes!("num", differs.positions.contains(&(view.node, position.partition.clone())).then_some("is-different"))}>
                         { position.next.map_or_else(|| "–".to_owned(), |next| next.to_string()) }
@@ -98,7 +98,7 @@ fn line(ui: &Ui, at: Rect, (name, thing, hit): (&Rc<str>, Selected, HitTarget), 
         <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
             <div
                 xmlns={XHTML}
-                class={classes!("client-card", "racks-client", is_selected.then_some("is-selected"), (!is_up).then_some("is-off"))}
+                class={classes!("client-card", "side-by-side-client", is_selected.then_some("is-selected"), (!is_up).then_some("is-off"))}
                 data-hit={hit.to_string()}
             >
                 <button type="button" class="client-name" aria-pressed={aria(is_selected)} onclick={ui.select(thing, is_selected)}>{ &**name }</button>

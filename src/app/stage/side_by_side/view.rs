@@ -28,14 +28,14 @@ pub(super) struct SideBySideProps {
 pub(super) fn SideBySide(SideBySideProps { ui, view, children }: &SideBySideProps) -> Html {
     let (headline, because) = &view.caption;
     html! {
-        <section class={classes!("racks", (!view.is_side_by_side).then_some("is-stacked"))} aria-label={ui.say(Word::TwoRuns)}>
+        <section class={classes!("side-by-side", (!view.is_side_by_side).then_some("is-stacked"))} aria-label={ui.say(Word::TwoRuns)}>
             { for children.iter() }
             <div class="stage-foot">
                 <p class="caption" data-caption="true">{ explained(headline) }{ " " }<span class="caption-why">{ explained(because) }</span></p>
                 <ul class="legend">
-                    <li class="legend-entry"><i class="racks-sign is-only-here" />{ ui.say(Word::OnlyHere) }</li>
-                    <li class="legend-entry"><i class="racks-sign is-different" />{ ui.say(Word::Differs) }</li>
-                    <li class="legend-entry"><i class="racks-sign" />{ ui.say(Word::SameInBoth) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign is-only-here" />{ ui.say(Word::OnlyHere) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign is-different" />{ ui.say(Word::Differs) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign" />{ ui.say(Word::SameInBoth) }</li>
                 </ul>
             </div>
         </section>
@@ -44,7 +44,7 @@ pub(super) fn SideBySide(SideBySideProps { ui, view, children }: &SideBySideProp
 
 pub(super) fn side(ui: &Ui, scene: &Scene, side: &Rc<SideView>, selected: &Option<Selected>) -> Html {
     html! {
-        <div class="racks-side">
+        <div class="side-by-side-side">
             <Stage
                 {ui}
                 view={&scene.view}

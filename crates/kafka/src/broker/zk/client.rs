@@ -50,17 +50,17 @@ enum ZkConnectionState {
 pub struct ZkClient {
     pub settings: ZkSettings,
     /// The ZooKeeper session id, or 0 if there is no session.
-    pub session: u64,
+    pub(crate) session: u64,
     /// The controller that sent the last UpdateMetadata, or -1.
-    pub controller_id: i32,
+    pub(crate) controller_id: i32,
     /// The highest controller epoch that the broker has seen.
-    pub controller_epoch: i32,
+    pub(crate) controller_epoch: i32,
     /// The controller's state, if this broker is the controller.
-    pub active: Option<Box<ZkController>>,
+    pub(crate) active: Option<Box<ZkController>>,
     /// A delay at the first start, which makes sure that the same broker always becomes the controller.
     pub delay: Micros,
     /// Whether the controlled shutdown is complete, so that the broker serves no more requests.
-    pub closing: bool,
+    pub(crate) closing: bool,
     pub(super) shutdown_retries: i32,
     connection: ZkConnectionState,
     connect_timer_id: u32,
@@ -69,7 +69,7 @@ pub struct ZkClient {
 }
 
 impl ZkClient {
-    pub fn new(settings: ZkSettings) -> ZkClient {
+    pub(crate) fn new(settings: ZkSettings) -> ZkClient {
         ZkClient {
             settings,
             session: 0,

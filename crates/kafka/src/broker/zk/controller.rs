@@ -49,10 +49,10 @@ pub(super) enum ControllerEvent {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ZkController {
     /// The id of the broker that runs this controller.
-    pub id: i32,
+    pub(crate) id: i32,
     pub epoch: i32,
     /// Live brokers, topics, partitions and configurations.
-    pub image: Rc<MetadataImage>,
+    pub(crate) image: Rc<MetadataImage>,
     pub(super) settings: ControllerSettings,
     pub(super) imbalance_percentage: i32,
     pub(super) shutting_down: Vec<i32>,

@@ -29,13 +29,13 @@ pub enum FetchState {
 /// The consumer's position and fetch state in one assigned partition.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Position {
-    pub state: FetchState,
+    pub(crate) state: FetchState,
     /// The next offset to read. Not valid while `Initializing` or in `AwaitReset`.
     pub offset: i64,
     /// The leader epoch of the last record read, or -1.
-    pub offset_epoch: i32,
+    pub(crate) offset_epoch: i32,
     /// The high watermark in the last fetch response, or -1.
-    pub high_watermark: i64,
+    pub(crate) high_watermark: i64,
     leader: Option<(NodeId, i32)>,
     /// The preferred read replica and the time at which that preference expires (KIP-392).
     preferred: Option<(NodeId, Micros)>,
@@ -63,12 +63,6 @@ impl Position {
     /// The position, if it is valid.
     pub fn valid_offset(&self) -> Option<i64> {
         matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation).then_some(self.offset)
-    }
-
-    /// The number of offsets between the position and the high watermark, if both are known.
-    pub fn lag(&self) -> Option<i64> {
-        let position = self.valid_offset()?;
-        (self.high_watermark >= 0).then(|| (self.high_watermark - position).max(0))
     }
 
     pub(super) fn reset(&mut self) {
@@ -154,7 +148,7 @@ impl ReceivedRecords {
     }
 
     /// Takes the records received since the last call, ordered by partition and offset, without duplicates.
-    pub fn take(&mut self) -> Vec<ConsumedRecord> {
+    pub(crate) fn take(&mut self) -> Vec<ConsumedRecord> {
         let taken: SortedMap<_, _> = self.buffered().map(|r| ((r.partition.clone(), r.offset), r.clone())).collect();
         self.sealed.clear();
         self.active.clear();

@@ -53,17 +53,17 @@ pub(super) struct PendingCommit {
 /// A consumer's membership in its group, including its pending offset commits.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Membership {
-    pub group: Rc<str>,
+    pub(crate) group: Rc<str>,
     pub state: ConsumerMemberState,
     /// Empty until the coordinator has assigned a member id.
-    pub member_id: Rc<str>,
+    pub(crate) member_id: Rc<str>,
     /// The current generation, or -1.
     pub generation: i32,
     /// Whether this member is the group leader, which computes the assignment.
-    pub is_leader: bool,
+    pub(crate) is_leader: bool,
     /// The assignor that the coordinator chose.
     pub protocol: Option<Rc<str>>,
-    pub coordinator: Option<NodeId>,
+    pub(crate) coordinator: Option<NodeId>,
     /// When the next automatic commit is due.
     pub(super) commit_at: Micros,
     /// False for a consumer with manually assigned partitions, which uses the group only to store offsets.
@@ -152,7 +152,7 @@ impl Membership {
         if self.consumer_protocol.is_some() { (self.member_id.clone(), self.generation) } else { self.assigned_as.clone() }
     }
 
-    pub fn has_commit(&self, purpose: CommitPurpose) -> bool {
+    pub(crate) fn has_commit(&self, purpose: CommitPurpose) -> bool {
         self.commits.iter().any(|commit| commit.purpose == purpose)
     }
 

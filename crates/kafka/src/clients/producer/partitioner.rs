@@ -55,7 +55,7 @@ impl KeyHash {
     ];
 
     /// Whether this key determines the partition. Only librdkafka's `consistent_random` treats an empty key as no key.
-    pub fn uses_key(self, key: &[u8]) -> bool {
+    pub(crate) fn uses_key(self, key: &[u8]) -> bool {
         self != KeyHash::Crc32 || !key.is_empty()
     }
 

@@ -16,7 +16,7 @@ const MAX_REQUESTS_PER_BATCH: usize = 8;
 /// One attempt to send a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SendAttempt {
-    pub to: NodeId,
+    pub(crate) to: NodeId,
     pub sent_at: Micros,
     /// If the attempt failed: the time of the failure, the error, and the earliest retry time.
     pub failed: Option<(Micros, ErrorCode, Micros)>,

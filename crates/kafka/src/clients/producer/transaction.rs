@@ -24,13 +24,13 @@ pub enum TransactionCall {
 /// A consumer's positions, with the group's metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupOffsets {
-    pub group: Rc<str>,
+    pub(crate) group: Rc<str>,
     /// The generation with the classic protocol, or the member epoch with the consumer protocol.
     pub generation: i32,
-    pub member_id: Rc<str>,
+    pub(crate) member_id: Rc<str>,
     /// The `group.instance.id` of a static member.
-    pub instance_id: Option<Rc<str>>,
-    pub offsets: Vec<(TopicPartition, i64)>,
+    pub(crate) instance_id: Option<Rc<str>>,
+    pub(crate) offsets: Vec<(TopicPartition, i64)>,
 }
 
 /// The state of a transactional producer (`TransactionManager.State`).
@@ -100,7 +100,7 @@ pub(super) struct TxnRequestHandler {
 /// The transactional state of a producer with a `transactional.id` (`TransactionManager`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct TransactionManager {
-    pub id: Rc<str>,
+    pub(crate) id: Rc<str>,
     pub status: TransactionStatus,
     /// The exception that caused the current error status.
     pub last_error: Option<Exception>,

@@ -23,11 +23,11 @@ const UNSUPPORTED_CONFIGS: &[&str] = &[
 /// The share consumer settings that the simulation uses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareConsumerConfig {
-    pub client: ClientConfig,
+    pub(crate) client: ClientConfig,
     /// `share.acknowledgement.mode` is `explicit`.
-    pub explicit: bool,
+    pub(crate) explicit: bool,
     /// `share.acquire.mode` is `record_limit`.
-    pub record_limit: bool,
+    pub(crate) record_limit: bool,
     /// `max.poll.records`.
     pub max_poll_records: i32,
     /// `max.poll.interval.ms`.

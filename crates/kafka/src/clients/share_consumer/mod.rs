@@ -108,7 +108,7 @@ impl ShareConsumer {
     }
 
     /// The number of records that the application has received and not yet acknowledged.
-    pub fn held(&self) -> usize {
+    pub(crate) fn held(&self) -> usize {
         self.held.len() + self.renewed.len()
     }
 

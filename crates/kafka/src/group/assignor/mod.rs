@@ -48,7 +48,7 @@ pub struct GroupSpec {
 }
 
 /// The partitions of each member. The map may be empty if there is nothing to assign.
-pub type TargetAssignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
+pub(crate) type TargetAssignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
 
 impl ServerAssignor {
     pub fn from_name(name: &str) -> Option<ServerAssignor> {

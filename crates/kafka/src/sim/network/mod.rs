@@ -203,11 +203,6 @@ impl<Q, A> Network<Q, A> {
         self.wire.links.iter()
     }
 
-    /// The client and server of a connection.
-    pub fn endpoints(&self, connection: u64) -> Option<(NodeId, NodeId)> {
-        self.connections.get(&connection).map(|c| (c.client, c.server))
-    }
-
     /// The in-flight and queued requests on one of a client's connections.
     pub fn pending_requests(&self, client: NodeId, server: NodeId, number: u64) -> impl Iterator<Item = &Rc<Q>> {
         let connection = self.by_peer.get(&(client, server, number)).and_then(|id| self.connections.get(id));

@@ -56,7 +56,7 @@ pub struct WorstCase {
     pub from: Micros,
     pub to: Micros,
     /// The number of the fact that shows the problem.
-    pub fact: Option<u64>,
+    pub(crate) fact: Option<u64>,
 }
 
 impl WorstCase {
@@ -88,21 +88,21 @@ impl WorstCase {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorstCases {
     /// The first acknowledged record that was lost, and when.
-    pub lost: Option<WorstCase>,
+    pub(crate) lost: Option<WorstCase>,
     /// The first record that was lost after being read, and when.
-    pub lost_after_read: Option<WorstCase>,
+    pub(crate) lost_after_read: Option<WorstCase>,
     /// The record after the first hole, and when the producer failed the missing record.
-    pub hole: Option<WorstCase>,
+    pub(crate) hole: Option<WorstCase>,
     /// The first record that was stored a second time.
-    pub stored_twice: Option<WorstCase>,
+    pub(crate) stored_twice: Option<WorstCase>,
     /// The first record that was stored or read after a later one.
-    pub out_of_order: Option<WorstCase>,
+    pub(crate) out_of_order: Option<WorstCase>,
     /// The longest time from storing a record until a group, or a consumer without one, had read it.
-    pub unread: Option<WorstCase>,
+    pub(crate) unread: Option<WorstCase>,
     /// The longest time that a partition was offline.
-    pub offline: Option<WorstCase>,
+    pub(crate) offline: Option<WorstCase>,
     /// The largest range of records that was read twice.
-    pub read_twice: Option<Reread>,
+    pub(crate) read_twice: Option<Reread>,
 }
 
 /// How often a client received an error.
@@ -133,9 +133,9 @@ pub struct ClientStats {
     /// Acknowledged records that were lost.
     pub lost: u64,
     /// Records that were lost after a consumer had read them.
-    pub lost_after_read: u64,
+    pub(crate) lost_after_read: u64,
     /// Records that failed and were never stored, although a later record with the same key was acknowledged.
-    pub holes: u64,
+    pub(crate) holes: u64,
     /// Records that were stored a second time because a producer retried.
     pub stored_twice: u64,
     pub read_twice: u64,
@@ -175,7 +175,7 @@ pub struct AccountReport {
     pub expired: Vec<i32>,
     /// Whether a host lost power or a link was cut. Peers are not notified of such a failure.
     pub has_silent_failure: bool,
-    pub worst: WorstCases,
+    pub(crate) worst: WorstCases,
     /// Sorted by error, then by client.
     pub errors: Vec<ClientErrorCount>,
     pub acks: ActivityTimeline,
@@ -188,7 +188,7 @@ pub struct ClientReport {
     pub client: ReportedClient,
     pub name: Rc<str>,
     /// Whether the client is a member of a group, which has a report of its own.
-    pub is_member: bool,
+    pub(crate) is_member: bool,
     pub tally: ClientStats,
 }
 

@@ -64,7 +64,7 @@ pub struct ShareNode {
 
 impl ClientNode {
     /// The client's configuration, or `None` for an external client.
-    pub fn configs(&self) -> Option<(Scope, &Configs)> {
+    pub(crate) fn configs(&self) -> Option<(Scope, &Configs)> {
         match self {
             ClientNode::Producer(producer) => Some((Scope::Producer, &producer.configs)),
             ClientNode::Consumer(consumer) => Some((Scope::Consumer, &consumer.configs)),

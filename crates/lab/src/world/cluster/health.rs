@@ -13,13 +13,13 @@ impl Cluster {
     }
 
     /// Whether at most `tolerated` things are degraded, as [`Cluster::degradation`] counts them.
-    pub fn has_healed(&self, tolerated: usize) -> bool {
+    pub(crate) fn has_healed(&self, tolerated: usize) -> bool {
         self.degradation() <= tolerated
     }
 
     /// Counts the nodes that are down, paused or fenced, the replicas that are out of sync, and the partitions without a leader.
     /// Returns `usize::MAX` if there is no metadata.
-    pub fn degradation(&self) -> usize {
+    pub(crate) fn degradation(&self) -> usize {
         let Some(image) = self.metadata() else { return usize::MAX };
         let brokers = self.member_brokers().filter(|id| !self.is_running(*id) || !image.is_active(*id)).count();
         let partitions = image.topics.values().flat_map(|topic| &topic.partitions);

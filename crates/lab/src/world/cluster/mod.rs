@@ -34,7 +34,8 @@ use crate::sim::network::{Flight, FlightBody, Network, NetworkDelivery, NetworkE
 use crate::sim::queue::Queue;
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, NodeId, Origin, SortedMap};
-pub use client::{ClientNode, ConsumerNode, ProducerNode, RateStream, ShareNode};
+pub(crate) use client::RateStream;
+pub use client::{ClientNode, ConsumerNode, ProducerNode, ShareNode};
 pub use fault::MessageFaultCommands;
 use node::NodeKind;
 pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
@@ -87,8 +88,8 @@ enum DeferredInput {
 
 /// The state of a node's operating system process.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Process {
-    pub up: bool,
+pub(crate) struct Process {
+    pub(crate) up: bool,
     number: u64,
     rng: Rng,
     deferred: Vec<DeferredInput>,
@@ -104,7 +105,7 @@ pub struct Cluster {
     /// How many events had been handled before the clock reached `now`.
     steps_before_now: u64,
     /// Seeds all randomness.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// The command that created the cluster.
     pub created: Option<NewCluster>,
     pub controllers: SortedMap<i32, Controller>,
@@ -190,7 +191,7 @@ impl Cluster {
     }
 
     /// Whether a topic is compacted.
-    pub fn is_compacted(&self, topic: &Rc<str>) -> bool {
+    pub(crate) fn is_compacted(&self, topic: &Rc<str>) -> bool {
         let image = self.metadata();
         let set =
             image.and_then(|image| image.topic_config(topic, "cleanup.policy").or_else(|| image.broker_config(-1, "log.cleanup.policy")));
@@ -239,7 +240,7 @@ impl Cluster {
     }
 
     /// Every broker and controller, ZooKeeper if there is one, and every running client.
-    pub fn nodes(&self) -> Vec<NodeName> {
+    pub(crate) fn nodes(&self) -> Vec<NodeName> {
         let servers = self.brokers.keys().chain(self.controllers.keys()).map(|id| NodeName::Node(*id));
         let clients = self.names.iter().filter(|(_, node)| self.is_up(**node)).map(|(name, _)| NodeName::Client(name.clone()));
         servers.chain(self.zookeeper.is_some().then_some(NodeName::Zk)).chain(clients).collect()

@@ -54,7 +54,7 @@ impl Cluster {
     }
 
     /// How many events have been handled at the current instant.
-    pub fn steps_now(&self) -> u64 {
+    pub(crate) fn steps_now(&self) -> u64 {
         self.step - self.steps_before_now
     }
 

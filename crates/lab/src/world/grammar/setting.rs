@@ -7,7 +7,7 @@ use crate::world::command::Command;
 impl Command {
     /// A copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the command neither has that setting
     /// nor creates something that supports it. With `of`, only the command of that client or topic is changed.
-    pub fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
+    pub(crate) fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
         let (words, _) = words(&line).ok()?;
@@ -21,7 +21,7 @@ impl Command {
     }
 
     /// The value that the command sets for an option or configuration.
-    pub fn setting(&self, name: &str) -> Option<String> {
+    pub(crate) fn setting(&self, name: &str) -> Option<String> {
         let (words, _) = words(&self.settings_line()?).ok()?;
         words.into_iter().find(|word| word.name.as_deref() == Some(name)).map(|word| word.text)
     }

@@ -54,7 +54,7 @@ impl Paste {
     }
 
     /// Renumbers all brokers from 1 if any id exceeds the simulation's maximum of 3000.
-    pub fn renumber_brokers(&mut self) {
+    pub(crate) fn renumber_brokers(&mut self) {
         if self.brokers.iter().all(|broker| broker.id <= MAX_BROKER_ID) {
             return;
         }

@@ -16,7 +16,7 @@ use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::scene::timeline::TimeAxis;
 use kafka_playground::search::counting::LossCount;
-use kafka_playground::search::inquiry::{JobControl, JobProgress, JobRequest};
+use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
 use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::search::traffic::{has_stream, senders};

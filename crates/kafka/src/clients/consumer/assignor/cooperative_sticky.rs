@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// Returns the sticky assignment without the partitions that their current owner must revoke first (CooperativeStickyAssignor).
-pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let sticky::Target { mut assignment, transferring } = sticky::target(topics, members);
     let transferring = transferring.unwrap_or_else(|| transferring_partitions(members, &assignment));
     for (partition, new_owner) in transferring {

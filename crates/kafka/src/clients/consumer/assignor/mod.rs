@@ -1,8 +1,8 @@
 //! The classic partition assignors, which decide which member of a group reads which partition.
 
-pub mod cooperative_sticky;
-pub mod range;
-pub mod round_robin;
+pub(crate) mod cooperative_sticky;
+pub(crate) mod range;
+pub(crate) mod round_robin;
 pub mod sticky;
 
 use crate::java;

@@ -81,7 +81,7 @@ impl<'a> TopicState<'a> {
 }
 
 /// Assigns every partition of the subscribed topics (RangeAssignor).
-pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let mut assignment = empty_assignment(members);
     let with_partitions = topics.iter().filter(|(_, partitions)| !partitions.is_empty());
     let hashed = with_partitions.map(|(topic, partitions)| (java::string_hash(topic), (topic, partitions)));

@@ -5,7 +5,7 @@ use crate::java;
 use crate::record::TopicPartition;
 
 /// Assigns partitions in topic and partition order, skipping members that are not subscribed to the topic (RoundRobinAssignor).
-pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let mut assignment = empty_assignment(members);
     let mut circle: Vec<&Subscriber> = members.iter().collect();
     circle.sort_by(|a, b| member_order(a, b));

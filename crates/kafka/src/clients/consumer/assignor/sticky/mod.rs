@@ -35,7 +35,7 @@ pub fn last_assignment(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPa
 }
 
 /// Assigns every partition of `topics`. Each topic must have partitions and subscribers.
-pub fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
+pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     target(topics, members).assignment
 }
 
