@@ -158,6 +158,7 @@ fn hints_cover_nothing() {
                     Layout::new(LayoutInput { mode: fold, size: (w, h), counts: SceneCounts { brokers, producers, ..first_visit() } });
                 let hints = layout.send_hint(100.0).into_iter().chain((0..brokers).filter_map(|row| layout.power_hint(row, 150.0)));
                 let hints: Vec<Rect> = hints.map(|(at, _)| at).collect();
+                // A phone shows its hint between two brokers, so a single broker has none. The caption then says what to do.
                 assert!(
                     !hints.is_empty() || producers > 1 || layout.zoom > Zoom::Cells || (fold, brokers) == (LayoutMode::Narrow, 1),
                     "{fold:?}, {brokers} brokers: no room for any hint"

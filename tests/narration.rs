@@ -185,6 +185,45 @@ fn a_record_that_waits_for_a_dead_leader_is_narrated_with_the_election() {
     assert!(places.is_sorted(), "{story:#?}");
 }
 
+#[test]
+fn a_record_lost_with_acks_0_is_reported() {
+    // Why: the producer never learns of this loss, so the caption is the only place where the visitor can.
+    let mut screen = HeadlessPage::opening();
+    for line in ["producer p0 acks=0", "produce p0 orders key=apple value=1"] {
+        screen.apply_line(line);
+    }
+    screen.readable_headlines(15);
+    screen.apply_line("send p0 orders key=apple value=2");
+    while !screen.caption_text().starts_with("p0 sends apple to broker-2") {
+        screen.frame(FRAME);
+    }
+    screen.apply_line("kill 2");
+    let story = screen.readable_headlines(60);
+    assert_eq!(story.last().map(String::as_str), Some("Gone: 1 record sent to orders-1 with acks=0."), "{story:#?}");
+}
+
+#[test]
+fn a_return_to_the_preferred_leader_is_not_narrated_as_a_failover() {
+    // Why: five minutes after a restart, leaders move while every broker is healthy. Visitors took that for another failure.
+    let mut screen = HeadlessPage::opening();
+    screen.apply_line("kill 3");
+    screen.readable_headlines(30);
+    screen.apply_line("start 3");
+    let story = screen.readable_headlines(60);
+    assert!(
+        story.iter().any(|told| told.starts_with("The controller chose broker-3, the preferred leader, to lead orders-2.")),
+        "{story:#?}"
+    );
+}
+
+#[test]
+fn a_new_cluster_opens_without_a_caption_about_its_start() {
+    // Why: a pasted cluster opened with "The controller unfences broker-1. As a follower…", beside broker-1 as the leader.
+    let mut screen = HeadlessPage::of(Player::open("cluster brokers=3\ntopic t replicas=1,2,3\n").expect("a scenario"));
+    screen.frame(FRAME);
+    assert!(screen.caption.is_idle(), "{}", screen.caption_text());
+}
+
 /// The state of the visitor's newest record, reconstructed from facts.
 #[derive(Clone, Debug)]
 struct NewestRecord {

@@ -202,8 +202,13 @@ impl FigureFrame<'_> {
         match (figure.name.as_str(), key) {
             (_, "start") => ensure!(!self.playback.is_touched() && self.tokens.is_empty()),
             ("log", "reread") => ensure!(!is_over || lags().all(|lag| lag == 0)),
-            ("no-key", "sending") => {}
-            ("groups", "sending") => {}
+            ("no-key" | "groups", "sending") if is_over => {
+                let sends = self.playback.lab().world().ledger.sends(self.picture.cluster.producers[0].node);
+                let partitions: Vec<i32> = sends.rev().take(4).map(|sent| sent.partition.partition).collect();
+                ensure!(partitions.len() == 4 && (figure.name != "groups" || BTreeSet::from_iter(partitions).len() == 4));
+            }
+            // The caption appears before the first of the four records is sent.
+            ("no-key" | "groups", "sending") => ensure!(self.playback.is_touched()),
             ("groups", "received") => ensure!(self.picture.cluster.producers[0].pending == 0 && lags().all(|lag| lag == 0)),
             ("groups", "joining") => ensure!(self.picture.cluster.groups[0].members.len() == 2),
             ("groups", "joined") => ensure!(self.picture.cluster.groups[0].members.iter().map(|member| member.positions.len()).eq([2, 2])),

@@ -195,8 +195,8 @@ impl RunView {
             player.lab.now(),
             self.side_by_side.pair().filter(|_| self.side_by_side.is_open() && !is_space_time),
         );
-        if let Some(line) = pending_command(player) {
-            let (headline, because) = text::queued_command(lang, &line);
+        if let Some(command) = pending_command(player) {
+            let (headline, because) = text::queued_command(lang, player.lab.world(), command);
             self.narration.set_caption(headline, because);
         } else if is_waiting(player) {
             let (headline, because) = text::waits_for_application(lang);

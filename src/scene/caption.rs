@@ -11,7 +11,7 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::why::WhyTarget;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
-use crate::world::fate::{Failover, OffsetAndEpoch};
+use crate::world::fate::{Failover, LedgerSend, OffsetAndEpoch};
 use crate::world::trace::TraceEntry;
 use std::mem::discriminant;
 use std::rc::Rc;
@@ -31,6 +31,8 @@ pub enum Caption {
         to: i32,
         replicas: Vec<i32>,
         unclean: bool,
+        /// Whether the old leader is healthy, and only handed the partition back to its preferred leader.
+        is_preferred: bool,
         silent: Option<Micros>,
         failover: Option<Failover>,
         gone: usize,
@@ -82,6 +84,8 @@ pub enum Caption {
     LinkCut { ends: (NodeId, NodeId), from: Rc<str>, to: Rc<str>, one_way: bool },
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
+    /// Records that were sent with acks=0 are in no log, and their producer does not know.
+    Dropped { partition: TopicPartition, count: usize },
     /// A consumer can't make progress although all brokers are healthy.
     Waits { node: NodeId, consumer: Rc<str>, waiting: WaitReason },
     /// A group has no members and `records` unread records. `busy` is a consumer that will rejoin at its next poll.
@@ -110,6 +114,11 @@ impl Caption {
             Caption::SessionEnded { .. } | Caption::Refused { .. } | Caption::Unnoticed { .. } | Caption::Injected { .. } => 2,
             _ => 1,
         }
+    }
+
+    /// Whether the caption only says that nothing is happening.
+    pub fn is_idle(&self) -> bool {
+        matches!(self, Caption::Quiet { .. } | Caption::NoProducer | Caption::Streaming { .. })
     }
 
     pub fn journey(&self) -> Option<&Journey> {
@@ -258,6 +267,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>]
                 to: *to,
                 replicas: column.replicas.clone(),
                 unclean: *unclean,
+                is_preferred: column.replicas.first() == Some(to) && column.isr.contains(from),
                 silent: news.iter().find_map(silent),
                 failover: world.ledger.failover(partition, *leader_epoch),
                 gone: count_dropped_records(world, partition),
@@ -271,7 +281,9 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>]
         Fact::ControllerElected { broker, epoch } => Some(Caption::ControllerElected { broker: *broker, epoch: *epoch }),
         Fact::ControllerActivated { epoch } => Some(Caption::Activated { controller: entry.node.0, epoch: *epoch }),
         Fact::BrokerUnfenced { broker } if view.broker(*broker)?.state == BrokerStatus::Alive => {
-            Some(Caption::Unfenced { broker: *broker })
+            // A broker is also unfenced when a new cluster starts. It then has nothing to catch up on.
+            let has_to_rejoin = view.partitions().any(|column| column.replicas.contains(broker) && !column.isr.contains(broker));
+            has_to_rejoin.then_some(Caption::Unfenced { broker: *broker })
         }
         Fact::IsrChanged { partition, from, to } => {
             let only = |a: &[i32], b: &[i32]| a.iter().filter(|id| !b.contains(id)).copied().collect::<Vec<i32>>();
@@ -338,6 +350,16 @@ pub fn of_instant(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&Captio
     hop.unwrap_or_else(|| of_state(world, view).swap_remove(0))
 }
 
+/// The caption about the records lost so far: acknowledged ones if there are any, otherwise those sent with acks=0.
+pub fn of_loss(world: &World) -> Option<Caption> {
+    if let Some((partition, position)) = world.ledger.lost().next() {
+        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.ledger.lost().count() });
+    }
+    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
+    let LedgerSend { partition, .. } = sends.find(|sent| world.is_silently_lost(sent))?;
+    Some(Caption::Dropped { partition: partition.clone(), count: count_dropped_records(world, partition) })
+}
+
 /// The captions that describe the current state, most important first.
 fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let mut found = Vec::new();
@@ -370,9 +392,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let rebalancing = |group: &Rc<GroupView>| Caption::Rebalancing { group: group.name.clone(), missing: group.missing.clone() };
     found.extend(view.groups.iter().filter(|g| g.is_rebalancing()).map(rebalancing));
     found.extend(view.partitions().find_map(|p| offline(view, p)));
-    if let Some((partition, position)) = world.ledger.lost().next() {
-        found.push(Caption::LostBefore { partition: partition.clone(), position, count: view.health.lost_after_ack });
-    }
+    found.extend(of_loss(world));
     if let Some(link) = view.links.iter().find(|l| l.forward.cut || l.backward.cut) {
         let one_way = link.forward.cut != link.backward.cut;
         let (from, to) = if link.forward.cut { (link.from, link.to) } else { (link.to, link.from) };

@@ -11,7 +11,7 @@ use crate::kafka::fact::Fact;
 use crate::lab::Lab;
 use crate::lab::lookahead::last_instant_before;
 use crate::lab::player::{MAX_FRAME_DURATION, PlaybackRate, Player, REAL_TIME};
-use crate::sim::{EPOCH, Micros, SECOND};
+use crate::sim::{Micros, SECOND};
 use crate::world::World;
 use crate::world::trace::{TraceCause, TraceEntry};
 use std::collections::VecDeque;
@@ -305,9 +305,12 @@ impl Narrator {
         self.pending_facts.retain(|entry| next.is_some() && is_recent(entry));
         self.followed.take_if(|_| next.is_none());
         // Facts from the scenario's setup get no captions.
-        let opened_at = player.setup_len().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
+        let last_of_setup = player.setup_len().checked_sub(1).and_then(|last| lab.commands().get(last));
+        let is_after_setup = |entry: &TraceEntry| {
+            last_of_setup.is_none_or(|last| entry.step > last.step || entry.step == last.step && entry.cause == TraceCause::Command)
+        };
         let first = next.unwrap_or(0).max(facts.end().saturating_sub(MAX_FACTS_READ));
-        for (_, entry) in facts.since(first).filter(|(_, entry)| entry.at >= opened_at) {
+        for (_, entry) in facts.since(first).filter(|(_, entry)| is_after_setup(entry)) {
             let is_seen = next.is_some() || is_recent(entry);
             if let Some(followed) = record_to_follow(lab.world(), entry) {
                 (self.followed, self.last_true) = (Some((followed, Vec::new())), None);

@@ -217,7 +217,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             ["ack를 받은 레코드 %1개가 %0부터 유실됐습니다.", "새 리더 %2의 로그에 없는 레코드입니다."],
             &[Code(&record(partition, position.offset)), Text(&failover.lost), Broker(*leader)],
         ),
-        Caption::Elected { partition, from, to, replicas, unclean, silent, failover, gone, .. } => {
+        Caption::Elected { partition, from, to, replicas, unclean, is_preferred, silent, failover, gone, .. } => {
             let (outcome, ko_outcome) = match failover {
                 None => ("", ""),
                 Some(failover) if failover.lost > 0 => ("Acknowledged records were lost.", "ack를 받은 레코드가 유실됐습니다."),
@@ -236,12 +236,21 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "%3 sent no heartbeat for %4. Of the replicas %5, %0 is the first that may lead.",
                     "%3의 하트비트가 %4 동안 없었습니다. 복제본 %5 중 리더가 될 수 있는 첫 브로커는 %0입니다.",
                 ),
+                (false, None) if *is_preferred => (
+                    "%3 has not failed. Kafka regularly hands each partition back to the first of its replicas, here %5.",
+                    "%3에 장애가 난 것은 아닙니다. Kafka는 주기적으로 복제본 목록(%5)의 첫 브로커에 리더를 돌려줍니다.",
+                ),
                 (false, None) => ("Of the replicas %5, it is the first that may lead.", "복제본 %5 중 리더가 될 수 있는 첫 브로커입니다."),
             };
             let (silent, replicas) = (span(lang, silent.unwrap_or(0)), ids(replicas));
             let args = [Broker(*to), Code(partition), Text(gone), Broker(*from), Text(&silent), Code(&replicas)];
-            let en = "The controller (not ZooKeeper) chose %0 to lead %1.";
-            let (headline, because) = told([en, why], ["컨트롤러(주키퍼가 아님)가 %0|을 %1의 리더로 뽑았습니다.", ko_why], &args);
+            let (en, ko) = match is_preferred {
+                true => {
+                    ("The controller chose %0, the preferred leader, to lead %1.", "컨트롤러가 %1의 리더를 선호 리더 %0|로 옮겼습니다.")
+                }
+                false => ("The controller (not ZooKeeper) chose %0 to lead %1.", "컨트롤러(주키퍼가 아님)가 %0|을 %1의 리더로 뽑았습니다."),
+            };
+            let (headline, because) = told([en, why], [ko, ko_why], &args);
             (Rich::sentences([headline, say(lang, outcome, ko_outcome, &args)]), because)
         }
         Caption::Offline { partition, barred } => {
@@ -486,6 +495,11 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 &[Name(from), Name(to)],
             )
         }
+        Caption::Dropped { partition, count } => told(
+            ["Gone: %1 record|s sent to %0 with acks=0.", "The producer does not know, because it asked for no ack."],
+            ["acks=0으로 %0에 보낸 레코드 %1개가 사라졌습니다.", "ack를 요청하지 않았으므로 프로듀서는 이를 모릅니다."],
+            &[Code(partition), Text(count)],
+        ),
         Caption::LostBefore { partition, position, count } => {
             let (en, ko) = match count {
                 1 => ("%1 is lost, though it was acknowledged.", "%1|은 ack를 받았지만 유실됐습니다."),

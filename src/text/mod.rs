@@ -46,7 +46,8 @@ pub use live::{
     server_unreachable, waits_for_application,
 };
 pub use questions::{
-    answered_of, describe_command, leader_elected, leader_hint, next_leader_question, question_decided, question_of, variant_name,
+    answered_of, describe_command, leader_elected, leader_hint, next_leader_question, question_decided, question_of, queued_command,
+    variant_name,
 };
 pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill, ids, list};
 pub use runs::{branch_name, branched_at, copied, from_incident, run_refused, shared_run, simulated};

@@ -4,6 +4,7 @@ use super::facts::{Sentence, SubjectRole};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
 use super::say::say;
 use super::{Lang, Rich, span};
+use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::ElectionType;
 use crate::sim::{Micros, NodeId};
 use crate::world::World;
@@ -73,6 +74,10 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         }
         Command::Heal { .. } => ("".into(), say("The links work again", "연결 복구", &[])),
         Command::Partitions { topic, count } => (topic.clone(), say("grows to %0 partitions", "파티션을 %0개로 늘림", &[Text(count)])),
+        Command::Fault { fault: RequestFault::Lose(_), .. } => ("".into(), say("A message is lost", "메시지 유실", &[])),
+        Command::Fault { fault: RequestFault::Delay(_, by), .. } => {
+            ("".into(), say("A message is delayed by %0", "메시지 %0 지연", &[Text(&span(lang, *by))]))
+        }
         other => ("".into(), say("%0", "%0", &[Code(other)])),
     };
     Sentence { voice: SubjectRole::You, who: who.to_string(), said }
@@ -121,12 +126,24 @@ pub fn leader_hint(lang: Lang, partition: &str) -> String {
     say(lang, "Who will lead %0 next?", "%0의 다음 리더는?", &[Code(&partition)]).text()
 }
 
-/// Explains why this broker is the new leader, and why that took so long. `pause` is the time since the failure.
-pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, pause: Micros) -> Rich {
+/// Explains why this broker is the new leader, and what the controller waited for. `session_timeout` is the controller's, in microseconds.
+pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, session_timeout: Micros) -> Rich {
     say(
         lang,
-        "%1 leads %2 now: it is the first in the list of replicas, %0, that is alive and in sync. That took %3, because the controller first waited for a heartbeat from %4.",
-        "이제 %1|이 %2의 리더입니다. 복제본 목록 %0에서 살아 있고 동기화된 첫 브로커입니다. 컨트롤러가 %4의 하트비트를 기다리느라 %3 걸렸습니다.",
-        &[Ids(replicas), Broker(leader), Code(&partition), Text(&span(lang, pause)), Broker(failed)],
+        "%1 leads %2 now: it is the first in the list of replicas, %0, that is alive and in sync. The controller first waited until %4 had sent no heartbeat for %3.",
+        "이제 %1|이 %2의 리더입니다. 복제본 목록 %0에서 살아 있고 동기화된 첫 브로커입니다. 컨트롤러는 %4의 하트비트가 %3 동안 끊길 때까지 기다렸습니다.",
+        &[Ids(replicas), Broker(leader), Code(&partition), Text(&span(lang, session_timeout)), Broker(failed)],
     )
+}
+
+/// The caption for a command that the user issued while playback was paused.
+pub fn queued_command(lang: Lang, world: &World, command: &Command) -> (Rich, Rich) {
+    let Sentence { who, said, .. } = describe_command(lang, world, command, None);
+    let start = match who.is_empty() {
+        true => say(lang, "You asked for this: ", "요청한 일: ", &[]),
+        false => say(lang, "You asked for this: %0 ", "요청한 일: %0 ", &[Name(&who)]),
+    };
+    let paused =
+        say(lang, "Time is paused. Press Play to see what happens.", "시간이 멈춰 있습니다. 재생을 누르면 그 결과가 나타납니다.", &[]);
+    (start.and(said).and(Rich::plain(".")), paused)
 }

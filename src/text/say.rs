@@ -322,16 +322,6 @@ pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str
     )
 }
 
-/// The caption for a command that the user issued while playback was paused.
-pub fn queued_command(lang: Lang, line: &str) -> (Rich, Rich) {
-    explain(
-        lang,
-        ["You asked for %0.", "Time is paused. Press Play to see what happens."],
-        ["%0|을 요청했습니다.", "시간이 멈춰 있습니다. 재생을 누르면 그 결과가 나타납니다."],
-        &[Arg::Code(&line)],
-    )
-}
-
 /// The timeline's label for a broker about to be fenced.
 pub fn to_be_fenced(lang: Lang, broker: i32) -> String {
     say(lang, "%0 fenced", "%0 차단", &[Arg::Broker(broker)]).text()

@@ -113,7 +113,7 @@ fn a_selected_message_can_be_lost_delayed_and_duplicated() -> TestResult {
     // Inject a fault by its button. The producer retries the batch, and the shared link includes the fault.
     browser.click("one('button', 'Lose it')")?;
     done("lose request")?;
-    browser.wait_for("return one('region', 'Selected').textContent.includes('no longer on its way')")?;
+    browser.wait_for("return one('region', 'Selected').textContent.includes('no longer in flight')")?;
     advance_seconds(&browser, 3)?;
     ensure(facts(&browser)?.iter().any(|fact| fact.contains(" BatchRetried ")), || "the batch was not retried".into())?;
     let link = browser.js("return playground.link()")?;

@@ -186,10 +186,10 @@ fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW_LINK_DELAY);
     let loss = [link.forward.loss, link.backward.loss].into_iter().find(|(lost, _)| *lost > 0);
     let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
-    // Keep the label inside the scene, because on a phone the lines run along its edge.
-    let label_x = |label: &str| {
-        let half = width(label, FontFace::Sans, 10.0) / 2.0 + 1.0;
-        at.x.min(layout.size.0 - half).max(half)
+    // On a phone the lines run along the scene's edge, where a label fits only if it is turned.
+    let placement = |label: &str| match width(label, FontFace::Sans, 10.0) / 2.0 > at.x.min(layout.size.0 - at.x) {
+        true => format!("translate({} {}) rotate(-90)", n((at.x + 3.0).min(layout.size.0 - 2.0).max(9.0)), n(at.y)),
+        false => format!("translate({} {})", n(at.x), n(at.y - 9.0)),
     };
     let gap = (link.forward.cut && link.backward.cut).then(|| {
         let length = line.path.length();
@@ -210,7 +210,7 @@ fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
                 { cut_mark(line) }
             }
             if let Some(label) = label {
-                <text class="text-10 dim num link-label" text-anchor="middle" x={n(label_x(&label))} y={n(at.y - 9.0)}>{ label }</text>
+                <text class="text-10 dim num link-label" text-anchor="middle" transform={placement(&label)}>{ label }</text>
             }
         </>
     }

@@ -42,6 +42,8 @@ pub(crate) struct Narration {
     pub(crate) place: NodeRef,
     /// Whether the run belongs to a question, in which case captions suggest no actions.
     pub(crate) is_question: bool,
+    /// Whether the caption only says that nothing is happening.
+    pub(crate) is_idle: bool,
     /// The user's record or the failure that a caption described most recently.
     pub(crate) subject: Option<Selected>,
 }
@@ -80,7 +82,7 @@ impl Narration {
             _ => None,
         };
         let caption = self.earlier_caption(lang, player).unwrap_or(present);
-        self.why = caption.why_target();
+        (self.why, self.is_idle) = (caption.why_target(), caption.is_idle());
         let (headline, because) = text::caption(lang, &caption, !self.is_question);
         self.set_caption(headline, because);
     }

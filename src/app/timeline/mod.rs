@@ -24,6 +24,7 @@ use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput,
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang, Word};
+use kafka_playground::world::command::Command;
 pub(crate) use lanes::{mark_symbol, percent};
 use read::{TimelineView, X};
 use rhythm::Rhythm;
@@ -266,9 +267,9 @@ pub(crate) fn is_waiting(player: &Player) -> bool {
     player.is_live() && player.lab.user_actions(player.setup_len()).next().is_none() && !player.lab.world().has_been_connected()
 }
 
-/// The command that the user issued at the current instant, as text, if playback is paused and the command has had no effect yet.
-pub(crate) fn pending_command(player: &Player) -> Option<String> {
+/// The command that the user issued at the current instant, if playback is paused and the command has had no effect yet.
+pub(crate) fn pending_command(player: &Player) -> Option<&Command> {
     let lab = &player.lab;
     let (_, last) = lab.user_actions(lab.setup_len()).next_back()?;
-    (!player.playing && !lab.is_in_past() && last.when.at == lab.now()).then(|| last.command.to_string())
+    (!player.playing && !lab.is_in_past() && last.when.at == lab.now()).then_some(&*last.command)
 }

@@ -49,7 +49,7 @@ const MAX_FACTS: usize = 200_000;
 pub struct RecordedCommand {
     pub(crate) id: CommandId,
     /// The number of simulation steps executed before this command.
-    pub(crate) step: u64,
+    pub step: u64,
     pub when: When,
     pub command: Rc<Command>,
 }

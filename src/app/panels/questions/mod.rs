@@ -14,6 +14,7 @@ use crate::app::screen::Screen;
 use crate::app::session::Session;
 use crate::app::session::runs::{RunId, Source};
 use crate::app::stage::Hint;
+use crate::app::stage::narration::Narration;
 use crate::app::stage::targets::AnswerTargets;
 use crate::app::stage::why::ChainLine;
 use crate::app::timeline::Horizon;
@@ -386,7 +387,7 @@ impl QuestionsState {
     /// Refreshes the question's panels and its overlays on the run.
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let (run, lang) = (&mut screen.run, screen.ui.lang);
-        self.refresh_view(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
+        self.refresh_view(lang, &run.session.borrow().player.lab, &run.narration);
         let phase = self.phase();
         // The explanation of how a topic was created doesn't explain what happened to its records.
         let is_explained =
@@ -407,12 +408,13 @@ impl QuestionsState {
     }
 
     /// Rebuilds the open question's view. `narration` is the fallback caption for when the question has none of its own.
-    fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
+    fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: &Narration) {
         self.custom_caption_until = None;
+        let narrated = || Rich::sentences([Rich::clone(&narration.headline), Rich::clone(&narration.because)]);
         if let Some(own) = &self.own {
             let mut view = own.view(lang);
             if view.phase == QuestionPhase::Playing {
-                view.caption = Rich::sentences(narration.map(Rich::clone));
+                view.caption = narrated();
             }
             set_if_changed(&mut self.view, view);
         }
@@ -424,7 +426,8 @@ impl QuestionsState {
             QuestionPhase::Playing => {
                 let (said, until) = asked.run.caption_at(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
                 self.custom_caption_until = until;
-                said.unwrap_or_else(|| Rich::sentences(narration.map(Rich::clone)))
+                // While nothing happens, the question is more useful than a remark about the idle cluster.
+                said.unwrap_or_else(|| if narration.is_idle { text("ask") } else { narrated() })
             }
             QuestionPhase::Decided => text("why"),
         };

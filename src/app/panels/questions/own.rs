@@ -8,17 +8,18 @@ use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::question::SceneObject;
+use kafka_playground::scene::caption::{self, Caption};
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Arg, Lang, fill, leader_elected, next_leader_question};
+use kafka_playground::text::{self, Arg, Lang, Rich, fill, leader_elected, next_leader_question};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::TraceCause;
 
 pub(super) struct OwnRunQuestion {
     partition: TopicPartition,
     failed: i32,
-    failed_at: Micros,
-    /// How long the partition had no leader.
-    leaderless_duration: Micros,
+    session_timeout: Micros,
+    /// A caption about the records that the failover lost, if it lost any.
+    loss: Option<Caption>,
     /// The brokers that could become leader, in the scene's order.
     candidates: Vec<i32>,
     replicas: Vec<i32>,
@@ -43,8 +44,8 @@ impl OwnRunQuestion {
         (!heirs.is_empty()).then_some(OwnRunQuestion {
             partition,
             failed,
-            failed_at: world.now,
-            leaderless_duration: 0,
+            session_timeout: world.session_timeout(),
+            loss: None,
             candidates: heirs,
             replicas,
             phase: QuestionPhase::Asking,
@@ -73,9 +74,10 @@ impl OwnRunQuestion {
         let Some(leader) = leader(world, &self.partition) else { return false };
         match self.phase {
             QuestionPhase::Decided => return !player.playing,
-            _ if world.is_up(NodeId(self.failed)) => return false,
+            // The question no longer fits if the broker is back, or if one of its answers has failed too.
+            _ if world.is_up(NodeId(self.failed)) || self.candidates.iter().any(|id| !world.is_up(NodeId(*id))) => return false,
             _ if leader != self.failed && has_taken_over(world, &self.partition, leader) => {
-                (self.phase, self.leader, self.leaderless_duration) = (QuestionPhase::Decided, leader, world.now - self.failed_at);
+                (self.phase, self.leader, self.loss) = (QuestionPhase::Decided, leader, caption::of_loss(world));
                 player.playing = false;
             }
             QuestionPhase::Asking if player.playing => self.phase = QuestionPhase::Playing,
@@ -88,7 +90,8 @@ impl OwnRunQuestion {
         let (partition, is_decided) = (self.partition.to_string(), self.phase == QuestionPhase::Decided);
         QuestionView {
             caption: if is_decided {
-                leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.leaderless_duration)
+                let elected = leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.session_timeout);
+                Rich::sentences([elected].into_iter().chain(self.loss.iter().map(|loss| text::caption(lang, loss, false).0)))
             } else {
                 next_leader_question(lang, self.failed, &partition, &self.replicas)
             },

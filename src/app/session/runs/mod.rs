@@ -13,6 +13,7 @@ use kafka_playground::scene::timeline::TimelineLayout;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::twin::twin_name;
 use kafka_playground::text::{Lang, Rich, Word, branch_name, branched_at, from_incident, simulated};
+use kafka_playground::world::command::Command;
 use kafka_playground::world::command::When;
 use kafka_playground::world::error::ScenarioError;
 use picture::RunThumbnail;
@@ -165,7 +166,9 @@ impl SavedRun {
             Source::Link => self.linked.1,
             Source::Cluster | Source::File(_) => 0,
         };
-        let (_, first) = lab.user_actions(shared).next()?;
+        // "What if" starts some traffic before its failure, and the failure makes the better name.
+        let fault = lab.user_actions(shared).find(|(_, given)| !matches!(*given.command, Command::Rate { .. }));
+        let (_, first) = fault.or_else(|| lab.user_actions(shared).next())?;
         Some((first.when.at, first.command.to_string()))
     }
 
