@@ -87,6 +87,11 @@ fn record(files: &[String]) -> Result<(), String> {
 fn run(given: &[String]) -> Result<(), String> {
     let Some((command, rest)) = given.split_first() else { return Err(format!("found no command, expected one of:\n{USAGE}")) };
     match command.as_str() {
+        // Each rebuild runs wasm-bindgen, which takes 15 s in an unoptimised xtask. Optimising it pays off only for repeated builds.
+        "serve" if cfg!(debug_assertions) && rest.iter().any(|word| word == "--watch") => {
+            let arguments = ["run", "--package", "xtask", "--profile", build::QUICK_PROFILE, "--"];
+            build::run("optimising xtask for repeated builds", std::process::Command::new("cargo").args(arguments).args(given))
+        }
         "serve" => {
             let (rest, more) = rest.split_at(rest.iter().position(|word| word == "--").unwrap_or(rest.len()));
             let given = Arguments::read(rest, &["--no-open", "--watch", "--release", "--kafka"], &["--port"])?;

@@ -39,7 +39,7 @@ impl OpenPanels {
 
     /// Shows a page of the rail.
     pub(crate) fn show_page(&mut self, page: RailPage) {
-        // Half a sheet has no room for the table of "What if". The next page gives the scene its space back.
+        // Half of the sheet has no room for the table of "What if". The next page gives the scene its space back.
         match (self.page, page) {
             (_, RailPage::WhatIf) => self.sheet = Sheet::Full,
             (RailPage::WhatIf, _) => self.sheet = self.sheet.min(Sheet::Half),

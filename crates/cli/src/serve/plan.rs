@@ -9,6 +9,7 @@ use kafka_playground::kafka::protocol::{AdminError, AdminRequest, Inquiry, Reque
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
 use kafka_playground::world::World;
 use kafka_wire::{self as wire, ByteString};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::rc::Rc;
 
@@ -126,6 +127,11 @@ impl RequestContext<'_> {
     /// Returns a broker's advertised host and port, or an empty host and -1 for an unknown broker.
     pub(super) fn endpoint(&self, broker: i32) -> (ByteString, i32) {
         self.ports.port_of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
+    }
+
+    /// Returns the id, host and port of each leader for `NodeEndpoints` (KIP-951). Each appears once: Java clients throw on a duplicate.
+    pub(super) fn leader_endpoints(&self, leaders: impl Iterator<Item = i32>) -> impl Iterator<Item = (i32, (ByteString, i32))> {
+        BTreeSet::from_iter(leaders.filter(|leader| *leader >= 0)).into_iter().map(|leader| (leader, self.endpoint(leader)))
     }
 
     /// Resolves a topic by name or, if `uuid` is not 0, by topic id (KIP-516). Returns `None` if the id is unknown.

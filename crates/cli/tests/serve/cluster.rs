@@ -52,6 +52,11 @@ impl Drop for ServerProcess {
 pub(crate) fn send_request(address: &str, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let version = *request.api().versions().end();
+    send_request_in(address, request, version)
+}
+
+/// Like [`send_request`], in the given version.
+pub(crate) fn send_request_in(address: &str, request: Request, version: i16) -> Option<Response> {
     let header = RequestHeader { api: request.api(), version, correlation_id: 7, client_id: Some("checkout".into()) };
     let mut socket = TcpStream::connect(address).ok()?;
     socket.write_all(&request.encode(&header)).ok()?;

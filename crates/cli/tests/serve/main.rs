@@ -5,12 +5,12 @@ mod hostile;
 mod test_run;
 mod web;
 
-use cluster::{ServerProcess, send_request};
+use cluster::{ServerProcess, send_request, send_request_in};
 use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
 use kafka_wire::metadata_request::MetadataRequestTopic;
 use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_wire::{Bytes, FetchRequest, MetadataRequest, MetadataResponse, ProduceRequest, Response};
+use kafka_wire::{ApiVersionsRequest, Bytes, FetchRequest, MetadataRequest, MetadataResponse, ProduceRequest, Response};
 use std::net::TcpStream;
 use std::thread::sleep;
 use std::time::Duration;
@@ -95,4 +95,34 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
     assert_eq!(write(&second, topic_id, sent.clone()), (0, 1));
     let records = read(&second, topic_id);
     assert_eq!((&records[16..sent.len()], &records[sent.len() + 16..]), (&sent[16..], &sent[16..]));
+}
+
+#[test]
+fn a_new_leader_of_several_partitions_is_listed_once() {
+    // Why: Java clients collect NodeEndpoints into a map. A duplicate makes `poll()` throw, which ends Kafka Streams in any rolling restart.
+    let cluster = ServerProcess::start("listed-once", "cluster brokers=3\ntopic orders replicas=2,1/2,1\n");
+    let metadata = metadata(&cluster.bootstrap).expect("metadata");
+    let (follower, topic_id) = (address(&metadata, 1), metadata.topics[0].topic_id);
+
+    let mut request = produce(topic_id, batch("paid"));
+    request.topic_data[0].partition_data.push(PartitionProduceData { index: 1, records: Some(batch("paid")) });
+    let Some(Response::Produce(produced)) = send_request(&follower, request) else { panic!("no Produce response") };
+    assert_eq!(produced.node_endpoints.iter().map(|node| node.node_id).collect::<Vec<_>>(), [2]);
+
+    // Broker 3 has no replica, so it cannot serve the fetch as a follower could.
+    let partitions = [0, 1].map(|partition| FetchPartition { partition, partition_max_bytes: 1 << 20, ..Default::default() }).into();
+    let request = FetchRequest { topics: vec![FetchTopic { topic_id, partitions, ..Default::default() }], ..Default::default() };
+    let Some(Response::Fetch(fetched)) = send_request(&address(&metadata, 3), request) else { panic!("no Fetch response") };
+    assert_eq!(fetched.node_endpoints.iter().map(|node| node.node_id).collect::<Vec<_>>(), [2]);
+}
+
+#[test]
+fn api_versions_3_lists_no_feature_with_minimum_0() {
+    // Why: Java clients 3.3 to 3.7 use this version. They throw on such a feature, and then cannot connect at all.
+    let cluster = ServerProcess::start("old-features", SCENARIO);
+    let minimums = |version: i16| match send_request_in(&cluster.bootstrap, ApiVersionsRequest::default().into(), version) {
+        Some(Response::ApiVersions(response)) => response.supported_features.iter().map(|feature| feature.min_version).collect::<Vec<_>>(),
+        other => panic!("{other:?}"),
+    };
+    assert!(!minimums(3).contains(&0) && minimums(4).contains(&0));
 }

@@ -73,11 +73,8 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &RequestContext) -> Request
         let data = |fetched: FetchedPartition| (fetched.partition.clone(), partition_data(fetched, lists_aborted, at));
         let topics = by_topic(fetched.into_iter().map(data));
         let leaders = topics.iter().flat_map(|(_, partitions)| partitions).map(|partition| partition.current_leader.leader_id);
-        let endpoint = |leader| {
-            let (host, port) = at.endpoint(leader);
-            NodeEndpoint { node_id: leader, host, port, rack: None }
-        };
-        let node_endpoints = leaders.filter(|leader| *leader >= 0).map(endpoint).collect();
+        let endpoint = |(node_id, (host, port))| NodeEndpoint { node_id, host, port, rack: None };
+        let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
         let topics = topics.into_iter().map(|(topic, partitions)| FetchableTopicResponse {
             topic: (&*topic).into(),
             topic_id: uuids.get(&topic).copied().unwrap_or(0),

@@ -31,7 +31,8 @@ pub(super) fn api_versions() -> RequestPlan {
         wire::ApiVersionsResponse {
             error_code: if is_known { ErrorCode::None } else { ErrorCode::UnsupportedVersion }.code(),
             api_keys: ApiKey::ALL.iter().map(versions).collect(),
-            supported_features: FEATURES.map(supported).into(),
+            // Before version 4, clients reject a feature whose minimum is 0, so brokers leave those out (KAFKA-17011).
+            supported_features: if at.version >= 4 { FEATURES.map(supported).into() } else { Vec::new() },
             finalized_features_epoch: at.image().end_offset,
             finalized_features: FEATURES.map(finalized).into(),
             ..Default::default()

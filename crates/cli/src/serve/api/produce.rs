@@ -46,11 +46,8 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> Req
         let mut produced = if let Response::Produce(produced) = response { produced } else { Vec::new() };
         produced.extend(refused);
         let leaders = produced.iter().filter_map(|produced| Some(produced.current_leader?.leader_id));
-        let endpoint = |leader| {
-            let (host, port) = at.endpoint(leader);
-            NodeEndpoint { node_id: leader, host, port, rack: None }
-        };
-        let node_endpoints = leaders.map(endpoint).collect();
+        let endpoint = |(node_id, (host, port))| NodeEndpoint { node_id, host, port, rack: None };
+        let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
         let topics = by_topic(produced.into_iter().map(|produced| (produced.partition.clone(), partition_response(produced, at))));
         let topics = topics.into_iter().map(|(topic, partition_responses)| TopicProduceResponse {
             name: (&*topic).into(),

@@ -174,12 +174,9 @@ pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &RequestContext)
                 }
             }
         }
-        let leaders = data.iter().map(|(_, data)| data.current_leader.leader_id).filter(|leader| *leader >= 0);
-        let endpoint = |leader| {
-            let (host, port) = at.endpoint(leader);
-            fetch::NodeEndpoint { node_id: leader, host, port, rack: None }
-        };
-        let node_endpoints = leaders.map(endpoint).collect();
+        let leaders = data.iter().map(|(_, data)| data.current_leader.leader_id);
+        let endpoint = |(node_id, (host, port))| fetch::NodeEndpoint { node_id, host, port, rack: None };
+        let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
         let topics = by_topic(data).into_iter().filter_map(|(topic, partitions)| {
             Some(fetch::ShareFetchableTopicResponse { topic_id: uuid(image.topics.get(&topic)?.id), partitions })
         });
