@@ -339,7 +339,7 @@ fn failover_by_clicks_loses_no_acknowledged_record() -> TestResult {
     browser.wait_for("return document.querySelector('header').textContent.includes('All healthy')")?;
 
     // The same actions give exactly the same facts natively.
-    let mut native = Player::open(DEFAULT_SCENARIO).map_err(|(line, e)| format!("line {line} of the opening: {e}"))?;
+    let mut native = Player::open(DEFAULT_SCENARIO).map_err(|error| format!("the opening scene: {error}"))?;
     for (at, line) in &acts.0 {
         native.lab.seek(EPOCH + at);
         native.execute_line(line).map_err(|e| format!("{line}: {e}"))?;

@@ -171,6 +171,9 @@ impl RunView {
         let cluster = &*self.scene.view;
         let (is_space_time, told) = (open.main == MainView::SpaceTime, self.narration.subject.clone());
         self.narration.refresh(lang, player, cluster);
+        if self.narration.is_question {
+            crate::app::ui::set_if_changed(&mut self.cards, producer_card::last_keys(&player.lab));
+        }
         // The diagram follows the caption to each new record or failure. In the past, the user chooses the selection.
         if is_space_time && self.narration.subject != told && !player.lab.is_in_past() && !self.narration.is_question {
             self.selected = self.narration.subject.clone();

@@ -162,7 +162,7 @@ pub fn lint() -> Result<(), String> {
         let pages = scope.spawn(|| cargo("lints for the browser", &for_the_pages));
         [
             cargo("format", &["fmt", "--all", "--check"]),
-            cargo("native lints", &["clippy", "--quiet", "--all-targets", "--all-features", "--", "-D", "warnings"]),
+            cargo("native lints", &["clippy", "--quiet", "--all-targets", "--test", "browser", "--all-features", "--", "-D", "warnings"]),
             check("API documentation", || step("API documentation", &mut doc)),
             pages.join().unwrap_or_else(|panic| resume_unwind(panic)),
         ]
@@ -180,7 +180,7 @@ pub fn run(native: bool) -> Result<(), String> {
     // The page has its own build folders, so Cargo can build for both targets at once.
     let checks = thread::scope(|scope| {
         let page = scope.spawn(|| if native { Vec::new() } else { page(&times) });
-        let mut checks = vec![tests("native tests", &[], &times)];
+        let mut checks = vec![tests("native tests", &["--tests"], &times), cargo("examples in the documentation", &["test", "--doc"])];
         checks.extend(page.join().unwrap_or_else(|panic| resume_unwind(panic)));
         checks
     });

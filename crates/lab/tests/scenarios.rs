@@ -104,7 +104,7 @@ fn recorded_scenarios_hold() {
 /// The lesson scenario covers the page's main use case, and each trap scenario covers a behaviour that simple simulators get wrong.
 #[test]
 fn own_scenarios_hold() {
-    for folder in ["tests/lessons", "../../tests/kafka/traps"] {
+    for folder in ["../../tests/lessons", "../../tests/kafka/traps"] {
         let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(folder);
         let files: Vec<PathBuf> = std::fs::read_dir(folder).expect("a folder of scenarios").map(|e| e.expect("an entry").path()).collect();
         assert!(!files.is_empty());

@@ -330,6 +330,7 @@ fn producers(props: &StageProps) -> Html {
                             {ui}
                             view={producer}
                             next={cards.get(&producer.node).cloned().unwrap_or_default()}
+                            is_default={!cards.contains_key(&producer.node)}
                             topics={topics.clone()}
                             card={layout.producer_card}
                             is_selected={*selected == Some(Selected::Producer(producer.node))}

@@ -6,7 +6,9 @@ use crate::app::act::{Act, ConfigTarget, NextRecord, Selected};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, XHTML, aria, selected_value};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
+use kafka_playground::kafka::fact::{Fact, PartitionChoice};
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
+use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::view::{ClusterView, OutcomeView, ProducerView, TopicColumnsView};
@@ -31,11 +33,27 @@ impl NextRecord {
     }
 }
 
+/// How many of the latest facts are searched for each producer's last key.
+const MAX_FACTS_SEARCHED: usize = 2_000;
+
+/// The key and topic of the last record that each producer has sent, if its key chose the partition. The cards show these during a question.
+pub(crate) fn last_keys(lab: &Lab) -> super::NextRecords {
+    let mut keys = super::NextRecords::default();
+    for entry in lab.facts().newest_first().take(MAX_FACTS_SEARCHED) {
+        if let Fact::RecordSent { key, partition, choice: PartitionChoice::Key { .. }, .. } = &entry.fact {
+            keys.entry(entry.node).or_insert_with(|| NextRecord { key: key.clone(), topic: Some(partition.topic.clone()) });
+        }
+    }
+    keys
+}
+
 #[derive(PartialEq, Properties)]
 pub(super) struct ProducerCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<ProducerView>,
     pub(super) next: NextRecord,
+    /// Whether `next` is only the default, which neither the user nor a question has chosen.
+    pub(super) is_default: bool,
     /// The topics that the producer can send to, each with its partition count.
     pub(super) topics: Rc<[(Rc<str>, u32)]>,
     /// The card's level of detail.
@@ -47,7 +65,7 @@ pub(super) struct ProducerCardProps {
 
 #[function_component]
 pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
-    let ProducerCardProps { ui, view, topics, card, is_selected, has_key, .. } = props;
+    let ProducerCardProps { ui, view, topics, card, is_selected, has_key, is_default, .. } = props;
     let size = match card {
         CardSize::Full => None,
         CardSize::Short => Some("is-short"),
@@ -60,7 +78,7 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
     html! {
         <div
             xmlns={XHTML}
-            class={classes!("client-card", "producer", size, (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
+            class={classes!("client-card", "producer", size, is_default.then_some("has-default-key"), (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
             data-hit={HitTarget::Producer(view.node).to_string()}
         >
             <div class="client-head">{ client_kind(ui.say(Word::Producer), &view.name) }{ name }</div>
