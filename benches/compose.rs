@@ -3,7 +3,7 @@
 
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::compose::{Composer, FrameInput, NodeIndex};
-use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, flights};
+use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, messages_in_flight};
 use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
@@ -67,17 +67,17 @@ fn main() {
     player.lab.advance_to(player.lab.now() + 30_000_000, usize::MAX);
     let lab = &player.lab;
     let mut memory = SceneHistory::default();
-    memory.follow(lab.facts());
+    memory.catch_up(lab.facts());
     let standing = view(lab.world(), &memory, &ViewOptions::default());
-    let counts = SceneCounts::of(&standing);
+    let counts = SceneCounts::from_view(&standing);
     let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() });
-    let node_index = NodeIndex::of(&standing);
+    let node_index = NodeIndex::from_view(&standing);
     println!("read the view          {:>9.1?}", median(|| drop(view(lab.world(), &memory, &ViewOptions::default()))));
     println!(
         "lay out                {:>9.1?}",
         median(|| drop(Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() })))
     );
-    println!("read the flights       {:>9.1?}", median(|| drop(flights(lab.world()))));
+    println!("read the flights       {:>9.1?}", median(|| drop(messages_in_flight(lab.world()))));
     for count in [100, 300, 1_000, 10_000, 100_000] {
         let flights = synthetic_flights(&standing, count);
         let mut composer = Composer::default();

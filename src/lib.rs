@@ -1,4 +1,4 @@
-//! What the pages of Kafka Playground show and say, without a browser: views of a cluster, texts in English and Korean, questions and stories.
+//! The browser-independent content of Kafka Playground's pages: views of a cluster, texts in English and Korean, questions and stories.
 //!
 //! The simulation itself is in [`kafka_lab`], whose modules are re-exported here. Each module may use only those before it in this list:
 //! [`scene`], [`text`], [`question`], [`story`].

@@ -12,7 +12,7 @@ fn main() {
 fn main() {
     app::panic_report::install_hook();
     let place = web_sys::window().and_then(|w| w.document()).and_then(|d| d.get_element_by_id("app"));
-    // When loaded only as a module, the program may have no element to render into.
+    // If the program is loaded only for its JavaScript API, the page may have no element to render into.
     if let Some(place) = place {
         wasm_bindgen_futures::spawn_local(app::start(place));
     }

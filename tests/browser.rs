@@ -64,7 +64,7 @@ fn site() -> PathBuf {
 fn open(options: &Options) -> Result<(Browser, Site), String> {
     let site = Site::serve(&site())?;
     let browser = Browser::start(options)?;
-    browser.go(&site.lab())?;
+    browser.navigate(&site.lab_url())?;
     browser.wait_for(IS_READY_SCRIPT)?;
     Ok((browser, site))
 }
@@ -84,13 +84,13 @@ fn click_tool(browser: &Browser, name: &str) -> TestResult {
     browser.click(&format!("one('button', {name:?}, {menu})"))
 }
 
-/// Expands "Details", "Events" or "Timeline".
+/// Expands one of the page's collapsed sections: "Details", "Events" or "Timeline".
 fn unfold(browser: &Browser, part: &str) -> TestResult {
     browser.js(&format!("const toggle = one('button', '{part}'); if (toggle.ariaPressed === 'false') toggle.click()"))?;
     browser.wait_for(&format!("return one('button', '{part}').ariaPressed === 'true'")).map(|_| ())
 }
 
-/// Runs a line in the console.
+/// Runs a command line in the page's console.
 fn type_line(browser: &Browser, line: &str) -> TestResult {
     unfold(browser, "Events")?;
     let submit = "const field = one('textbox', 'A line of the scenario language'); field.value = arguments[0]; field.form.requestSubmit()";
@@ -128,12 +128,12 @@ fn facts(browser: &Browser) -> Result<Vec<String>, String> {
     Ok(facts.as_array().into_iter().flatten().map(|f| f.as_str().unwrap_or("").to_owned()).collect())
 }
 
-/// Compares every fact up to the playhead, and the state there, with those of a native run.
+/// Checks that the page and a native run have the same facts up to the playhead, and the same state at the playhead.
 fn ensure_matches_native(browser: &Browser, native: &mut Lab) -> TestResult {
     native.seek(EPOCH + time(browser)?);
     let said = facts(browser)?;
     let expected: Vec<String> =
-        native.all_facts().iter().take(native.fact_count_at_playhead()).map(|e| canon::line(native.world(), e)).collect();
+        native.all_facts().iter().take(native.fact_count_at_playhead()).map(|e| canon::format_entry(native.world(), e)).collect();
     let differs = expected.iter().zip(&said).position(|(a, b)| a != b);
     ensure(differs.is_none() && expected.len() == said.len(), || {
         let at = differs.unwrap_or(expected.len().min(said.len()));
@@ -162,7 +162,7 @@ fn loads_cleanly_from_its_own_origin() -> TestResult {
     for name in asked.as_array().into_iter().flatten().filter_map(Value::as_str) {
         ensure(name.starts_with(&site.address), || format!("the page asked for {name}"))?;
     }
-    let said = browser.console()?;
+    let said = browser.take_console_messages()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
@@ -360,7 +360,7 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
     browser.wait_for("return playground.state().playing")?;
     browser.press(&[" "])?;
     browser.wait_for("return !playground.state().playing")?;
-    // The arrow keys move by single steps, and back to the same state.
+    // The arrow keys step through the run, and stepping back restores the earlier state.
     let before = state(&browser)?;
     browser.press(&[key::RIGHT, key::RIGHT])?;
     let after = state(&browser)?;
@@ -402,8 +402,8 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
     Ok(())
 }
 
-/// Returns the number of pixels that the focus changes with a contrast ratio of at least 3, and the element's perimeter in pixels. Removes
-/// the focus.
+/// Measures the focus ring of the focused element, and then removes the focus. Returns the number of pixels that the ring changes with a
+/// contrast ratio of at least 3, and the element's perimeter in pixels.
 fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
     const COUNT: &str = "
         const [focused, blurred] = await Promise.all([...arguments].map(async (png) => {
@@ -424,7 +424,7 @@ fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
         return count;";
     let area = browser.js("const { x, y, width, height } = document.activeElement.getBoundingClientRect(); \
          return { x: x - 8, y: y - 8, width: width + 16, height: height + 16, scale: 1 }")?;
-    let picture = || Ok::<_, String>(browser.cdp("Page.captureScreenshot", &json!({"clip": area}))?["data"].clone());
+    let picture = || Ok::<_, String>(browser.devtools_command("Page.captureScreenshot", &json!({"clip": area}))?["data"].clone());
     let focused = picture()?;
     browser.js("document.activeElement.blur()")?;
     let changed = browser.js_with(COUNT, &[focused, picture()?])?;
@@ -443,14 +443,14 @@ fn language_and_theme_follow_the_browser_until_chosen() -> TestResult {
     let brightness =
         |b: &Browser| -> Result<f64, String> { b.js(light)?.as_f64().ok_or_else(|| "the page has no background colour".into()) };
     ensure(brightness(&browser)? < 100.0, || "the page is light, but the browser prefers dark".into())?;
-    browser.prefer(false, false)?;
+    browser.set_media_preferences(false, false)?;
     ensure(brightness(&browser)? > 180.0, || "the page is dark, but the browser prefers light".into())?;
     browser.click("one('button', 'English')")?;
     browser.wait_for("return document.documentElement.lang === 'en' && !/[가-힣]/.test(hits('producer')[0].textContent)")?;
     browser.reload()?;
     browser.wait_for(IS_READY_SCRIPT)?;
     ensure(browser.js("return document.documentElement.lang")? == json!("en"), || "a reload forgot the chosen language".into())?;
-    let said = browser.console()?;
+    let said = browser.take_console_messages()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
@@ -467,7 +467,8 @@ fn reduced_motion_starts_paused() -> TestResult {
 
 #[test]
 fn an_api_call_resolves_when_the_playhead_reaches_its_result() -> TestResult {
-    // Why: waiting for an answer must neither block the page nor skip time, and an error must say what was found and expected.
+    // Why: a script that waits for a command's result must neither block the page nor skip simulated time. A parse error must say what was
+    // found and what was expected.
     let (browser, _site) = open_paused()?;
     let at = time(&browser)?;
     browser
@@ -490,7 +491,7 @@ fn an_api_call_resolves_when_the_playhead_reaches_its_result() -> TestResult {
     }
     let again = state(&browser)?;
     ensure(here == again, || format!("seeking back and forth changed\n{here}\nto\n{again}"))?;
-    // Leaving a run rejects the promises that are still pending.
+    // Leaving a run rejects the JavaScript promises that are still pending.
     browser.js("window.left = null; playground.apply('wait 3s').then(() => { window.left = 'answered' }, (error) => { window.left = error.message })")?;
     click_tool(&browser, "Start over")?;
     let left = browser.wait_for("return window.left")?;
@@ -525,11 +526,11 @@ fn opens_without_a_network() -> TestResult {
     let (browser, site) = open(&Options::default())?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.wait_for("return caches.keys().then((names) => names.length > 0)")?;
-    let address = site.lab();
+    let address = site.lab_url();
     drop(site);
     let gone = browser.js("return fetch('not-kept-anywhere', { cache: 'no-store' }).then(() => false, () => true)")?;
     ensure(gone == json!(true), || format!("{address} still answers"))?;
-    let _ = browser.console()?;
+    let _ = browser.take_console_messages()?;
     browser.reload()?;
     browser.wait_for(IS_READY_SCRIPT)?;
     let began = time(&browser)?;
@@ -540,11 +541,11 @@ fn opens_without_a_network() -> TestResult {
 
 #[test]
 fn shows_an_error_when_the_program_cannot_be_loaded() -> TestResult {
-    // Why: without a message, users would keep waiting in front of the placeholder picture.
+    // Why: if loading fails without a message, users keep waiting in front of the placeholder picture.
     let site = Site::serve(&site())?;
     let browser = Browser::start(&Options::default())?;
-    browser.block("*/app*.js")?;
-    browser.go(&site.lab())?;
+    browser.block_urls("*/app*.js")?;
+    browser.navigate(&site.lab_url())?;
     browser.wait_for("return document.getElementById('app').hidden && document.getElementById('not-loaded').checkVisibility()").map(|_| ())
 }
 
@@ -589,7 +590,7 @@ fn draws_exactly_the_messages_in_flight() -> TestResult {
 
 #[test]
 fn the_state_uses_kafka_partition_names() -> TestResult {
-    // Why: scripts look up partitions by Kafka's name for them.
+    // Why: scripts look up a partition by its Kafka name, such as `orders-3`.
     let (browser, _site) = open_paused()?;
     let name = TopicPartition { topic: "orders".into(), partition: 3 }.to_string();
     ensure(state(&browser)?["brokers"]["1"]["logs"].get(&name).is_some(), || format!("the logs of broker-1 have no {name}"))
@@ -671,12 +672,13 @@ fn a_retried_write_explains_why_it_is_waiting() -> TestResult {
 
 #[test]
 fn a_lost_record_is_reported_and_explained() -> TestResult {
-    // Why: this is the risk of acks=1. The page must not call the record safe, and "Why?" must lead to the clicks that lost it.
+    // Why: losing an acknowledged record is the risk of acks=1. The page must not call the record safe, and "Why?" must lead to the clicks
+    // that lost it.
     let (browser, _site) = open_paused()?;
     browser.js("const acks = one('combobox', 'acks'); acks.value = '1'; acks.dispatchEvent(new Event('change', { bubbles: true }))")?;
     advance_seconds(&browser, 2)?;
     browser.wait_for("return one('combobox', 'acks').value === '1'")?;
-    // Broker 2 leads orders-1, the partition of the card's key. No follower can copy from it any more.
+    // Broker 2 leads orders-1, the partition of the key on the producer's card. Cut its links, so that no follower can fetch from it.
     browser.js("for (const link of hits('l')) \
            if (/broker-1 – broker-2|broker-2 – broker-3/.test(link.getAttribute('aria-label'))) \
              link.dispatchEvent(new KeyboardEvent('keydown', { key: 'x', bubbles: true }))")?;
@@ -693,7 +695,7 @@ fn a_lost_record_is_reported_and_explained() -> TestResult {
     }
     browser.js("playground.seek(playground.state().time + 10_000)")?;
     browser.wait_for("return !!one('button', '1 lost after ack')")?;
-    // The counter links to the record, and the record's "Why?" chain lists the user's commands.
+    // The counter of lost records links to the record, and the record's "Why?" chain lists the user's commands.
     browser.click("one('button', '1 lost after ack')")?;
     browser.click("one('button', 'orders-1@', one('complementary', 'Details'))")?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('Lost after acknowledgement')")?;
@@ -712,7 +714,7 @@ fn a_lost_record_is_reported_and_explained() -> TestResult {
     }
     browser.click("one('button', '1', one('list', 'Why?'))")?;
     browser.wait_for("return one('timer').textContent === one('list', 'Why?').querySelector('time').textContent")?;
-    // Once the dead broker is back, no log has the record, but its panel still explains what became of it.
+    // Once the dead broker is back, no log has the record, but the record's panel still explains what happened to it.
     browser.click("all('button', '', one('list', 'Why?')).at(-1)")?;
     browser.click("hit('power/2')")?;
     browser.js("playground.apply('heal'); playground.pause()")?;
@@ -753,7 +755,7 @@ fn the_sheet_grows_without_dragging() -> TestResult {
 
 #[test]
 fn back_and_the_cluster_button_return_to_the_cluster() -> TestResult {
-    // Why: on a phone the views have no tabs. Users used to get stuck in the Keys view, and Back left the site.
+    // Why: on a phone the views have no tabs. Users used to get stuck in the Keys view, and the browser's Back button left the site.
     let (browser, _site) = open_paused()?;
     browser.resize(360, 780)?;
     let is_shown = |there: bool| format!("return !!section('Where do my keys go?') === {there}");
@@ -793,7 +795,7 @@ fn every_fault_has_a_shortcut_and_a_button() -> TestResult {
     let on = |count: usize| {
         format!("return all('button', '', one('region', 'Selected')).filter((fault) => fault.ariaPressed === 'true').length === {count}")
     };
-    // A broker: slow disk and back, pause and resume, power loss, start, lost disk.
+    // Broker faults: slow down and restore the disk, pause and resume, cut the power, start again, and lose the disk.
     browser.press(&["b", "D"])?;
     browser.wait_for(&on(1))?;
     browser.wait_for("return hit('b/1').textContent.includes('slow disk')")?;
@@ -809,7 +811,7 @@ fn every_fault_has_a_shortcut_and_a_button() -> TestResult {
     advance_seconds(&browser, 12)?;
     browser.press(&["d"])?;
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
-    // A link: slow, lossy, cut one way, then the other, healed. Buttons and shortcuts have the same effect.
+    // Network link faults: add latency, add packet loss, cut each direction in turn, and heal. Buttons and shortcuts have the same effect.
     browser.press(&["n", "d"])?;
     browser.wait_for(&on(1))?;
     browser.press(&["l"])?;
@@ -828,7 +830,7 @@ fn every_fault_has_a_shortcut_and_a_button() -> TestResult {
 
 #[test]
 fn a_click_on_a_link_only_selects_it() -> TestResult {
-    // Why: users click a thin line to find out what it is, and do not expect that to cut the link.
+    // Why: users click a network link's line to find out what it is, and do not expect the click to cut the link.
     let (browser, _site) = open_paused()?;
     browser.js("hit('l/1/2').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('1 ↔ 2')")?;
@@ -857,7 +859,7 @@ fn the_control_plane_has_a_view() -> TestResult {
 
 #[test]
 fn metrics_are_charted_above_the_timeline() -> TestResult {
-    // Why: people know these names and numbers from their Kafka dashboards.
+    // Why: people know these metrics from their Kafka dashboards.
     let (browser, _site) = open_paused()?;
     click_tool(&browser, "Metrics")?;
     browser.wait_for("return document.querySelectorAll('[data-chart]').length === 4")?;
@@ -878,7 +880,7 @@ fn metrics_are_charted_above_the_timeline() -> TestResult {
 
 #[test]
 fn a_card_sends_to_the_topic_that_it_names() -> TestResult {
-    // Why: a cluster often has several topics, and the largest button of the page must not always send to the first.
+    // Why: a cluster often has several topics, and the Send button must not always send to the first topic.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('topic payments partitions=3 replication=3')")?;
     advance_seconds(&browser, 2)?;

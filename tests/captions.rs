@@ -28,7 +28,7 @@ const RUNS: u64 = 1_000;
 /// The number of simulation steps per run. Faults are injected throughout.
 const STEPS_PER_RUN: u64 = 500;
 
-/// Phrases of captions that appear only after a quiet period. Faults are so frequent here that possibly no run shows them.
+/// Caption phrases that appear only after a period without faults. This test injects faults so often that these phrases may never appear.
 const RARE_PHRASES: &[&str] = &[" acknowledged records are lost, among", " no longer leads ", " under-replicated"];
 
 /// The ground truth that captions are checked against, collected from every log and every response that producers received.
@@ -38,13 +38,13 @@ struct Oracle {
     /// Acknowledged records that the latest leader lacks.
     missing: BTreeMap<TopicPartition, BTreeMap<RecordId, i64>>,
     elections: BTreeMap<TopicPartition, Election>,
-    /// Records that a deposed leader appended after the next one had taken over.
+    /// Records that a former leader appended after the new leader had taken over.
     too_late: BTreeSet<RecordId>,
     /// The stock client's records, keyed by the partition, leader epoch and offset at which a leader appended them.
     outside: BTreeMap<(TopicPartition, i32, i64), RecordId>,
     /// The number of the stock client's requests that have no response yet.
     unanswered: usize,
-    /// The time since which the stock client has been waiting for acks without receiving any.
+    /// The time since which the stock client has been waiting without receiving any acknowledgement, or `None` if it is not waiting.
     no_ack_since: Option<Micros>,
     /// The partition registrations as of the previous step.
     before: BTreeMap<TopicPartition, PartitionRegistration>,
@@ -58,7 +58,7 @@ struct Election {
     epoch: i32,
     /// The acknowledged records that this election lost, including those whose ack arrived after it, with their offsets.
     gone: BTreeMap<RecordId, i64>,
-    /// The broker whose session had expired.
+    /// The broker whose session had expired before this election, if any.
     expired: Option<i32>,
     was_in_sync: bool,
     /// Whether every replica ahead of the new leader in the assignment is out of sync or not active.
@@ -164,7 +164,7 @@ impl Oracle {
                     let before = self.missing.insert(partition.clone(), missing.clone()).unwrap_or_default();
                     let gone = missing.into_iter().filter(|(record, _)| !before.contains_key(record));
                     let election = self.elections.entry(partition.clone()).or_default();
-                    // If only the epoch changed, the leader's earlier losses still belong to this election.
+                    // If the same broker leads in the new epoch, keep the records that its earlier election lost.
                     if election.leader != entry.node.0 {
                         election.gone.clear();
                     }
@@ -185,7 +185,7 @@ impl Oracle {
         self.acknowledged.entry(partition.clone()).or_default().insert(record, offset);
         // The response of a dead leader can arrive after the next election.
         let leader = registration(world, partition).map_or(-1, |r| r.leader);
-        let leads = world.brokers.get(&leader).and_then(|b| b.replicas.get(partition)).is_some_and(|r| r.leader().is_some());
+        let leads = world.brokers.get(&leader).and_then(|b| b.replicas.get(partition)).is_some_and(|r| r.leader_state().is_some());
         let latest = self.elections.get(partition).map_or(-1, |election| election.leader);
         let is_late = self.too_late.contains(&record) && !log_has_record(world, latest, partition, record, offset);
         if is_late || leads && !log_has_record(world, leader, partition, record, offset) {
@@ -328,7 +328,7 @@ fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, b
         witness.follow(lab);
         let (mut memory, mut narrator, mut script) = (SceneHistory::default(), Narrator::default(), String::new());
         let (begun, mut next) = (lab.world().step, 0);
-        // Every other cluster has a stock client, too.
+        // Half of the runs also have a stock client.
         let (mut program, has_program) = (StockProducer::default(), (seed / CLUSTERS.len() as u64).is_multiple_of(2));
         while player.lab.world().step < begun + STEPS_PER_RUN {
             let lab = &mut player.lab;
@@ -346,17 +346,17 @@ fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, b
             if !lab.step() {
                 break;
             }
-            // Without new facts only messages move.
+            // Without new facts only the messages in flight change, so check just every eighth step.
             if lab.fact_count_at_playhead() == before && lab.world().step % 8 != 0 {
                 continue;
             }
             witness.follow(lab);
-            memory.follow(lab.facts());
+            memory.catch_up(lab.facts());
             let cluster = view(lab.world(), &memory, &ViewOptions::default());
-            // A caption stays for 20 to 60 frames, provided that it remains true. The test advances the simulation itself.
+            // A caption stays for 20 to 60 frames, provided that it remains true. The test, not the narrator, advances the simulation.
             let reading = |_: &_| ReadingTime { headline: 400_000, whole: 1_200_000 };
             narrator.play(&mut player, &mut director, Some(0), 20_000);
-            let (headline, because) = text::caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
+            let (headline, because) = text::describe_caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
             let world = player.lab.world();
             let said = format!("{} {}", headline.text(), because.text());
             let lost: usize = witness.missing.values().map(BTreeMap::len).sum();

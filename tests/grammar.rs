@@ -8,7 +8,7 @@ use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::scene::complete::complete;
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
-use kafka_playground::text::{Lang, PieceStyle, help, line_error};
+use kafka_playground::text::{Lang, PieceStyle, describe_line_error, help};
 use kafka_playground::world::command::{Command, Placement};
 use kafka_playground::world::grammar::COMMANDS;
 use kafka_playground::world::script::Script;
@@ -84,7 +84,7 @@ const CANONICAL: &[&str] = &[
     "outside 7 connect \"\" 2",
     "outside 7 connect checkout 2 apache-kafka-java 4.4.0",
     "outside 7 close",
-    // If these two lines stop parsing, all existing recordings of stock clients do too.
+    // If the next two lines stop parsing, all existing recordings of stock clients break too.
     "outside 7 request 2 Fetch AwDAhD0CgICAAYCAgAEBAAABBm9yZGVycwAHAQoBAQA",
     "outside 1 request 1 Produce AgAAAoCOzhwAAQZvcmRlcnMAT4X0rKABBADQDwIBAQEBTwAAAAAAAAAAAAAAQ_____8CFAs6BQAAAAAAAQAAAAAAAAPoAAAAAAAAA-n__________________wAAAAIQAAAAAmECMQAQAAICAmICMgA",
     "power-loss 1",
@@ -143,7 +143,7 @@ fn parse(line: &str) -> Command {
     Command::parse(line).unwrap_or_else(|error| panic!("{line}: {error}"))
 }
 
-// Shared links, failing seeds and the console depend on this.
+// Shared links, reports of failing seeds and the console all print commands that must parse again.
 #[test]
 fn printed_commands_parse_to_themselves() {
     for line in CANONICAL {
@@ -165,7 +165,7 @@ fn equivalent_lines_have_one_canonical_form() {
         ("topic \"orders\"", "topic orders"),
         ("wait 5s#soon", "wait 5s"),
         ("produce p1 t value=a=b", "produce p1 t value=a=b"),
-        // The page shows these names.
+        // The page shows nodes under these long names, so the parser must accept them.
         ("kill broker-1", "kill 1"),
         ("cut controller-3001 -> ZooKeeper", "cut 3001 -> zk"),
         ("fail broker-2 orders-0", "fail 2 orders-0"),
@@ -225,7 +225,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
             "on FindCoordinator error COORDINATOR_NOT_AVAILABE",
             "column 26: Found \"COORDINATOR_NOT_AVAILABE\", expected one of \"COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR\". Did you mean \"COORDINATOR_NOT_AVAILABLE\"?",
         ),
-        // An event has no response that could carry an error, and no request that could be lost.
+        // `error` and `lose request` apply only to requests, so they can't follow an event such as `LeaderElected`.
         ("on LeaderElected orders-0 error UNKNOWN_SERVER_ERROR", "column 27: Found \"error\", expected a command."),
         ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node or client, such as \"broker-1\"."),
         (
@@ -295,13 +295,13 @@ fn errors_are_fully_translated_to_korean() {
     let errors = lines.map(|line| (line, world.clone().execute_line(line).expect_err(line)));
     let no_cluster = Player::open("kill 1").expect_err("there is no cluster").cause;
     for (line, error) in errors.into_iter().chain([("kill 1", no_cluster)]) {
-        let said = line_error(Lang::Ko, &error);
+        let said = describe_line_error(Lang::Ko, &error);
         let words = said.0.iter().filter(|piece| piece.kind == PieceStyle::Plain).map(|piece| piece.text.as_str()).collect::<String>();
         assert!(words.ends_with('.') || said.text().ends_with('.'), "{line}: {}", said.text());
         assert!(!words.contains(|c: char| c.is_ascii_lowercase()), "{line}: {}", said.text());
-        // The page and `Display` have separate English texts, which must say the same.
+        // The page and the `Display` impl have separate English error texts, which must match.
         let unquoted = |text: String| text.replace(['"', '\\'], "");
-        let (on_page, displayed) = (unquoted(line_error(Lang::En, &error).text()), unquoted(error.to_string()));
+        let (on_page, displayed) = (unquoted(describe_line_error(Lang::En, &error).text()), unquoted(error.to_string()));
         assert!(displayed.contains(&on_page), "{line}: {displayed} is not {on_page}");
     }
 }
@@ -460,7 +460,7 @@ fn recorded_scenarios_print_byte_for_byte() {
         let text = fs::read_to_string(&path).expect("a scenario");
         let script =
             Script::parse(&text).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("{}:{line}: {error}", path.display()));
-        assert_eq!(script.print(&script.expected()), text, "{}", path.display());
+        assert_eq!(script.print(&script.expected_answers()), text, "{}", path.display());
         for step in &script.steps {
             assert_eq!(Command::parse(&step.command.to_string()), Ok(step.command.clone()));
         }

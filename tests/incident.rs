@@ -35,7 +35,7 @@ fn read(files: Vec<File>) -> Incident {
 
 #[test]
 fn every_state_matches_the_real_cluster() {
-    // Reports and explanations are all derived from these states.
+    // Reports and explanations are all derived from the cluster state at each offset.
     let mut states = 0;
     for path in incidents() {
         let expected = std::fs::read_to_string(path.join("states.txt")).expect("states");
@@ -43,7 +43,7 @@ fn every_state_matches_the_real_cluster() {
             let incident = read(files);
             for state in format!("\n{expected}").split("\noffset ").skip(1) {
                 let (offset, state) = state.split_once("\n\n").expect("a state");
-                let found = incident.describe(incident.after_offset(offset.parse().expect("an offset")));
+                let found = incident.describe(incident.change_count_at_offset(offset.parse().expect("an offset")));
                 assert_eq!(found.trim_end(), state.trim_end(), "{} after record {offset}, from {from}", path.display());
                 states += 1;
             }
@@ -57,7 +57,7 @@ fn a_folder_and_its_dump_give_the_same_incident() {
     // Users who may not copy the log files paste a dump instead, and must get the same results.
     for path in incidents() {
         let (folder, dump) = (read(log_files(&path)), read(vec![file(&path.join("dump.txt"))]));
-        // The folder and the dump were not taken at the same instant, so only one of them may end with a no-op record.
+        // The log folder was copied at a different time than the dump was made, so one of them may end with an extra no-op record.
         let said = |incident: Incident| (incident.moments, incident.brokers, incident.topics, incident.configs, incident.unknown);
         assert!(said(folder) == said(dump), "{}", path.display());
     }
@@ -68,8 +68,8 @@ fn the_simulation_starts_from_the_state_of_the_real_cluster() {
     // "What if" is useless if the simulated cluster starts from a different state than the real one.
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
     for offset in [115, 149, 183, 196, 265] {
-        let moments = incident.after_offset(offset);
-        let simulation = simulate::simulation(&incident, moments, None).expect("a cluster");
+        let moments = incident.change_count_at_offset(offset);
+        let simulation = simulate::simulation_after_changes(&incident, moments, None).expect("a cluster");
         let outcome = runner::run(&(simulation.scenario + "describe topic clicks\ndescribe topic orders\n"));
         assert_eq!(outcome.stopped, None);
         let without_epochs = |line: &str| {
@@ -85,14 +85,14 @@ fn the_simulation_starts_from_the_state_of_the_real_cluster() {
 
 #[test]
 fn missing_and_corrupt_files_are_reported() {
-    // A user who investigates an outage must know how far the report reaches, and which file to fetch again.
+    // A user who investigates an outage must know which offsets the report covers, and which file to fetch again.
     let path = incidents()[0].with_file_name("week-old-cluster");
     let without = |name: &str| log_files(&path).into_iter().filter(|file| !file.path.ends_with(name)).collect::<Vec<_>>();
     // A later snapshot bridges a missing segment.
     let bridged = read(without("00000000000000000257.log"));
     assert_eq!(bridged.missing, [MissingRange { from: 257, to: 308 }]);
     let whole = read(log_files(&path));
-    assert_eq!(bridged.describe(bridged.after_offset(340)), whole.describe(whole.after_offset(340)));
+    assert_eq!(bridged.describe(bridged.change_count_at_offset(340)), whole.describe(whole.change_count_at_offset(340)));
     assert_eq!(bridged.offsets, whole.offsets);
     // Without a snapshot, the initial state of the partitions that the records change is unknown.
     let only_logs = log_files(&path).into_iter().filter(|file| file.path.ends_with(".log")).collect();
@@ -113,7 +113,7 @@ fn the_report_matches_the_recorded_failures() {
     let report = |name: &str| {
         let incident = read(log_files(&incidents()[0].with_file_name(name)));
         let report = IncidentReport::new(&incident);
-        let names = |ids: &[IndexedPartition]| text::partitions(Lang::En, &incident, ids);
+        let names = |ids: &[IndexedPartition]| text::format_partitions(Lang::En, &incident, ids);
         let lost = report.elections.iter().filter(|election| matches!(election.risk, Risk::Unclean { .. })).map(|e| names(&e.partitions));
         let offline = report.offline.iter().map(|outage| names(&outage.partitions));
         let away = report.absences.iter().map(|absence| format!("{} {:?} {:?}", absence.broker, absence.reason, absence.same_process));
@@ -128,9 +128,9 @@ fn the_report_matches_the_recorded_failures() {
 
 #[test]
 fn anonymizing_replaces_all_topic_names() {
-    // A link or a post-mortem that leaves the company must not name its topics.
+    // A link or a post-mortem that is shared outside the company must not reveal topic names.
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders"))).anonymized();
-    let text = text::markdown(Lang::En, &incident, &IncidentReport::new(&incident)) + &incident.describe(incident.moments.len());
+    let text = text::markdown_report(Lang::En, &incident, &IncidentReport::new(&incident)) + &incident.describe(incident.moments.len());
     assert!(text.contains("topic-a-0") && !text.contains("orders") && !text.contains("clicks"), "{text}");
 }
 
@@ -138,22 +138,22 @@ fn anonymizing_replaces_all_topic_names() {
 fn the_report_is_unambiguous_and_consistent() {
     // A first-time reader must not mistake a list of safe partitions for lost ones, nor see two different times for the same event.
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
-    let said = text::markdown(Lang::En, &incident, &IncidentReport::new(&incident));
+    let said = text::markdown_report(Lang::En, &incident, &IncidentReport::new(&incident));
     for line in [
         "- 07:12:33.101: **5 others**: Safe, unless a host lost power",
-        // `orders` had a single replica only after broker-3 had gone, too.
+        // `orders` was down to a single replica only after broker-3 had failed too.
         "- 07:11:38.262, 27.1 s: **clicks-1**\n",
         "- 07:11:50.652, 14.7 s: **orders-0…2, clicks-0**\n",
         "broker-1, broker-2 and broker-3 join;",
         "- 07:11:22.013: topic orders was created\n",
-        // Brokers register a moment before they are unfenced.
+        // Brokers register shortly before they are unfenced.
         "- 07:12:11.007: broker-2 is back\n",
         "- 07:12:33.101: broker-1 is back; 4 new leaders;",
     ] {
         assert!(said.contains(line), "no `{line}` in {said}");
     }
     // "Why?" agrees with the report: broker-2 came back as a new process.
-    let steps = why::why(&incident, (0, 0), incident.after_offset(185));
+    let steps = why::explain_partition_state(&incident, (0, 0), incident.change_count_at_offset(185));
     assert_eq!(steps.first().map(|step| step.cause), Some(ChangeCause::Fenced(2, AbsenceReason::Silent, Some(false))));
 }
 
@@ -161,12 +161,12 @@ fn the_report_is_unambiguous_and_consistent() {
 fn an_outage_can_be_replayed() {
     // To try an outage with other settings, the user needs the cluster before the first failure, and the order in which brokers failed.
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
-    let again = simulate::outage(&incident, &IncidentReport::new(&incident)).expect("an outage");
+    let again = simulate::simulation_before_outage(&incident, &IncidentReport::new(&incident)).expect("an outage");
     assert_eq!((again.failing.as_slice(), time_of_day(again.time).as_str()), (&[2, 3, 1][..], "07:11:38.262"));
     let outage = "kill 2\nwait 12s\nkill 3\nwait 12s\nkill 1\nwait 12s\nstart 2\nwait 12s\nelect unclean orders-0\nwait 5s\n";
     let outcome = runner::run(&(again.scenario.clone() + outage));
     assert_eq!(outcome.stopped, None);
-    assert!(outcome.world.ledger.lost().next().is_some(), "the same failures lose records again");
+    assert!(outcome.world.ledger.lost_after_ack().next().is_some(), "the same failures lose records again");
     // The scenario lists the topics in the same order as the report.
     assert!(again.scenario.find("topic orders") < again.scenario.find("topic clicks"), "{}", again.scenario);
 }
@@ -213,12 +213,13 @@ fn partition_change_record(to: &str) -> String {
 }
 
 fn report_text(incident: &Incident) -> String {
-    text::markdown(Lang::En, incident, &IncidentReport::new(incident))
+    text::markdown_report(Lang::En, incident, &IncidentReport::new(incident))
 }
 
 #[test]
 fn a_broker_that_led_nothing_may_have_shut_down_cleanly() {
-    // Why: the controller grants such a shutdown immediately, so in the log it looks like a crash. The report must not assert a crash.
+    // Why: the controller immediately grants the shutdown of a broker that leads no partition, so in the log it looks like a crash. The
+    // report must not claim that the broker crashed.
     let incident = dump(&[
         (0, &leader_change_record(3001)),
         (1, &register_broker_record(1, 'Q')),
@@ -273,8 +274,8 @@ fn a_gap_in_the_log_is_an_outage_only_if_the_controller_writes_no_ops() {
 
 #[test]
 fn a_setting_that_the_log_lacks_is_not_asserted() {
-    // Why: with `min.insync.replicas=2` in `server.properties`, which the log doesn't show, these partitions would have rejected writes
-    // instead of running on one copy.
+    // Why: the log doesn't show settings in `server.properties`. With `min.insync.replicas=2` there, these partitions would have rejected
+    // writes instead of running on one replica.
     let records = [
         (0, register_broker_record(1, 'Q')),
         (0, register_broker_record(2, 'g')),
@@ -294,7 +295,8 @@ fn a_setting_that_the_log_lacks_is_not_asserted() {
 
 #[test]
 fn a_failed_rack_and_a_topic_that_tolerates_no_failure_are_reported() {
-    // Why: the log of an outage showed both, but its report mentioned neither. A reader would investigate broker-2 and broker-4 separately.
+    // Why: a report once failed to mention that a whole rack was down, and that `min.insync.replicas` equalled the number of replicas. A
+    // reader would then investigate broker-2 and broker-4 separately.
     let in_rack = |broker: i32, process: char, rack: &str| {
         register_broker_record(broker, process).replace(r#""rack":null"#, &format!(r#""rack":"{rack}""#))
     };
@@ -334,7 +336,7 @@ fn brokers_fail_again_in_the_order_of_the_log() {
         (80, &fence_broker_record(2, 'g', -1)),
     ]);
     let incident = incident.expect("a log");
-    assert_eq!(simulate::outage(&incident, &IncidentReport::new(&incident)).expect("an outage").failing, [2, 1]);
+    assert_eq!(simulate::simulation_before_outage(&incident, &IncidentReport::new(&incident)).expect("an outage").failing, [2, 1]);
 }
 
 #[test]
@@ -348,7 +350,7 @@ fn every_dump_format_is_read_or_rejected_with_a_reason() {
         let incident = parse_dump(&format!("{}\n{}{mark}{record}\n", header(0, true), header(1, false))).expect("a whole log");
         assert_eq!((incident.brokers.len(), incident.offsets), (1, Some((0, 1))));
     }
-    // An excerpt from `grep`, and a dump made without `--cluster-metadata-decoder`.
+    // Two inputs are rejected: an excerpt from `grep`, and a dump made without `--cluster-metadata-decoder`.
     assert_eq!(parse_dump(&format!("| offset: 5 {record}\n")), Err(ReadLogError::Excerpt));
     assert_eq!(parse_dump(&(header(0, true) + &header(1, false))), Err(ReadLogError::NoRecords));
     assert_eq!(parse_dump("hello\n"), Err(ReadLogError::NoLog { files: 1 }));

@@ -1,7 +1,7 @@
 //! Checks the inside views of producers, transactions and share groups against the facts and messages of random runs.
 //!
-//! Why: users decide by these numbers whether their producer is stuck or their group is done. The views read the nodes' state; these tests
-//! compute the same numbers independently, from facts and messages alone.
+//! Why: users rely on the numbers in these views to tell whether their producer is stuck or their group is done. The views read the nodes'
+//! state. These tests compute the same numbers independently, from facts and messages alone.
 
 use kafka_playground::kafka::clients::producer::BatchState;
 use kafka_playground::kafka::fact::{Fact, ShareChange};
@@ -49,9 +49,9 @@ fn storm(seed: u64, set_up: &str, lines: &[&str], mut watch: impl FnMut(&Lab), m
 /// The history of a producer's records, reconstructed from facts.
 #[derive(Default)]
 struct Sends {
-    /// When each record got its partition.
+    /// For each record, its partition and the time at which the producer chose that partition.
     sent: BTreeMap<RecordId, (TopicPartition, Micros)>,
-    /// For each completed record, whether it was acknowledged or failed, and when.
+    /// For each completed record, whether it was acknowledged (rather than failed), and the time of completion.
     ended: BTreeMap<RecordId, (bool, Micros)>,
     retried: Vec<(TopicPartition, Micros)>,
 }
@@ -90,10 +90,11 @@ fn the_producer_view_matches_sends_and_requests() {
     ];
     let (mut retrying, mut flying, mut numbered) = (0, 0, 0);
     for seed in 1..=6 {
-        // Pending Produce requests, keyed by their first record: the broker, and whether the response is in flight.
+        // Pending Produce requests, keyed by their first record. Each value is the broker and whether the response is in flight.
         let open = std::cell::RefCell::new(BTreeMap::<RecordId, (i32, bool)>::new());
         let numbers = std::cell::RefCell::new(BTreeMap::<RecordId, i32>::new());
-        // Brokers whose connection broke. That fails the earlier requests, and later requests wait for a new connection.
+        // Brokers whose connection to the producer broke. A broken connection fails pending requests, and later requests wait for a new
+        // one.
         let apart = std::cell::RefCell::new(BTreeSet::<i32>::new());
         let (lost, read) = (std::cell::RefCell::new(BTreeMap::<i32, Micros>::new()), std::cell::Cell::new(0));
         let watch = |lab: &Lab| {
@@ -242,7 +243,7 @@ fn the_transaction_view_matches_appends_and_markers() {
                 assert_eq!(view.last_stable_offset, stable, "seed {seed} at {}", lab.now());
                 for cell in &view.cells {
                     let told = log[&cell.at.offset];
-                    // A marker takes effect for consumers once the high watermark has passed it.
+                    // A transaction marker takes effect for consumers once the high watermark has passed it.
                     let is_unseen =
                         ended.iter().any(|(first, marker)| (*first..*marker).contains(&cell.at.offset) && *marker >= high_watermark);
                     let told = if is_unseen
@@ -284,7 +285,7 @@ fn the_transaction_view_matches_appends_and_markers() {
 
 #[test]
 fn a_fenced_producer_is_shown_before_it_knows() {
-    // Why: "who fenced my producer?" is asked when the old instance still believes that it may write.
+    // Why: users ask "who fenced my producer?" while the old producer instance still believes that it may write.
     let run = "cluster brokers=1\ntopic t partitions=1 replication=1\nproducer p1 transactional.id=tx\nbegin p1\nproduce p1 t value=a\n\
                producer p2 transactional.id=tx\nwait 1s\n";
     let fenced = |run: &str| {
@@ -310,7 +311,7 @@ fn a_fenced_producer_is_shown_before_it_knows() {
 struct ExpectedShareRecord {
     state: Option<RecordState>,
     deliveries: i32,
-    /// The member that has acquired the record, and when its lock was last acquired or renewed.
+    /// The member that has acquired the record, and the time at which the lock was last acquired or renewed.
     held: Option<(Rc<str>, Micros)>,
 }
 

@@ -70,8 +70,8 @@ struct ExpectedStats {
     unread: usize,
     longest: Micros,
     stopped: BTreeMap<String, Micros>,
-    /// Maps a number of partitions to the number of members that own that many at the end.
-    shares: BTreeMap<usize, usize>,
+    /// A histogram of the final assignment: for each number of partitions, how many members own that many.
+    members_by_partition_count: BTreeMap<usize, usize>,
 }
 
 fn recompute_stats(lab: &Lab, began: Micros) -> ExpectedStats {
@@ -127,7 +127,7 @@ fn recompute_stats(lab: &Lab, began: Micros) -> ExpectedStats {
     result.stopped.retain(|_, stopped| *stopped > least);
     let up = world.consumers().map(|(node, _)| node).filter(|node| world.is_up(**node));
     for node in up {
-        *result.shares.entry(owned.get(node).map_or(0, BTreeSet::len)).or_default() += 1;
+        *result.members_by_partition_count.entry(owned.get(node).map_or(0, BTreeSet::len)).or_default() += 1;
     }
     result
 }
@@ -139,9 +139,9 @@ fn with_protocol(lab: &Lab, protocol: GroupProtocol) -> Lab {
 
 fn compare_protocols(lab: &Lab, protocols: &[GroupProtocol]) -> ProtocolComparison {
     let mut compared = ProtocolComparison::default();
-    compared.follow(lab, &"g".into());
+    compared.catch_up(lab, &"g".into());
     while compared.advance(lab, &"g".into(), protocols, 1_000) {
-        compared.follow(lab, &"g".into());
+        compared.catch_up(lab, &"g".into());
     }
     compared
 }
@@ -154,8 +154,8 @@ fn rebalance(lab: &Lab) -> RebalanceInside {
 
 #[test]
 fn rebalance_statistics_match_the_facts() {
-    // Why: users choose a protocol by these numbers. They must match the facts of this run, and those of independent runs of the same
-    // commands under the other protocols.
+    // Why: users choose a group protocol by the rebalance statistics. The statistics must match the facts of this run, and the facts of
+    // independent runs of the same commands under the other protocols.
     let mut compared = 0;
     for seed in 0..24 {
         let lab = run_scenario(&random_run(seed));
@@ -176,8 +176,8 @@ fn rebalance_statistics_match_the_facts() {
 
 #[test]
 fn protocols_are_compared_over_the_whole_run() {
-    // Why: the page once concluded from five seconds of this run that KIP-848 is best, although over the whole run its slow consumers read
-    // most records twice.
+    // Why: the page once concluded from five seconds of this run that the KIP-848 protocol is best, although with that protocol the slow
+    // consumers read most records twice over the whole run.
     let mut twice = 0;
     for (seed, process) in [(1, "1s"), (2, "300ms"), (3, "20ms"), (4, "1500ms")] {
         let member = format!("topics=orders group=g auto.offset.reset=earliest process={process} max.poll.interval.ms=10000");
@@ -187,7 +187,7 @@ fn protocols_are_compared_over_the_whole_run() {
         ));
         for one in &rebalance(&lab).by_protocol {
             let other = (!one.is_this_run).then(|| with_protocol(&lab, one.protocol));
-            let report = ImpactTracker::default().follow(other.as_ref().unwrap_or(&lab), 0).expect("a report");
+            let report = ImpactTracker::default().updated_report(other.as_ref().unwrap_or(&lab), 0).expect("a report");
             let tally = report.client(&ReportedClient::Group("g".into())).expect("the group");
             // The comparison stops once the group has settled, so the full run may show a wait that is a few microseconds longer.
             let unread = |tally: &ClientStats| tally.unread.as_ref().map(ClientWait::duration).filter(|lasts| *lasts >= SECOND);
@@ -201,7 +201,7 @@ fn protocols_are_compared_over_the_whole_run() {
 
 #[test]
 fn an_eager_rebalance_also_stops_members_that_keep_their_partitions() {
-    // Why: this answers "why has my group stalled?": one member is busy, and all other members wait for it.
+    // Why: the view answers "why has my group stalled?": one member is busy, and all other members wait for it.
     let join = "cluster brokers=3\ntopic orders partitions=6 replication=3\nconsumer c1 topics=orders group=g\nconsumer c2 topics=orders group=g\n\
                 wait 20s\npoll c2 off\nwait 1s\nconsumer c3 topics=orders group=g\nwait 7s\npoll c2 on\nwait 20s\n";
     let view = rebalance(&run_scenario(join));
@@ -217,13 +217,14 @@ fn an_eager_rebalance_also_stops_members_that_keep_their_partitions() {
 
 #[test]
 fn partition_counts_per_member_match_the_facts() {
-    // Why: "98 of 198 are idle" is a reason to change the assignor, and the view's comparison shows which assignor to choose.
+    // Why: seeing that 98 of 198 members are idle is a reason to change the assignor, and the view's comparison shows which assignor to
+    // choose.
     for seed in 0..8 {
         let lab = run_scenario(&random_run(seed));
         let own = GroupProtocol::of(lab.world(), "g").expect("members");
         let mut compared = compare_protocols(&lab, &members::other_protocols(own));
         let view = members::read(&mut compared, &lab, &"g".into()).expect("members");
-        let shares = recompute_stats(&lab, lab.now()).shares;
+        let shares = recompute_stats(&lab, lab.now()).members_by_partition_count;
         for (glance, count) in &view.category_counts {
             if let MemberCategory::Partitions(partitions) = glance {
                 assert_eq!(shares.get(partitions).copied().unwrap_or(0), *count, "seed {seed}: members with {partitions}");
@@ -234,9 +235,11 @@ fn partition_counts_per_member_match_the_facts() {
         for dealt in &view.assignments {
             for protocol in &dealt.protocols {
                 let other = with_protocol(&lab, *protocol);
-                let shares: Vec<(usize, usize)> =
-                    recompute_stats(if dealt.is_this_run { &lab } else { &other }, lab.now()).shares.into_iter().collect();
-                assert_eq!(dealt.shares, shares, "seed {seed}, {protocol:?}");
+                let shares: Vec<(usize, usize)> = recompute_stats(if dealt.is_this_run { &lab } else { &other }, lab.now())
+                    .members_by_partition_count
+                    .into_iter()
+                    .collect();
+                assert_eq!(dealt.member_counts, shares, "seed {seed}, {protocol:?}");
             }
         }
     }
@@ -244,21 +247,21 @@ fn partition_counts_per_member_match_the_facts() {
 
 #[test]
 fn growing_lag_is_distinguished_from_constant_lag() {
-    // Why: only a growing lag calls for another consumer.
+    // Why: a group needs another consumer only if its lag is growing.
     let lab = run_scenario(
         "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g\nconsumer c2 topics=t group=g\nwait 10s\n\
          rate p t 40/s key=a,b,c,d,e,f\nwait 10s\npoll c1 off\nwait 10s\n",
     );
     let view = members::read(&mut ProtocolComparison::default(), &lab, &"g".into()).expect("members");
-    let grows: Vec<(&str, bool)> = view.tiles.iter().map(|tile| (&*tile.name, tile.grows())).collect();
+    let grows: Vec<(&str, bool)> = view.tiles.iter().map(|tile| (&*tile.name, tile.is_lag_growing())).collect();
     assert_eq!(grows, [("c1", true), ("c2", false)]);
     assert_eq!(view.lag, view.tiles.iter().map(|tile| tile.lag()).sum::<i64>());
 }
 
 #[test]
 fn the_keys_view_matches_each_clients_partitioner() {
-    // Why: users decide by this view whether two of their services may write to one topic, and whether to add partitions.
-    let keys = KeyCounts::read("acme\nglobex\nacme\n\ninitech\numbrella\n한국\nTT0124\nhooli\nstark\n");
+    // Why: users rely on the Keys view to decide whether two of their services may write to one topic, and whether to add partitions.
+    let keys = KeyCounts::parse("acme\nglobex\nacme\n\ninitech\numbrella\n한국\nTT0124\nhooli\nstark\n");
     assert_eq!((keys.records, keys.rows.len(), &*keys.rows[0].key, keys.rows[0].records), (9, 8, "acme", 2));
     for client in CLIENTS {
         let partitioner = client.config.map(|config| format!(" partitioner.class={config}")).unwrap_or_default();
@@ -284,15 +287,15 @@ fn the_keys_view_matches_each_clients_partitioner() {
 #[test]
 fn long_lists_of_keys_are_read() {
     // Why: users paste the real keys of their topics.
-    let keys = KeyCounts::read(&KeyCounts::generate("user-{1..10000}"));
+    let keys = KeyCounts::parse(&KeyCounts::expand_pattern("user-{1..10000}"));
     assert_eq!((keys.rows.len(), &*keys.rows[9_999].key), (10_000, "user-10000"));
     let placed = KeyPlacement::new(&keys, [KeyHash::Murmur2, KeyHash::Crc32], 12);
     assert!((8_500..9_700).contains(&placed.differ), "about one key in twelve agrees by chance: {}", placed.differ);
-    assert_eq!(KeyCounts::generate("no range"), "no range");
-    let most = KeyCounts::read(&"k\n".repeat(MAX_KEYS + 3));
+    assert_eq!(KeyCounts::expand_pattern("no range"), "no range");
+    let most = KeyCounts::parse(&"k\n".repeat(MAX_KEYS + 3));
     assert_eq!((most.records as usize, most.left_out), (MAX_KEYS, 3));
     // No user input may crash or hang the page.
     for odd in ["", "{", "{1..", "a{5..2}", "{99999999999..1}", "{0..4294967295}"] {
-        KeyPlacement::new(&KeyCounts::read(&KeyCounts::generate(odd)), [KeyHash::Fnv1a; 2], 0);
+        KeyPlacement::new(&KeyCounts::parse(&KeyCounts::expand_pattern(odd)), [KeyHash::Fnv1a; 2], 0);
     }
 }

@@ -25,7 +25,7 @@ fn the_first_visit_matches_the_design() {
     assert_eq!(wide.rows, [76.0, 256.0, 436.0].map(|y| Rect::new(218.0, y, 678.0, 102.0)));
     let lanes: Vec<Rect> = wide.columns.iter().map(|c| c.lane).collect();
     assert_eq!(lanes, [344.5, 476.5, 608.5, 740.5].map(|x| Rect::new(x, 42.0, 126.0, 504.0)));
-    assert_eq!((wide.slots, wide.slot_width, wide.columns[0].cells), (7, 17.0, 348.5));
+    assert_eq!((wide.slots, wide.slot_width, wide.columns[0].cells_left), (7, 17.0, 348.5));
     assert_eq!(wide.quorum, Rect::new(20.0, 16.0, 166.0, 44.0));
     assert_eq!(wide.producers, [Rect::new(20.0, 192.0, 148.0, 228.0)]);
     let groups: Vec<Rect> = wide.groups.iter().map(|g| g.rect).collect();
@@ -45,7 +45,7 @@ fn the_first_visit_matches_the_design() {
     let narrow = Layout::new(LayoutInput { mode: LayoutMode::Narrow, size: (360.0, 0.0), counts: first_visit() });
     assert_eq!(narrow.size, (360.0, 464.0));
     assert_eq!(narrow.rows, [128.0, 224.0, 320.0].map(|y| Rect::new(16.0, y, 328.0, 74.0)));
-    assert_eq!((narrow.slots, narrow.columns[1].cells), (5, 101.2));
+    assert_eq!((narrow.slots, narrow.columns[1].cells_left), (5, 101.2));
     assert_eq!(narrow.groups[0].rect, Rect::new(16.0, 408.0, 210.0, 52.0));
     assert_eq!(narrow.groups[1].rect, Rect::new(234.0, 408.0, 110.0, 52.0));
 }
@@ -92,7 +92,7 @@ fn nothing_overlaps_at_any_size() {
                         }
                     }
                     for pair in layout.columns.windows(2) {
-                        assert!(pair[1].cells > pair[0].cells, "{label}: columns are not in order");
+                        assert!(pair[1].cells_left > pair[0].cells_left, "{label}: columns are not in order");
                     }
                     if let Some(last) = layout.columns.last() {
                         assert!(last.lane.right() <= layout.rack.right() + 1.0, "{label}: the last lane leaves the rack");
@@ -158,7 +158,7 @@ fn hints_cover_nothing() {
                     Layout::new(LayoutInput { mode: fold, size: (w, h), counts: SceneCounts { brokers, producers, ..first_visit() } });
                 let hints = layout.send_hint(100.0).into_iter().chain((0..brokers).filter_map(|row| layout.power_hint(row, 150.0)));
                 let hints: Vec<Rect> = hints.map(|(at, _)| at).collect();
-                // A phone shows its hint between two brokers, so a single broker has none. The caption then says what to do.
+                // A phone shows its hint between two brokers, so a cluster with one broker gets no hint. The caption then says what to do.
                 assert!(
                     !hints.is_empty() || producers > 1 || layout.zoom > Zoom::Cells || (fold, brokers) == (LayoutMode::Narrow, 1),
                     "{fold:?}, {brokers} brokers: no room for any hint"
@@ -189,7 +189,8 @@ fn long_names_are_shortened_to_fit() {
     assert_eq!(truncate_to_width("한국어 이름", FontFace::Sans, 10.0, 1_000.0), "한국어 이름");
 }
 
-/// 10 × 50 replicas fit as glyphs and 100 × 1,000 as pixels. A second topic of four partitions turns cells into bars.
+/// Replicas are drawn as glyphs with 10 brokers and 50 partitions, and as pixels with 100 brokers and 1,000 partitions. Adding a second
+/// topic of four partitions turns cells into bars.
 #[test]
 fn zoom_follows_the_width_of_a_column() {
     let zoom = |brokers, partitions: &[usize]| {
@@ -223,7 +224,7 @@ fn stock_clients_are_placed_above_the_producers() {
     assert_eq!(layout(4).outside_card, CardSize::Short);
 }
 
-/// With many clients, cards show less so that all of them stay on the stage.
+/// With many clients, each card shows less so that all cards fit on the stage.
 #[test]
 fn many_clients_get_shorter_cards() {
     let layout = Layout::new(LayoutInput {

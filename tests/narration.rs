@@ -8,10 +8,10 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
 use kafka_playground::kafka::record::{RecordBatch, RecordId, TopicPartition};
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, PlaybackRate, Player, REAL_TIME};
-use kafka_playground::question::{FILES, Question, QuestionFiles};
+use kafka_playground::question::{FILE_NAMES, Question, QuestionFiles};
 use kafka_playground::scene::caption::Caption;
 use kafka_playground::scene::director::Director;
-use kafka_playground::scene::flight::{FlightView, Payload, flights};
+use kafka_playground::scene::flight::{FlightView, Payload, messages_in_flight};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::narrator::{CaptionOverride, Narrator};
 use kafka_playground::scene::read::{ViewOptions, view};
@@ -26,7 +26,7 @@ use std::path::Path;
 const FRAME: Micros = 20 * MILLISECOND;
 const STREAM: &str = "rate p1 orders 1/3s key=banana,cherry,mango";
 
-/// The lab page without its DOM. Calls the library in the same way as the page.
+/// A model of the lab page without a DOM. It calls the library in the same way as the real page.
 #[derive(Clone)]
 pub(crate) struct HeadlessPage {
     pub(crate) player: Player,
@@ -36,13 +36,14 @@ pub(crate) struct HeadlessPage {
     pub(crate) caption: Caption,
     pub(crate) lang: Lang,
     fixed_rate: Option<PlaybackRate>,
-    /// How often the page refreshes the view and the caption, unless the narrator asks for it sooner. A slow machine refreshes less often.
+    /// The interval at which the page refreshes the view and the caption, unless the narrator requests an earlier refresh. A slow machine
+    /// refreshes less often.
     refresh_interval: Micros,
     since_refresh: Micros,
 }
 
 impl HeadlessPage {
-    pub(crate) fn of(mut player: Player) -> HeadlessPage {
+    pub(crate) fn new(mut player: Player) -> HeadlessPage {
         player.playing = true;
         let (narrator, director, memory) = Default::default();
         let (caption, lang, look_every) = (Caption::NoTopic, Lang::En, 100 * MILLISECOND);
@@ -61,18 +62,18 @@ impl HeadlessPage {
         screen
     }
 
-    pub(crate) fn opening() -> HeadlessPage {
-        HeadlessPage::of(Player::open(DEFAULT_SCENARIO).expect("the opening scene"))
+    pub(crate) fn with_opening_scene() -> HeadlessPage {
+        HeadlessPage::new(Player::open(DEFAULT_SCENARIO).expect("the opening scene"))
     }
 
     fn view(&mut self) -> ClusterView {
-        self.memory.follow(self.player.lab.facts());
+        self.memory.catch_up(self.player.lab.facts());
         view(self.player.lab.world(), &self.memory, &ViewOptions::default())
     }
 
     fn refresh(&mut self) {
         let view = self.view();
-        self.caption = self.narrator.refresh(&self.player, &view, &|caption| text::caption_time(self.lang, caption));
+        self.caption = self.narrator.refresh(&self.player, &view, &|caption| text::caption_reading_time(self.lang, caption));
         self.since_refresh = 0;
     }
 
@@ -92,14 +93,14 @@ impl HeadlessPage {
     }
 
     fn caption_text(&self) -> String {
-        let (headline, because) = text::caption(Lang::En, &self.caption, false);
-        Rich::sentences([headline, because]).text()
+        let (headline, because) = text::describe_caption(Lang::En, &self.caption, false);
+        Rich::join_sentences([headline, because]).text()
     }
 
     /// Plays for `seconds` of real time. Returns each caption in its final form, with how long it was shown.
     pub(crate) fn play_for(&mut self, seconds: i64) -> Vec<(Caption, Micros)> {
         let mut told: Vec<(Caption, Micros)> = Vec::new();
-        let headline = |caption: &Caption| text::caption(Lang::En, caption, false).0;
+        let headline = |caption: &Caption| text::describe_caption(Lang::En, caption, false).0;
         for _ in 0..seconds * SECOND / FRAME {
             match told.last_mut().filter(|(last, _)| headline(last) == headline(&self.caption)) {
                 Some((last, shown)) => (*last, *shown) = (self.caption.clone(), *shown + FRAME),
@@ -112,8 +113,9 @@ impl HeadlessPage {
 
     /// Plays for `seconds` of real time. Returns the headlines that were shown long enough to be read.
     fn readable_headlines(&mut self, seconds: i64) -> Vec<String> {
-        let told = self.play_for(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_time(self.lang, caption).headline);
-        told.map(|(caption, _)| text::caption(Lang::En, &caption, false).0.text()).collect()
+        let told =
+            self.play_for(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_reading_time(self.lang, caption).headline);
+        told.map(|(caption, _)| text::describe_caption(Lang::En, &caption, false).0.text()).collect()
     }
 }
 
@@ -131,7 +133,7 @@ fn the_newest_record_is_narrated_step_by_step_to_its_ack() {
     for (lang, before) in
         [(Lang::En, None), (Lang::Ko, None), (Lang::En, Some(STREAM)), (Lang::En, Some("send p1 orders key=lime value=1"))]
     {
-        let mut screen = HeadlessPage { lang, ..HeadlessPage::opening() };
+        let mut screen = HeadlessPage { lang, ..HeadlessPage::with_opening_scene() };
         if let Some(line) = before {
             screen.apply_line(line);
             screen.play_for(4);
@@ -145,7 +147,7 @@ fn the_newest_record_is_narrated_step_by_step_to_its_ack() {
 #[test]
 fn a_stream_does_not_wait_for_captions() {
     // Why: if playback paused for every hop of every record in a stream, the lab would be far too slow.
-    let mut screen = HeadlessPage::opening();
+    let mut screen = HeadlessPage::with_opening_scene();
     screen.apply_line(STREAM);
     screen.play_for(30);
     let before = screen.player.lab.now();
@@ -157,12 +159,12 @@ fn a_stream_does_not_wait_for_captions() {
 fn a_lost_message_is_narrated_with_its_retry() {
     // Why: losing a message is meant to demonstrate the retry, which used to appear only in the log.
     for (step, part) in [(0, "A Produce request from p1 was lost."), (3, "The response to a Produce request from p1 was lost.")] {
-        let mut screen = HeadlessPage::opening();
+        let mut screen = HeadlessPage::with_opening_scene();
         screen.apply_line("send p1 orders key=apple value=1");
         while !screen.caption_text().starts_with(APPLE_HEADLINES[step]) {
             screen.frame(FRAME);
         }
-        let hint = text::caption(Lang::En, &screen.caption, true).1.text();
+        let hint = text::describe_caption(Lang::En, &screen.caption, true).1.text();
         assert_eq!(hint.contains("Click a record in flight"), step == 0, "{hint}");
         screen.apply_line(["lose request p1 2", "lose response p1 2"][step.min(1)]);
         let story = screen.readable_headlines(40);
@@ -174,8 +176,8 @@ fn a_lost_message_is_narrated_with_its_retry() {
 
 #[test]
 fn a_record_that_waits_for_a_dead_leader_is_narrated_with_the_election() {
-    // Why: the record has priority, but its captions make no sense unless the election is narrated too.
-    let mut screen = HeadlessPage::opening();
+    // Why: the visitor's record has priority, but the captions about it make no sense unless the leader election is narrated too.
+    let mut screen = HeadlessPage::with_opening_scene();
     screen.apply_line("kill 2");
     screen.apply_line("send p1 orders key=apple value=1");
     let story = screen.readable_headlines(45);
@@ -187,8 +189,8 @@ fn a_record_that_waits_for_a_dead_leader_is_narrated_with_the_election() {
 
 #[test]
 fn a_record_lost_with_acks_0_is_reported() {
-    // Why: the producer never learns of this loss, so the caption is the only place where the visitor can.
-    let mut screen = HeadlessPage::opening();
+    // Why: with acks=0 the producer never learns of the loss, so only the caption can tell the visitor about it.
+    let mut screen = HeadlessPage::with_opening_scene();
     for line in ["producer p0 acks=0", "produce p0 orders key=apple value=1"] {
         screen.apply_line(line);
     }
@@ -204,8 +206,8 @@ fn a_record_lost_with_acks_0_is_reported() {
 
 #[test]
 fn a_return_to_the_preferred_leader_is_not_narrated_as_a_failover() {
-    // Why: five minutes after a restart, leaders move while every broker is healthy. Visitors took that for another failure.
-    let mut screen = HeadlessPage::opening();
+    // Why: five minutes after a restart, leaders move while every broker is healthy. Visitors mistook that for another failure.
+    let mut screen = HeadlessPage::with_opening_scene();
     screen.apply_line("kill 3");
     screen.readable_headlines(30);
     screen.apply_line("start 3");
@@ -218,8 +220,9 @@ fn a_return_to_the_preferred_leader_is_not_narrated_as_a_failover() {
 
 #[test]
 fn a_new_cluster_opens_without_a_caption_about_its_start() {
-    // Why: a pasted cluster opened with "The controller unfences broker-1. As a follower…", beside broker-1 as the leader.
-    let mut screen = HeadlessPage::of(Player::open("cluster brokers=3\ntopic t replicas=1,2,3\n").expect("a scenario"));
+    // Why: a pasted cluster once opened with the caption "The controller unfences broker-1. As a follower…", although the picture showed
+    // broker-1 as the leader.
+    let mut screen = HeadlessPage::new(Player::open("cluster brokers=3\ntopic t replicas=1,2,3\n").expect("a scenario"));
     screen.frame(FRAME);
     assert!(screen.caption.is_idle(), "{}", screen.caption_text());
 }
@@ -291,7 +294,8 @@ impl NarrationOracle {
         self.seen = player.lab.fact_count_at_playhead();
     }
 
-    /// Returns every known caption phrase, and whether it is true for the brokers, partition and record that the caption `said` names.
+    /// Returns every known caption phrase, paired with whether the phrase is true. Phrases are evaluated for the brokers, partition and
+    /// record named in the caption `said`.
     fn claims(&self, picture: &FrameState, said: &str) -> Vec<(&'static str, bool)> {
         let FrameState { view, .. } = picture;
         let words: Vec<&str> = said.split([' ', ',', '.', ':']).collect();
@@ -300,7 +304,8 @@ impl NarrationOracle {
         let offset: Option<i64> = words.iter().find_map(|word| word.split_once('@')?.1.parse().ok());
         let mine =
             self.newest.as_ref().filter(|newest| format!("{said} ").replace(['.', ',', ':'], " ").contains(&format!(" {} ", newest.key)));
-        // Captions identify other records by an offset or a count. The key isn't enough: "the record" also appears in explanations.
+        // A caption with an offset or a record count is about other records than the visitor's. The key alone can't tell them apart,
+        // because explanations also just say "the record".
         let is_other = offset.is_some() || words.windows(2).any(|pair| pair[0].parse::<u32>().is_ok() && pair[1].starts_with("record"));
         let mine = mine.filter(|_| !is_other);
         let named = words.iter().find_map(|word| view.partitions().find(|p| word.split('@').next() == Some(&p.partition.to_string())));
@@ -379,7 +384,7 @@ impl NarrationOracle {
             (" is starting", picture.state(first) == Some(BrokerStatus::Starting)),
             (" left the ISR of ", is_column(&|column| !column.isr.contains(&first))),
             (" in the ISR of ", is_column(&|column| brokers.iter().all(|broker| column.isr.contains(broker)))),
-            (" truncated its log of ", is_column(&|column| column.log_on(first).is_some())),
+            (" truncated its log of ", is_column(&|column| column.replica_on(first).is_some())),
             (" was refused", partition.is_some_and(|partition| self.refused.contains(partition))),
             (" under-replicated.", view.health.under_replicated > 0),
             (" is rebalancing", view.groups.iter().any(|group| group.is_rebalancing() || group.state.is_none())),
@@ -439,7 +444,7 @@ const RARE_PHRASES: &[&str] =
 fn whatever_is_pressed_the_caption_describes_the_picture() {
     // Why: visitors press controls in any order and at any moment, and they trust the caption.
     const RUNS: u64 = 2_000;
-    let opening = HeadlessPage::opening();
+    let opening = HeadlessPage::with_opening_scene();
     let (mut compared, mut wrong, mut frames) = (BTreeSet::new(), Vec::new(), 0);
     'runs: for seed in 0..RUNS {
         let mut rng = Rng::stream(seed, "presses");
@@ -466,7 +471,7 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
                 witness.follow(&screen.player);
                 let (view, said, world) = (screen.view(), screen.caption_text(), screen.player.lab.world());
                 if let Some(why) =
-                    witness.find_false_claim(&FrameState { world, view: &view, flights: &flights(world) }, &said, &mut compared)
+                    witness.find_false_claim(&FrameState { world, view: &view, flights: &messages_in_flight(world) }, &said, &mut compared)
                 {
                     wrong.push(format!("seed {seed}, speed {:?}: {said:?}: {why}, in frame {frame} after {script:?}", screen.fixed_rate));
                     continue 'runs;
@@ -493,13 +498,13 @@ fn no_question_plays_with_a_false_or_too_brief_caption() {
     let (mut wrong, mut played) = (BTreeSet::new(), 0);
     for folder in shelf.map(|entry| entry.expect("a folder").path()).filter(|path| path.is_dir()) {
         let question =
-            Question::parse(&QuestionFiles(FILES.map(|file| std::fs::read_to_string(folder.join(file)).ok()))).expect("a question");
+            Question::parse(&QuestionFiles(FILE_NAMES.map(|file| std::fs::read_to_string(folder.join(file)).ok()))).expect("a question");
         let (run, name) = (question.run().expect("its run"), folder.file_name().unwrap_or_default().display().to_string());
-        let mut screen = HeadlessPage::of(Player::from_lab(run.lab.clone()));
+        let mut screen = HeadlessPage::new(Player::from_lab(run.lab.clone()));
         let (mut real, mut reciting) = (0, None::<(CaptionOverride, Micros)>);
         while screen.player.lab.now() < run.decided_at {
             let own = run.caption_at(screen.player.lab.now()).and_then(|(key, last_true_at)| {
-                Some(CaptionOverride { reading_time: text::reading_time(Lang::En, &question.words(Lang::En).get(key)?), last_true_at })
+                Some(CaptionOverride { reading_time: text::reading_time(Lang::En, &question.wording(Lang::En).get(key)?), last_true_at })
             });
             if let Some((before, since)) = reciting.take_if(|(before, _)| Some(*before) != own)
                 && real - since < before.reading_time

@@ -7,8 +7,8 @@ use crate::stock_clients::{TestServer, produce};
 use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{WhyTarget, why};
-use kafka_playground::scene::caption::of_instant;
+use kafka_playground::lab::why::{WhyTarget, cause_chain};
+use kafka_playground::scene::caption::fallback_caption;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::Endpoint;
 use kafka_playground::scene::memory::SceneHistory;
@@ -66,7 +66,7 @@ fn a_card_names_a_broken_connection_as_the_programs_own_log_does() {
     assert_eq!(failed, Some(RequestFailure::Error("_TRANSPORT".into())));
 }
 
-// Why: if the card showed an error name that the client never logs, users would search their logs without success.
+// Why: if the card showed an error name that the client never logs, users would search their logs for it and find nothing.
 #[test]
 fn only_known_libraries_have_a_name_for_a_broken_connection() {
     let name = |name: &str, version: &str| Library { name: name.into(), version: version.into() }.disconnect_error_name();
@@ -83,16 +83,16 @@ fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     let cluster = view_at(&mut player, 13 * SECOND);
     let checkout = node(&player, "checkout-service");
     let lab = &player.lab;
-    let told: Vec<String> = why(lab, &WhyTarget::Ack(checkout))
+    let told: Vec<String> = cause_chain(lab, &WhyTarget::Ack(checkout))
         .iter()
         .map(|moment| text::describe_cause_step(Lang::En, lab.world(), moment).said.text())
         .collect();
     for reason in ["kill 1", "loses its connection before Produce to orders-0 is answered: its own log shows NETWORK_EXCEPTION"] {
         assert!(told.iter().any(|said| said.contains(reason)), "{reason} in {told:#?}");
     }
-    let caption = of_instant(lab.world(), &cluster, &|_| true);
+    let caption = fallback_caption(lab.world(), &cluster, &|_| true);
     assert_eq!(caption.why_target(), Some(WhyTarget::Ack(checkout)), "{caption:?}");
-    let (headline, because) = text::caption(Lang::En, &caption, true);
+    let (headline, because) = text::describe_caption(Lang::En, &caption, true);
     assert_eq!(headline.text(), "broker-1 is down, and checkout-service gets no ack.");
     assert!(because.text().contains("writes wait for broker-1"), "{}", because.text());
 
@@ -100,16 +100,16 @@ fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     assert!(matches!(cluster.outside[0].ack, AckView::Last(..SECOND)), "the next leader answers: {:?}", cluster.outside[0]);
 }
 
-// Why: users find the moment when their application stalled on the timeline.
+// Why: users look on the timeline for the time at which their application stalled.
 #[test]
 fn the_timeline_shows_the_records_of_stock_clients() {
     let mut player = open();
     view_at(&mut player, 13 * SECOND);
     let mut chronicle = TimelineBuilder::default();
-    chronicle.follow(player.lab.facts());
+    chronicle.catch_up(player.lab.facts());
     let lab = &player.lab;
     let timeline =
-        chronicle.timeline(&TimelineInput { lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.now(), close_up: None });
+        chronicle.layout(&TimelineInput { lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.now(), close_up: None });
     let marks = |from: Micros, to: Micros, acked: bool| {
         let is_it = |mark: &TimelineMark| matches!(mark, TimelineMark::Record { acknowledged, .. } if *acknowledged == acked);
         timeline.marks.iter().filter(|placed| (EPOCH + from..EPOCH + to).contains(&placed.at) && is_it(&placed.mark)).count()
@@ -156,8 +156,8 @@ fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     server.request(1, 2, fetch);
     server.run(SECOND);
     let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
-    let (node_index, node) = (NodeIndex::of(&cluster), server.world.client("rdkafka").expect("the client"));
-    assert_eq!((node_index.writer(node), node_index.end(node)), (Some(Endpoint::Outside(0)), Some(Endpoint::Consumer(0))));
+    let (node_index, node) = (NodeIndex::from_view(&cluster), server.world.client("rdkafka").expect("the client"));
+    assert_eq!((node_index.producer_endpoint(node), node_index.endpoint(node)), (Some(Endpoint::Outside(0)), Some(Endpoint::Consumer(0))));
     let read = &cluster.ungrouped[0].positions[0];
     assert_eq!((&read.partition, read.next, read.lag), (&TopicPartition::new(&"orders".into(), 0), Some(1), 0));
 }
@@ -175,8 +175,8 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     server.apply_line("heal");
     server.run(SECOND);
     let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
-    let caption = of_instant(&server.world, &cluster, &|_| true);
-    let (headline, because) = text::caption(Lang::En, &caption, true);
+    let caption = fallback_caption(&server.world, &cluster, &|_| true);
+    let (headline, because) = text::describe_caption(Lang::En, &caption, true);
     assert_eq!(headline.text(), "checkout gets no ack.");
     let because = because.text();
     let arrives = because.strip_prefix("Packets between checkout and broker-1, the leader of orders-0, were lost. ");

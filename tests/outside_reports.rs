@@ -1,10 +1,10 @@
-//! The reports and explanations of what happened to the records of stock clients.
+//! Tests the reports and explanations of what happened to the records of stock clients.
 
 use crate::stock_clients::{TestServer, partition, produce};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{DEFAULT_STEP_BUDGET, Runner};
-use kafka_playground::lab::why::{WhyTarget, why};
+use kafka_playground::lab::why::{WhyTarget, cause_chain};
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::{self, Lang};
@@ -28,7 +28,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     server.apply_line("heal");
     server.run(20 * SECOND);
     assert_eq!(server.take_reply_summary(), "1:1 1:2 1:3", "the client got a response to every request");
-    let lost: Vec<String> = server.world.ledger.lost().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
+    let lost: Vec<String> = server.world.ledger.lost_after_ack().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
     assert_eq!(lost, ["orders-0@2", "orders-0@3", "orders-0@4", "orders-0@5"]);
     assert_eq!(server.world.ledger.lost_count(&partition()), 4);
 
@@ -38,7 +38,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     let mut lab = runner.target;
     assert_eq!(lab.world().state_hash(), server.world.state_hash());
     lab.seek_command(3);
-    let (mut account, first) = (Account::begin(lab.world()), lab.facts().end());
+    let (mut account, first) = (Account::begin(lab.world()), lab.facts().next_number());
     lab.seek(server.world.now);
     lab.facts().since(first).for_each(|(number, entry)| account.on_fact(number, entry));
     let report = account.report(lab.world());
@@ -46,7 +46,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     assert_eq!((checkout.tally.acknowledged, checkout.tally.lost), (6, 4));
 
     let at = OffsetAndEpoch { epoch: 0, offset: 3 };
-    let told: Vec<String> = why(&lab, &WhyTarget::Record(partition(), at))
+    let told: Vec<String> = cause_chain(&lab, &WhyTarget::Record(partition(), at))
         .iter()
         .map(|moment| format!("{:?}", text::describe_cause_step(Lang::En, lab.world(), moment)))
         .collect();
@@ -62,7 +62,7 @@ fn stalls_measured_from_the_fault_include_existing_clients() {
     let player = Player::open(include_str!("clients/killed.txt")).expect("a run that reaches its end");
     let since = latest_outage_start(&player.lab).expect("a broker was killed");
     let waits = |first: usize| {
-        let report = ImpactTracker::default().follow(&player.lab, first).expect("a report");
+        let report = ImpactTracker::default().updated_report(&player.lab, first).expect("a report");
         let waited = |client: &ClientReport| {
             [&client.tally.longest_ack_wait, &client.tally.unread].map(|wait| wait.as_ref().map(ClientWait::duration))
         };
@@ -76,11 +76,11 @@ fn stalls_measured_from_the_fault_include_existing_clients() {
 fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
     let mut player = Player::open(include_str!("clients/cut-off.txt")).expect("a run that reaches its end");
     let lab = &player.lab;
-    let lost: Vec<_> = lab.world().ledger.lost().collect();
+    let lost: Vec<_> = lab.world().ledger.lost_after_ack().collect();
     let names: Vec<String> = lost.iter().map(|(partition, at)| format!("{partition}@{} e{}", at.offset, at.epoch)).collect();
     assert_eq!(names, ["orders-0@3 e0", "orders-0@4 e0", "orders-0@5 e0"], "the client got acks for these, and its group never read them");
     for (partition, at) in lost {
-        let chain = why(lab, &WhyTarget::Record(partition.clone(), at));
+        let chain = cause_chain(lab, &WhyTarget::Record(partition.clone(), at));
         let told: Vec<String> = chain.iter().map(|moment| text::describe_cause_step(Lang::En, lab.world(), moment).said.text()).collect();
         for reason in ["cut 1 2", "sends Produce", "acks=1 does not wait for followers", "truncates orders-0"] {
             assert!(told.iter().any(|said| said.contains(reason)), "{reason} in: {told:#?}");

@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, in_out};
-use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PasteExpected, Remark, read};
+use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PasteExpected, Remark, parse_tool_output};
 
 const ORDERS: &str = "\
 Topic: orders\tTopicId: 5k0HdmQ_Tn2pJ9oY1dJm6g\tPartitionCount: 4\tReplicationFactor: 3\tConfigs: min.insync.replicas=2,cleanup.policy=compact,delete
@@ -63,7 +63,7 @@ fn assert_builds(paste: &Paste) -> String {
 // outage.
 #[test]
 fn a_bad_line_is_reported_and_can_be_corrected() {
-    let paste = read(ORDERS);
+    let paste = parse_tool_output(ORDERS);
     assert_eq!((paste.error_count(), paste.relevant_line_count()), (1, 11));
     let found = problem(&paste, 4);
     assert_eq!((found.found.as_str(), &found.expected, found.suggestion.as_deref()), ("103;101", &PasteExpected::Ids, Some("103,101")));
@@ -73,14 +73,14 @@ fn a_bad_line_is_reported_and_can_be_corrected() {
     assert!(described.contains("orders-1 leader=102") && described.contains("orders-3 leader=103"), "{described}");
     let known: Vec<bool> = paste.topics[0].partitions.iter().map(|p| p.state.is_some()).collect();
     assert_eq!(known, [true, true, false, true], "the partition of the bad line keeps its place");
-    let mended = read(&paste.with_correction(3));
+    let mended = parse_tool_output(&paste.with_correction(3));
     assert_eq!(mended.error_count(), 0);
     assert_eq!(mended.topics[0].partitions[2].state.as_ref().expect("a state").isr, [103, 101]);
 }
 
 #[test]
 fn a_healthy_cluster_is_rebuilt() {
-    let paste = read(&ORDERS.replace("103;101", "103,101"));
+    let paste = parse_tool_output(&ORDERS.replace("103;101", "103,101"));
     let text = assert_builds(&paste);
     assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=a,b,c\n"), "{text}");
     assert!(text.contains("min.insync.replicas=2 cleanup.policy=compact,delete\n"), "{text}");
@@ -88,7 +88,8 @@ fn a_healthy_cluster_is_rebuilt() {
     assert!(paste.remarks.contains(&moved), "{:?}", paste.remarks);
 }
 
-// Clusters in trouble are the most useful ones to paste: stopped brokers, ISRs below the minimum, ELRs, no leader.
+// Unhealthy clusters are the most useful ones to paste. They have stopped brokers, ISRs below the minimum, ELRs, or partitions without a
+// leader.
 #[test]
 fn a_cluster_in_trouble_is_rebuilt() {
     let described = |lines: &[&str]| {
@@ -96,7 +97,7 @@ fn a_cluster_in_trouble_is_rebuilt() {
         for (number, line) in lines.iter().enumerate() {
             text += &format!("  Topic: t Partition: {number} {line} LastKnownElr:\n");
         }
-        read(&text)
+        parse_tool_output(&text)
     };
     // Broker 3 is down.
     let paste = described(&["Leader: 1 Replicas: 1,2,3 Isr: 1,2 Elr:", "Leader: 1 Replicas: 3,1,2 Isr: 1,2 Elr:"]);
@@ -114,7 +115,7 @@ fn a_cluster_in_trouble_is_rebuilt() {
 // Pasted text may contain shell prompts, old formats, and spaces instead of tabs. None of these is an error.
 #[test]
 fn prompts_and_log_lines_are_ignored() {
-    let paste = read(
+    let paste = parse_tool_output(
         "$ bin/kafka-topics.sh --bootstrap-server localhost:9092 --describe\n\
          [2026-01-01 10:00:00,000] WARN something\n\n\
          Topic:old\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\
@@ -140,27 +141,27 @@ fn every_mistake_says_what_was_expected() {
         ("Topic: t Partition: x Leader: 1 Replicas: 1,2 Isr: 1", "x", PasteExpected::Number, None),
     ];
     for (line, found, expected, instead) in cases {
-        let paste = read(&format!("{header}{line}\n"));
+        let paste = parse_tool_output(&format!("{header}{line}\n"));
         let problem = problem(&paste, 2);
         assert_eq!((problem.found.as_str(), &problem.expected, problem.suggestion.as_deref()), (found, &expected, instead), "{line}");
         assert_eq!(problem.at, line.rfind(found).filter(|_| found.is_empty()).unwrap_or(problem.at));
         assert!(line[problem.at..].starts_with(found), "{line}");
         assert!(paste.scenario().is_none());
     }
-    let two = read(&format!("{header}{}", "Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\n".repeat(2)));
+    let two = parse_tool_output(&format!("{header}{}", "Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\n".repeat(2)));
     assert_eq!(problem(&two, 3).expected, PasteExpected::NewPartition);
-    let wrong = read("Topic: t PartitionCount: 1 ReplicationFactor: 1 Configs: min.insync.replcas=2\n");
+    let wrong = parse_tool_output("Topic: t PartitionCount: 1 ReplicationFactor: 1 Configs: min.insync.replcas=2\n");
     assert_eq!(problem(&wrong, 1).suggestion.as_deref(), Some("min.insync.replicas"));
-    let stray = read("  broker.rack=a sensitive=false synonyms={}\n");
+    let stray = parse_tool_output("  broker.rack=a sensitive=false synonyms={}\n");
     assert_eq!(problem(&stray, 1).expected, PasteExpected::Section);
-    assert_eq!(problem(&read("hello\n"), 1).expected, PasteExpected::Line);
+    assert_eq!(problem(&parse_tool_output("hello\n"), 1).expected, PasteExpected::Line);
 }
 
 #[test]
 fn no_text_makes_the_parser_panic() {
     let whole = ORDERS.replace('\t', " ");
     for cut in 0..whole.len() {
-        let paste = read(&whole[..cut]);
+        let paste = parse_tool_output(&whole[..cut]);
         for line in 0..paste.lines.len() {
             paste.with_correction(line);
         }
@@ -173,16 +174,16 @@ fn no_text_makes_the_parser_panic() {
         "NodeId\nx",
         "All configs for are:",
     ] {
-        read(text);
+        parse_tool_output(text);
     }
 }
 
-// Output of the tools of a real 4.1.1 cluster, before and after two of its brokers stopped.
+// The input is the output of Kafka's tools on a real 4.1.1 cluster, before and after two of its brokers stopped.
 #[test]
 fn the_output_of_a_real_cluster_is_fully_understood() {
     let recorded = |file: &str| {
         let path = format!("{}/tests/kafka/tools/{file}.txt", env!("CARGO_MANIFEST_DIR"));
-        let paste = read(&std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}")));
+        let paste = parse_tool_output(&std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}")));
         for line in &paste.lines {
             assert!(matches!(line.status, LineStatus::Understood | LineStatus::Blank), "{line:?}");
         }
@@ -197,12 +198,12 @@ fn the_output_of_a_real_cluster_is_fully_understood() {
 }
 
 fn remarks(paste: &Paste) -> Vec<String> {
-    paste.remarks.iter().map(|remark| in_out::remark(Lang::En, remark).text()).collect()
+    paste.remarks.iter().map(|remark| in_out::describe_remark(Lang::En, remark).text()).collect()
 }
 
 /// Parses `text` and asserts that no line has an error.
 fn read_without_errors(text: &str) -> Paste {
-    let paste = read(text);
+    let paste = parse_tool_output(text);
     assert_eq!(paste.error_count(), 0, "{:?}", paste.lines);
     paste
 }
@@ -223,7 +224,7 @@ fn lost_tabs_and_tool_messages_are_tolerated() {
     assert_eq!((paste.relevant_line_count(), paste.topics[0].count), (3, Some(2)));
     assert_builds(&paste);
     // A suggested correction that changes the meaning is worse than no suggestion.
-    let paste = read("Topic: t PartitionCount: 2x3 ReplicationFactor: 1\n");
+    let paste = parse_tool_output("Topic: t PartitionCount: 2x3 ReplicationFactor: 1\n");
     assert_eq!(problem(&paste, 1).suggestion, None);
 }
 
@@ -239,7 +240,7 @@ fn other_kafka_versions_and_distributions_are_understood() {
     let small = topic("segment.bytes=1000000");
     assert!(remarks(&small).contains(&"segment.bytes: Kafka 4.4 no longer allows 1000000, so here it is 1048576".into()), "{small:?}");
     assert_builds(&small);
-    // Confluent Server has replicas that stay out of the ISR.
+    // Confluent Server has observers: replicas that stay out of the ISR.
     for fields in ["Offline: Observers: 3,4 Elr: N/A LastKnownElr: N/A", "Offline: LiveObservers: Observers: 3,4"] {
         let paste = read_without_errors(&format!("{partition} {fields}\n"));
         assert_eq!(paste.topics[0].partitions[0].state.as_ref().expect("a state").replicas, [1, 2]);
@@ -257,7 +258,7 @@ fn other_kafka_versions_and_distributions_are_understood() {
 
 #[test]
 fn a_paste_of_only_under_replicated_partitions_is_enough() {
-    // Why: during an outage, operators run `--under-replicated-partitions`, which prints only those partitions.
+    // Why: during an outage, operators run `--under-replicated-partitions`, which omits the healthy partitions.
     let paste = read_without_errors(" Topic: t Partition: 3 Leader: 2 Replicas: 2,3,1 Isr: 2,1\n");
     let text = paste.scenario().expect("a cluster");
     let outcome = runner::run(&format!("{text}describe topic t\n"));
@@ -317,7 +318,8 @@ fn every_partition_begins_as_it_was_pasted() {
 
 #[test]
 fn a_replica_stays_out_of_the_isr_until_its_broker_restarts() {
-    // Why: the logs are empty, so the replica would rejoin immediately, and the pasted problem would be gone before the user saw it.
+    // Why: the simulated logs are empty, so an out-of-sync replica would rejoin the ISR immediately, and the pasted problem would be gone
+    // before the user saw it.
     let text =
         read_without_errors("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 1 Leader: 2 Replicas: 2 Isr: 2\n")
             .scenario();
@@ -345,7 +347,7 @@ fn one_bad_line_does_not_prevent_the_import() {
             .lines()
             .enumerate()
             .map(|(at, line)| if at == bad { line.chars().rev().chain(['\n']).collect() } else { format!("{line}\n") });
-        let paste = read(&lines.collect::<String>());
+        let paste = parse_tool_output(&lines.collect::<String>());
         let known = paste.topics.iter().flat_map(|topic| &topic.partitions).filter(|partition| partition.state.is_some()).count();
         assert!(known >= 3, "line {bad}");
         assert_builds(&paste);

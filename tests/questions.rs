@@ -4,7 +4,7 @@ use kafka_playground::lab::comparison::DifferenceKind;
 use kafka_playground::lab::player::DEFAULT_SCENARIO;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::question::index::{self, IndexSection};
-use kafka_playground::question::{FILES, Question, QuestionFiles, draft, is_lesson, lesson_from_link, lesson_link};
+use kafka_playground::question::{FILE_NAMES, Question, QuestionFiles, draft_question, is_lesson, lesson_from_link, lesson_link};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, PieceStyle};
 use std::path::Path;
@@ -14,7 +14,7 @@ fn questions_dir() -> std::path::PathBuf {
 }
 
 fn texts(folder: &str) -> [String; 3] {
-    FILES.map(|file| std::fs::read_to_string(questions_dir().join(folder).join(file)).expect("a text"))
+    FILE_NAMES.map(|file| std::fs::read_to_string(questions_dir().join(folder).join(file)).expect("a text"))
 }
 
 fn question(texts: &[String; 3]) -> Result<Question, kafka_playground::question::QuestionError> {
@@ -62,7 +62,7 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
         let undrawn: Vec<&str> =
             texts[0].split_whitespace().filter_map(|word| word.strip_prefix("key=").or(word.strip_prefix("value="))).collect();
         for (lang, file) in [(Lang::En, &texts[1]), (Lang::Ko, &texts[2])] {
-            let words = question.words(lang);
+            let words = question.wording(lang);
             assert!(words.get("intro").is_some(), "{folder} has no intro in {lang:?}");
             let pieces = file.lines().filter_map(|line| words.get(line.split_once(": ")?.0)).flat_map(|text| text.0);
             for code in pieces.filter(|piece| piece.kind == PieceStyle::Code) {
@@ -75,8 +75,8 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
 
 #[test]
 fn a_loss_is_shown_beside_a_twin_that_avoids_it() {
-    // Why: after seeing the record lost, the learner asks "and with acks=all?". At the deciding instant, the two runs must show the
-    // difference.
+    // Why: after seeing the record lost, the learner asks "and with acks=all?". The two runs must visibly differ at the time that decides
+    // the question.
     let run = question(&texts("acks")).and_then(|question| question.run()).expect("a question");
     let mut lab = run.lab.clone();
     lab.seek(run.decided_at);
@@ -91,7 +91,7 @@ fn a_loss_is_shown_beside_a_twin_that_avoids_it() {
 
 #[test]
 fn the_example_in_the_guide_is_valid() {
-    // The example is the first question that a teacher copies. The test combines it with the texts of `leader-writes`.
+    // The guide's example is the first question that a teacher copies. The test combines it with the texts of `leader-writes`.
     let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/questions.md")).expect("the guide");
     let example = guide.split("```\n").find(|block| block.contains("\nask ")).expect("an example");
     let fitting = |text: &String| text.lines().filter(|line| !line.starts_with("wrong.")).collect::<Vec<_>>().join("\n");
@@ -103,12 +103,12 @@ fn the_example_in_the_guide_is_valid() {
 #[test]
 fn a_draft_generated_from_a_run_is_valid() {
     // A generated draft must be valid before its author edits it.
-    let [(_, scenario), (_, en), (_, ko)] = draft(DEFAULT_SCENARIO).expect("a draft");
+    let [(_, scenario), (_, en), (_, ko)] = draft_question(DEFAULT_SCENARIO).expect("a draft");
     let question = question(&[scenario, en, ko]).expect("a question");
     assert_eq!(question.run().expect("a run").correct_option, Some(0));
 }
 
-/// A lesson as a teacher writes it in the editor: in one language, and with no choices, as a demonstration between two questions.
+/// A lesson as a teacher writes it in the editor. It has one language and no answer choices, like a demonstration between two questions.
 const LESSON: &str = "\
 === scenario.txt
 cluster brokers=3
@@ -161,7 +161,7 @@ fn a_mistake_in_a_lesson_has_its_line() {
     ] {
         let lesson = LESSON.replacen(from, to, 1);
         let read = QuestionFiles::of_lesson(&lesson).and_then(|texts| Question::parse(&texts[0]));
-        let error = read.expect_err("a mistake").in_lesson().to_string();
+        let error = read.expect_err("a mistake").without_file_name().to_string();
         assert!(error.contains(expected), "{error}\ndoes not say\n{expected}");
     }
 }

@@ -5,11 +5,11 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::Player;
-use kafka_playground::scene::caption::{Caption, of_instant};
+use kafka_playground::scene::caption::{Caption, fallback_caption};
 use kafka_playground::scene::compose::{Composer, DisplayList, Draw, FrameInput, MessageKind, NodeIndex};
-use kafka_playground::scene::control::{control, fenced_next};
+use kafka_playground::scene::control::{control_view, next_fencing};
 use kafka_playground::scene::director::{Director, PaceReason};
-use kafka_playground::scene::flight::{FlightView, Payload, flights};
+use kafka_playground::scene::flight::{FlightView, Payload, messages_in_flight};
 use kafka_playground::scene::journey::JourneyStep;
 use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, Rect, SceneCounts};
 use kafka_playground::scene::memory::SceneHistory;
@@ -22,7 +22,7 @@ use kafka_playground::scene::view::{BrokerStatus, ClusterView, DisplayedRole, He
 use kafka_playground::sim::network::FlightBody;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{NodeId, SECOND};
-use kafka_playground::text::{Lang, caption_time};
+use kafka_playground::text::{Lang, caption_reading_time};
 use kafka_playground::world::command::Describe;
 use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,7 +54,7 @@ impl SceneHarness {
 
     fn view(&mut self) -> ClusterView {
         let lab = &self.player.lab;
-        self.memory.follow(lab.facts());
+        self.memory.catch_up(lab.facts());
         view(lab.world(), &self.memory, &ViewOptions::default())
     }
 
@@ -69,9 +69,9 @@ impl SceneHarness {
         let view = self.view();
         self.composer.layout_changed();
         let (w, h) = if fold == LayoutMode::Wide { (1116.0, 610.0) } else { (768.0, 0.0) };
-        let layout = Layout::new(LayoutInput { mode: fold, size: (w, h), counts: SceneCounts::of(&view) });
-        let node_index = NodeIndex::of(&view);
-        let flights = flights(self.player.lab.world());
+        let layout = Layout::new(LayoutInput { mode: fold, size: (w, h), counts: SceneCounts::from_view(&view) });
+        let node_index = NodeIndex::from_view(&view);
+        let flights = messages_in_flight(self.player.lab.world());
         let picture = FrameInput {
             view: &view,
             layout: &layout,
@@ -133,19 +133,19 @@ fn every_flight_drawn_is_a_message_and_every_message_is_drawn() {
             .filter(|f| matches!(f.body, FlightBody::Request { .. } | FlightBody::Response { .. }))
             .map(|f| f.id)
             .collect();
-        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.message_id).collect();
         assert_eq!(drawn, messages, "at step {step}");
         for spot in &list.hit_areas {
             let stage = layout.to_stage(spot.at);
             assert!(stage.x >= -1.0 && stage.x <= layout.size.0 * layout.scale + 1.0, "{spot:?} is outside the stage");
-            assert!(list.hit(spot.at).is_some(), "{spot:?} can't be clicked");
+            assert!(list.message_at(spot.at).is_some(), "{spot:?} can't be clicked");
         }
         seen.extend(list.draws.iter().map(std::mem::discriminant).map(|d| format!("{d:?}")));
     }
     assert!(seen.len() >= 9, "too few shapes were drawn: {seen:?}");
 }
 
-/// Each of three controllers has a line on the card, where its messages begin and end.
+/// Each of three controllers has its own row on the card, where its messages begin and end.
 #[test]
 fn each_controller_sends_from_its_own_line() {
     let mut page = SceneHarness::open("cluster brokers=3 controllers=3\ntopic t partitions=1 replication=3\n");
@@ -159,7 +159,7 @@ fn each_controller_sends_from_its_own_line() {
         let (list, flights, layout) = page.picture(LayoutMode::Wide, &[]);
         let line = |node: NodeId| layout.controllers.get(usize::try_from(node.0 - 3001).ok()?);
         for flight in &flights {
-            let at = list.hit_areas.iter().find(|s| s.flight == flight.id).expect("a flight must be drawn").at;
+            let at = list.hit_areas.iter().find(|s| s.message_id == flight.id).expect("a flight must be drawn").at;
             match (line(flight.from), line(flight.to)) {
                 (Some(from), Some(to)) => {
                     let (top, bottom) = (from.y.min(to.y), from.bottom().max(to.bottom()));
@@ -207,7 +207,7 @@ fn zookeeper_takes_the_place_of_the_quorum() {
         marked.extend(controllers);
         marked.dedup();
         let (list, flights, _) = page.picture(if step % 2 == 0 { LayoutMode::Wide } else { LayoutMode::Middle }, &[]);
-        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.message_id).collect();
         assert_eq!(drawn, flights.iter().map(|f| f.id).collect(), "at step {step}");
         let zookeeper = page.player.lab.world().name(NodeId(-2));
         assert_eq!(&*zookeeper, "zk");
@@ -248,7 +248,7 @@ fn the_legend_hides_kinds() {
         page.player.lab.step();
         let (list, flights, _) = page.picture(LayoutMode::Wide, &[MessageKind::Fetch, MessageKind::Heartbeat]);
         let shown = flights.iter().filter(|f| !matches!(f.payload, Payload::Fetch { .. } | Payload::Heartbeat)).count();
-        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.flight).collect();
+        let drawn: BTreeSet<u64> = list.hit_areas.iter().map(|s| s.message_id).collect();
         assert_eq!(drawn.len(), shown);
     }
 }
@@ -258,8 +258,8 @@ fn the_legend_hides_kinds() {
 fn many_messages_are_drawn_as_rectangles_then_as_bands() {
     let mut page = SceneHarness::open(OPENING);
     let view = page.view();
-    let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: SceneCounts::of(&view) });
-    let node_index = NodeIndex::of(&view);
+    let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: SceneCounts::from_view(&view) });
+    let node_index = NodeIndex::from_view(&view);
     let crowd = |n: u64| -> Vec<FlightView> {
         (0..n)
             .map(|id| FlightView {
@@ -300,10 +300,10 @@ fn many_messages_are_drawn_as_rectangles_then_as_bands() {
     let bands = draw(100_000);
     let counted: usize = bands.draws.iter().filter_map(|d| if let Draw::Band { count, .. } = d { Some(*count) } else { None }).sum();
     assert_eq!(counted, 100_000);
-    assert!(bands.hit_areas.iter().any(|s| s.flight == 7), "the selected message must always be drawn");
+    assert!(bands.hit_areas.iter().any(|s| s.message_id == 7), "the selected message must always be drawn");
 }
 
-/// Checks the view before a crash, after it, and after rewinding.
+/// Checks the view before a crash, after the crash, and after rewinding.
 #[test]
 fn the_view_matches_the_cluster() {
     let mut page = SceneHarness::open(OPENING);
@@ -322,7 +322,7 @@ fn the_view_matches_the_cluster() {
     let killed = page.view();
     assert_eq!(killed.broker(1).map(|b| b.state), Some(BrokerStatus::Down));
     let orphan = killed.partition(&TopicPartition::new(&"orders".into(), 0)).expect("orders-0");
-    assert_eq!(orphan.log_on(1).map(|l| l.role), Some(DisplayedRole::WasLeader), "the contents of its disk are still shown");
+    assert_eq!(orphan.replica_on(1).map(|l| l.role), Some(DisplayedRole::WasLeader), "the contents of its disk are still shown");
 
     page.player.lab.advance_to(page.player.lab.now() + 15 * SECOND, usize::MAX);
     let after = page.view();
@@ -371,7 +371,7 @@ fn the_director_gives_each_hop_half_a_second() {
         if reasons.last() != Some(&pace.reason) {
             reasons.push(pace.reason);
         }
-        for flight in flights(player.lab.world()).iter().filter(|f| f.is_interesting()) {
+        for flight in messages_in_flight(player.lab.world()).iter().filter(|f| f.is_notable()) {
             hops.entry(flight.id).or_insert((screen, screen)).1 = screen;
         }
     }
@@ -456,7 +456,7 @@ fn playback_reaches_the_next_event_quickly() {
     assert!(silences > 100, "only {silences} silences");
 }
 
-/// The mapping must round-trip, or dragging the playhead would seek to the wrong instant.
+/// Converting a time to an x position and back must give the same time, or dragging the playhead would seek to the wrong instant.
 #[test]
 fn the_timeline_maps_time_to_x_and_back() {
     let mut page = SceneHarness::open(OPENING);
@@ -465,9 +465,9 @@ fn the_timeline_maps_time_to_x_and_back() {
     page.player.lab.advance_to(page.player.lab.now() + 20 * SECOND, usize::MAX);
     let lab = &page.player.lab;
     let mut chronicle = TimelineBuilder::default();
-    chronicle.follow(lab.facts());
+    chronicle.catch_up(lab.facts());
     let run = TimelineInput { lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.end_at(), close_up: None };
-    let timeline = chronicle.timeline(&run);
+    let timeline = chronicle.layout(&run);
     assert!(!timeline.gaps.is_empty(), "the wait for the session to expire is folded");
     assert!(timeline.gaps.iter().all(|g| g.x.1 - g.x.0 <= 620));
     assert!(timeline.marks.windows(2).all(|m| m[0].at <= m[1].at && m[0].x <= m[1].x));
@@ -475,8 +475,8 @@ fn the_timeline_maps_time_to_x_and_back() {
     assert!(timeline.marks.iter().any(|m| m.mark == TimelineMark::Fence));
     assert!(timeline.brokers.iter().any(|(id, downs)| *id == 1 && downs.len() == 1));
     for mark in &timeline.marks {
-        let back = timeline.axis.at(mark.x);
-        assert!(timeline.axis.x(back).abs_diff(mark.x) <= 1, "{mark:?} maps back to {back}");
+        let back = timeline.axis.time_at(mark.x);
+        assert!(timeline.axis.x_at(back).abs_diff(mark.x) <= 1, "{mark:?} maps back to {back}");
     }
     assert!(timeline.end <= 10_000);
 }
@@ -492,7 +492,7 @@ fn the_caption_reports_unread_records() {
         ))
         .expect("the scenario");
         let view = view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
-        of_instant(player.lab.world(), &view, &|_| false)
+        fallback_caption(player.lab.world(), &view, &|_| false)
     };
     assert!(matches!(said(40), Caption::Unread { records: 500.., busy: Some(_), .. }), "{:?}", said(40));
     assert!(matches!(said(60), Caption::Behind { records: 500.., .. }), "{:?}", said(60));
@@ -526,16 +526,16 @@ fn the_caption_follows_the_events() {
 
 #[test]
 fn a_first_fail_over_can_be_read_to_its_end() {
-    // Why: the captions that explain a failover used to show for half a second, between others that flickered, and "Why?" could not be
-    // clicked.
+    // Why: the captions that explain a failover used to show for only half a second, so their "Why?" link could not be clicked. Other
+    // captions flickered in between.
     for lang in [Lang::En, Lang::Ko] {
-        let mut page = HeadlessPage::opening();
+        let mut page = HeadlessPage::with_opening_scene();
         page.lang = lang;
         page.apply_line("kill 2");
         let told = page.play_for(30);
         let stood = |is_it: fn(&Caption) -> bool| {
             let (caption, shown) = told.iter().find(|(caption, _)| is_it(caption)).unwrap_or_else(|| panic!("missing in {told:#?}"));
-            (*shown, caption_time(lang, caption).whole)
+            (*shown, caption_reading_time(lang, caption).whole)
         };
         for (shown, needed) in [
             stood(|caption| matches!(caption, Caption::Unnoticed { broker: 2, .. })),
@@ -565,7 +565,7 @@ fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
         for _ in 0..3_000 {
             page.player.lab.step();
             let view = page.view();
-            if let Caption::Starting { waits: is_waiting, .. } = of_instant(page.player.lab.world(), &view, &|_| false) {
+            if let Caption::Starting { waits: is_waiting, .. } = fallback_caption(page.player.lab.world(), &view, &|_| false) {
                 waits.insert(is_waiting);
             }
         }
@@ -574,7 +574,7 @@ fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
     assert_eq!((waits("15s"), waits("1s").contains(&true)), (BTreeSet::from([false]), true));
 }
 
-/// A dead broker's disk keeps its records. Its row must show some, however long the others' logs have grown.
+/// A dead broker's disk keeps its records. The broker's row must show some of them, however long the other brokers' logs have grown.
 #[test]
 fn the_last_records_of_a_dead_broker_stay_visible() {
     let mut page = SceneHarness::open(
@@ -583,9 +583,9 @@ fn the_last_records_of_a_dead_broker_stay_visible() {
     );
     let view = page.view();
     let column = view.partitions().next().expect("a partition");
-    let shown = |broker| column.log_on(broker).map(|log| log.cells.iter().map(|cell| cell.offset).collect::<Vec<_>>());
+    let shown = |broker| column.replica_on(broker).map(|log| log.cells.iter().map(|cell| cell.offset).collect::<Vec<_>>());
     assert_eq!((shown(3), shown(1)), (Some(vec![2, 3, 4]), Some((19..25).collect())));
-    assert_eq!(column.log_on(3).map(|log| log.behind), Some(20));
+    assert_eq!(column.replica_on(3).map(|log| log.behind), Some(20));
 }
 
 /// At a higher playback speed, an old event seems more recent in screen time. It must not be narrated again as if it were new.
@@ -645,7 +645,8 @@ fn scene_after(scene: &str, lines: &[&str]) -> SceneHarness {
     page
 }
 
-/// The controller's removal of a fenced broker is not a leader's ISR shrink, and a partition is not offline before its leader is fenced.
+/// Like Kafka, the metrics do not count an ISR shrink when the controller removes a fenced broker, and do not count a partition as offline
+/// until its leader is fenced.
 #[test]
 fn metrics_count_like_kafkas() {
     let read = |lines: &[&str]| {
@@ -653,8 +654,8 @@ fn metrics_count_like_kafkas() {
         let view = page.view();
         let lab = &page.player.lab;
         let mut metrics = Metrics::default();
-        metrics.follow(lab.facts(), &view);
-        Metric::ALL.map(|metric| metrics.at(metric, lab.now()))
+        metrics.catch_up(lab.facts(), &view);
+        Metric::ALL.map(|metric| metrics.value_at(metric, lab.now()))
     };
     // In the order of `Metric::ALL`: under-replicated, under min ISR, offline, controllers, fenced, shrinks, expands, unclean.
     assert_eq!(read(&["1s"])[..8], [0, 0, 0, 1, 0, 0, 0, 0], "healthy");
@@ -673,17 +674,17 @@ fn the_control_view_matches_the_quorum() {
         let mut page = scene_after(&scene, lines);
         let view = page.view();
         let world = page.player.lab.world();
-        (control(world, &view), fenced_next(world, &view), world.now)
+        (control_view(world, &view), next_fencing(world, &view), world.now)
     };
     let (well, next, _) = read(&["3s"]);
     let leader = well.leader.expect("a leader");
-    assert_eq!((well.alive, well.voters.len(), well.brokers.len(), next), ((3, 3), 3, 3, None));
-    assert!(well.voters.iter().all(|v| v.lag <= 1 && v.leads == (v.id == leader)), "{:?}", well.voters);
+    assert_eq!((well.voters_up, well.voters.len(), well.brokers.len(), next), ((3, 3), 3, 3, None));
+    assert!(well.voters.iter().all(|v| v.lag <= 1 && v.is_leader == (v.id == leader)), "{:?}", well.voters);
     assert!(well.brokers.iter().all(|b| b.offset < well.high_watermark && b.lag <= 1), "{:?}", well.brokers);
     let kill = format!("kill {leader}");
     let (moved, ..) = read(&["3s", &kill, "8s"]);
     assert!(moved.leader.is_some_and(|next| next != leader) && moved.epoch > well.epoch, "another voter must lead: {moved:?}");
-    assert_eq!(moved.alive, (2, 3));
+    assert_eq!(moved.voters_up, (2, 3));
     let (_, late, now) = read(&["3s", "pause 3", "6s"]);
     let (broker, from, to) = late.expect("a late broker");
     assert_eq!(broker, 3);
@@ -701,7 +702,7 @@ fn the_opening_scene_is_settled() {
     assert_eq!(states, ["Stable protocol=range", "Stable protocol=range"]);
 }
 
-/// Positions are linear in time, through corners too.
+/// A message moves along its path at a constant speed, even around corners.
 #[test]
 fn half_the_progress_is_half_the_path() {
     let path = Path::from(0.0, 0.0).corner(100.0, 0.0, 100.0, 100.0, 8.0).line(100.0, 100.0);

@@ -11,8 +11,8 @@ use kafka_playground::search::report::{SearchReport, SearchSpec, Shard};
 use kafka_playground::search::{FaultSearch, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
-use kafka_playground::text::odds::{margin, result};
-use kafka_playground::text::search::outcome_of;
+use kafka_playground::text::odds::{confidence_interval_label, describe_result};
+use kafka_playground::text::search::describe_remedy_result;
 use kafka_playground::world::command::{Command, Promise};
 use kafka_playground::world::error::ScenarioError;
 use std::cell::Cell;
@@ -34,7 +34,7 @@ fn search(question: SearchSpec) -> SearchReport {
     let mut search = FaultSearch::new(question, Shard::ALL).unwrap_or_else(|wrong| panic!("{wrong:?}"));
     while search.advance(100_000) {
         if search.level().tally.broken > 0 {
-            search.conclude();
+            search.finish();
         }
     }
     search.report().clone()
@@ -47,7 +47,7 @@ fn found_fault_kinds(question: SearchSpec) -> Vec<FaultKind> {
 
 #[test]
 fn a_planned_restart_loses_records_with_acks_1() {
-    // Why: no broker fails, so users don't expect a loss (KAFKA-20554).
+    // Why: a planned restart can lose a record although no broker fails, so users don't expect the loss (KAFKA-20554).
     let scenario = |acks: &str| {
         format!(
             "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nproduce p t value=x\nwait 2s\n"
@@ -59,14 +59,14 @@ fn a_planned_restart_loses_records_with_acks_1() {
     assert_eq!(found.steps[0].line, "stop 1");
     // The run that was found opens both as a scenario and as a link.
     let player = Player::open(&found.scenario).expect("a scenario");
-    let linked = link::open(&link::link(&player.lab, "", "")).expect("a link").player;
+    let linked = link::open(&link::encode_link(&player.lab, "", "")).expect("a link").player;
     for player in [player, linked] {
-        assert_eq!(player.lab.world().ledger.lost().count(), 1, "{}", found.scenario);
+        assert_eq!(player.lab.world().ledger.lost_after_ack().count(), 1, "{}", found.scenario);
     }
     let report = search(search_spec(&scenario("all"), &[FaultKind::Stop], 1));
     assert_eq!(report.found, None);
     let level = report.levels[1];
-    assert!(level.is_done && level.cases > 10 && level.tally.tried() == level.cases, "{level:?}");
+    assert!(level.is_done && level.cases > 10 && level.tally.tried_count() == level.cases, "{level:?}");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn the_last_replica_standing_loses_records_without_elr() {
         let scenario = format!(
             "cluster brokers=2 elr={elr} {SHORT_TIMEOUTS}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p\nproduce p t value=x\nwait 2s\n"
         );
-        // If both lose power, no setting helps.
+        // If both brokers lose power, no setting helps, so exclude a power loss of broker 2.
         let spared = vec!["power-loss 2".to_owned()];
         found_fault_kinds(SearchSpec { spared, ..search_spec(&scenario, &[FaultKind::Stop, FaultKind::PowerLoss], 2) })
     };
@@ -97,7 +97,7 @@ fn the_last_replica_standing_loses_records_without_elr() {
 
 #[test]
 fn truncation_to_the_high_watermark_loses_records() {
-    // Why: a follower learns the high watermark one fetch late, so two planned restarts lose what was committed (KIP-101).
+    // Why: a follower learns the high watermark one fetch late, so two planned restarts can lose committed records (KIP-101).
     let with = |truncate: &str| {
         let scenario = format!(
             "cluster brokers=3 truncate={truncate} elr=off {SHORT_TIMEOUTS}\ntopic t replicas=3,1,2 min.insync.replicas=2\nproducer p linger.ms=0\n\
@@ -127,8 +127,8 @@ fn logs_that_differ_lose_records_with_the_next_restart() {
 
 #[test]
 fn a_slow_link_leaves_a_gap_in_the_key_order() {
-    // Why: a new partition accepts any sequence number as a producer's first. If the second record is stored first, the first is rejected
-    // forever (KAFKA-15591).
+    // Why: a new partition accepts any initial sequence number from a producer. If the second record is stored first, the first record is
+    // rejected forever (KAFKA-15591).
     let scenario =
         "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p linger.ms=0\nproduce p logs value=old\nslow p 3 latency=20ms\nwait 3s\n";
     let meanwhile = [
@@ -149,17 +149,17 @@ fn a_slow_link_leaves_a_gap_in_the_key_order() {
 
 #[test]
 fn no_two_crashes_restarts_pauses_or_cuts_lose_records_with_acks_all() {
-    // Why: this is what acks=all promises, with min.insync.replicas=2 and clean elections.
+    // Why: acks=all promises that no acknowledged record is lost, given min.insync.replicas=2 and clean elections.
     let scenario = format!(
         "cluster brokers=3 {SHORT_TIMEOUTS}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
     let report = search(search_spec(&scenario, &FaultKind::DEFAULTS, 2));
     assert_eq!(report.found, None);
     let level = report.levels[2];
-    assert!(level.is_done && level.cases > 500 && level.tally.tried() == level.cases, "{level:?}");
+    assert!(level.is_done && level.cases > 500 && level.tally.tried_count() == level.cases, "{level:?}");
 }
 
-/// Searches every case. Returns the faults that begin a run with a loss, and the number of runs needed.
+/// Searches every case. Returns the first fault of each run that loses a record, and the number of runs that the search needed.
 fn faults_that_lose_records(question: SearchSpec) -> (BTreeSet<String>, u64) {
     let mut search = FaultSearch::new(question, Shard::ALL).expect("a search");
     while search.advance(100_000) {}
@@ -170,7 +170,8 @@ fn faults_that_lose_records(question: SearchSpec) -> (BTreeSet<String>, u64) {
 
 #[test]
 fn the_reduced_search_finds_the_same_faults_as_a_full_search() {
-    // Why: "nothing lost" is reliable only if the skipped cases are redundant. A search of every step must find exactly the same faults.
+    // Why: "nothing lost" is reliable only if the cases that the search skips are redundant. An exhaustive search must find exactly the
+    // same faults.
     let scenario =
         format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let usual = search_spec(&scenario, &[FaultKind::Stop, FaultKind::Pause, FaultKind::Kill], 1);
@@ -182,15 +183,16 @@ fn the_reduced_search_finds_the_same_faults_as_a_full_search() {
 
 #[test]
 fn a_restart_is_tried_again_while_messages_cross() {
-    // Why: with acks=1, a restart loses a record that arrives after the next leader was elected but before the old leader knows it. Apart
-    // from that, the states just before and after look the same.
+    // Why: with acks=1, a restart loses a record that arrives after the next leader was elected but before the old leader learns of the
+    // election. The search must not skip this window, although the states just before and after it look the same.
     let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1\nproduce p t value=x\nwait 1s\n");
     assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop]);
 }
 
 #[test]
 fn fault_instants_are_spaced_according_to_the_latency() {
-    // Why: the window in which a restart loses a record is only one message latency long. In a fast network, steps of 2 ms missed it.
+    // Why: the window in which a restart loses a record is only one message latency long. In a fast network, trying a fault every 2 ms
+    // missed it.
     for (seed, latency) in (1..=5).flat_map(|seed| ["200us", "2ms", "10ms"].map(|latency| (seed, latency))) {
         let scenario = format!("cluster brokers=2 seed={seed} latency={latency}\ntopic t replicas=1,2\nproducer p acks=1\nwait 1200ms\n");
         assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop], "{scenario}");
@@ -273,14 +275,14 @@ fn a_search_can_be_stopped_saved_and_resumed() {
     let mut whole = FaultSearch::new(question.clone(), Shard::ALL).expect("a search");
     while whole.advance(100_000) {}
     let mut stopped = FaultSearch::new(question, Shard::ALL).expect("a search");
-    while stopped.level().faults < 2 || stopped.level().tally.tried() < 20 {
+    while stopped.level().faults < 2 || stopped.level().tally.tried_count() < 20 {
         assert!(stopped.advance(1_000));
     }
     let kept = serde_json::to_string(stopped.report()).expect("a text");
     let mut resumed = FaultSearch::resume(serde_json::from_str(&kept).expect("a report")).expect("a search");
     while resumed.advance(100_000) {}
     let counts = |search: &FaultSearch| {
-        search.report().levels.iter().map(|level| (level.cases, level.tally.tried(), level.is_done)).collect::<Vec<_>>()
+        search.report().levels.iter().map(|level| (level.cases, level.tally.tried_count(), level.is_done)).collect::<Vec<_>>()
     };
     assert_eq!(counts(&resumed), counts(&whole));
 }
@@ -301,7 +303,7 @@ fn a_resumed_search_still_reports_how_records_are_lost() {
 
 #[test]
 fn a_job_reports_the_estimate_the_result_and_the_remedies() {
-    // Why: the page shows these three results in this order.
+    // Why: the page shows the estimate, the verdict and the settings that help, in this order.
     let scenario =
         format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let asked = search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 1);
@@ -334,21 +336,21 @@ fn a_job_reports_the_estimate_the_result_and_the_remedies() {
         inquiry.on_control(JobControl::Open(square.expect("a case")));
         let Some(JobProgress::Run(run)) = inquiry.advance(clock) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
-        assert_eq!(player.lab.world().ledger.lost().count() > 0, is_broken, "{}", run.scenario);
+        assert_eq!(player.lab.world().ledger.lost_after_ack().count() > 0, is_broken, "{}", run.scenario);
     }
 }
 
 #[test]
 fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
-    // Why: with acks=1, one fault is enough. acks=all survived that one fault, so a user nearly left without learning about unclean
-    // elections.
+    // Why: with acks=1, one fault is enough to lose a record. acks=all survives one fault, so a user nearly missed that an unclean election
+    // can still lose records.
     let scenario = format!(
         "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
     let mut inquiry = Job::new(JobRequest::Search(search_spec(&scenario, &[FaultKind::Stop, FaultKind::Kill], 2))).expect("a question");
     let Some(JobProgress::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
     let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
-    assert_eq!(outcome_of(Lang::En, all), "helps, but not against 2 faults");
+    assert_eq!(describe_remedy_result(Lang::En, all), "helps, but not against 2 faults");
 }
 
 #[test]
@@ -381,9 +383,10 @@ fn a_rolling_restart_loses_records_now_and_then() {
     let odds = outcomes("1", 10);
     let lost = odds.outcomes().last().filter(|outcome| outcome.lost_at.is_some()).expect("a run that loses a record");
     let replayed = Player::open(&lost.scenario).expect("a scenario");
-    assert!(replayed.lab.world().ledger.lost().count() > 0);
+    assert!(replayed.lab.world().ledger.lost_after_ack().count() > 0);
     assert!(outcomes("all", 1).outcomes().iter().all(|outcome| outcome.lost_at.is_none()));
-    // The loss is decided when the leader acknowledges the record alone, shortly before the next leader turns out to lack it.
+    // The loss becomes inevitable when the leader acknowledges a record that no follower has, shortly before the next leader takes over
+    // without it.
     let (decided_at, lost_at) = (odds.point_of_no_return(lost).expect("an instant"), lost.lost_at.expect("a loss"));
     assert!((lost_at - SECOND..=lost_at).contains(&decided_at), "{decided_at} of {lost_at}");
 }
@@ -403,7 +406,8 @@ fn odds_use_the_same_traffic_whenever_they_are_computed() {
         let began = lab.commands().iter().rfind(|given| given.command.to_string().starts_with("rate")).expect("a stream").when.at;
         let expected = ((lab.now() - began) * 10 / SECOND) as u64;
         let world = lab.world();
-        let acknowledged: Vec<u64> = world.partitions(&"t".into()).iter().map(|partition| world.ledger.acknowledged(partition)).collect();
+        let acknowledged: Vec<u64> =
+            world.partitions(&"t".into()).iter().map(|partition| world.ledger.acknowledged_count(partition)).collect();
         assert!(acknowledged.iter().sum::<u64>().abs_diff(expected) < 10, "{since}: {acknowledged:?} of {expected}");
         assert!(acknowledged.iter().all(|count| *count > expected / 4), "{since}: {acknowledged:?}");
     }
@@ -411,7 +415,7 @@ fn odds_use_the_same_traffic_whenever_they_are_computed() {
 
 #[test]
 fn the_bars_are_named_after_the_acks_that_producers_have_now() {
-    // Why: after a producer was switched to acks=1, its bars had no heading.
+    // Why: after a producer was switched to acks=1, the bars that show its results had no heading.
     let settings = |producers: &str| {
         let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\n{producers}\nwait 1s\n");
         let mut inquiry = Job::new(JobRequest::Odds { scenario, plan: OddsPlan::RESTART, runs: 1 }).expect("a plan");
@@ -427,9 +431,9 @@ fn the_bars_are_named_after_the_acks_that_producers_have_now() {
 #[test]
 fn a_result_says_how_precise_it_is() {
     // Why: "6 of 37" and "2 of 130" look like contradictory results, unless each shows its confidence interval.
-    assert_eq!(result(Lang::En, [6, 37]), "16.2% of 37 runs lost a record");
-    assert_eq!(margin(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
-    assert_eq!(margin(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
+    assert_eq!(describe_result(Lang::En, [6, 37]), "16.2% of 37 runs lost a record");
+    assert_eq!(confidence_interval_label(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
+    assert_eq!(confidence_interval_label(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
 }
 
 #[test]
@@ -476,7 +480,7 @@ fn the_page_counts_runs_and_opens_one_of_each_kind() {
     for (of, loses) in [(0, true), (1, false)] {
         let Some(JobProgress::Opened(run)) = next(Some(JobControl::OpenRun { of, loses })) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
-        assert_eq!(player.lab.world().ledger.lost().count() > 0, loses, "{}", run.scenario);
+        assert_eq!(player.lab.world().ledger.lost_after_ack().count() > 0, loses, "{}", run.scenario);
         let mut decided = None;
         while let Some(JobProgress::Decided(at)) = next(None) {
             decided = at;
@@ -488,7 +492,8 @@ fn the_page_counts_runs_and_opens_one_of_each_kind() {
 
 #[test]
 fn random_runs_follow_the_ordered_ones() {
-    // Why: random runs try cases that the ordered levels don't, such as more faults and other durations. Their findings are shrunk as well.
+    // Why: random runs try cases that the systematic search doesn't, such as more faults and other durations. A failing random run is
+    // minimized too.
     let scenario = format!(
         "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nproduce p t value=x\nwait 2s\n"
     );

@@ -5,9 +5,9 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
-use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, why};
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, cause_chain};
 use kafka_playground::scene::space_time::{
-    DiagramInput, IgnoreReason, NavigationDirection, SpaceTime, default_subject, partition, stretches,
+    DiagramInput, IgnoreReason, NavigationDirection, SpaceTime, default_subject, partition_of_chain, time_ranges_around,
 };
 use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput};
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
@@ -20,9 +20,10 @@ pub(crate) const LATE_FETCH_SCENARIO: &str = "cluster brokers=3 seed=1\ntopic or
 
 fn diagram(lab: &Lab, chain: &[CauseStep]) -> (SpaceTime, Vec<(Micros, Micros)>) {
     let chain: Vec<&CauseStep> = chain.iter().collect();
-    let stretches = stretches(chain.iter().map(|moment| moment.at).collect());
-    let asked = DiagramInput { lab, chain: &chain, partition: partition(&chain), stretches: &stretches, nodes: &[], end_at: lab.end_at() };
-    (SpaceTime::read(&asked), stretches)
+    let stretches = time_ranges_around(chain.iter().map(|moment| moment.at).collect());
+    let asked =
+        DiagramInput { lab, chain: &chain, partition: partition_of_chain(&chain), stretches: &stretches, nodes: &[], end_at: lab.end_at() };
+    (SpaceTime::build(&asked), stretches)
 }
 
 /// Why: the view exists to explain this loss, and nothing else on the page shows its cause.
@@ -31,7 +32,7 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     let lab = Player::open(LATE_FETCH_SCENARIO).expect("the scenario").lab;
     let (of, position) = default_subject(&lab).expect("a lost record");
     assert_eq!((of.to_string().as_str(), position.offset), ("orders-0", 7));
-    let chain = why(&lab, &WhyTarget::Record(of, position));
+    let chain = cause_chain(&lab, &WhyTarget::Record(of, position));
     let (run, _) = diagram(&lab, &chain);
     let named = |name: &str| run.lanes.iter().position(|lane| &*lane.name == name).expect("a lane");
     let [p1, first, second] = ["p1", "broker-1", "broker-2"].map(named);
@@ -54,18 +55,18 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     assert!(new[0].from < line.arrives_at && old[0].to < new[0].to && new[0].to == Micros::MAX, "{old:?} {new:?}");
     let late = run.too_late.as_ref().expect("a sentence");
     assert_eq!((late.late_by, late.acknowledged), (line.arrives_at - new[0].from, Some(run.lanes[p1].node)));
-    let (headline, because) = text::space_time::too_late(Lang::En, lab.world(), late);
+    let (headline, because) = text::space_time::late_record_caption(Lang::En, lab.world(), late);
     assert_eq!(headline.text(), "broker-2 became the leader 2 ms before orders-0@7 reached it.");
     assert_eq!(because.text(), "A leader does not copy from other brokers, so it ignored the record. p1 still has an ack for it.");
 }
 
-/// Why: an invented or missing line would teach users the wrong protocol.
+/// Why: an invented or missing message arrow would teach users the wrong protocol.
 #[test]
 fn lines_are_the_messages_that_travelled() {
     for scenario in [DEFAULT_SCENARIO, LATE_FETCH_SCENARIO] {
         let mut lab = Player::open(scenario).expect("the scenario").lab;
         let (of, position) = default_subject(&lab).expect("a record");
-        let chain = why(&lab, &WhyTarget::Record(of, position));
+        let chain = cause_chain(&lab, &WhyTarget::Record(of, position));
         let (run, stretches) = diagram(&lab, &chain);
         let nodes: BTreeSet<_> = run.lanes.iter().map(|lane| lane.node).collect();
         let mut travelled = BTreeMap::new();
@@ -92,7 +93,8 @@ fn lines_are_the_messages_that_travelled() {
     }
 }
 
-/// Why: a bar that ends at a fold in the time axis looks like a lost leadership, and a line without an arrowhead looks like a lost message.
+/// Why: a leader bar that ends where the time axis is compressed looks like a lost leadership, and a message line without an arrowhead
+/// looks like a lost message.
 #[test]
 fn leaderships_and_messages_continue_into_folded_time() {
     let scenario = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nwait 2s\non Produce delay response 500ms\n\
@@ -102,7 +104,7 @@ fn leaderships_and_messages_continue_into_folded_time() {
     // The second time range is beyond the end of the run, as happens after a command is applied in the past.
     let stretches = [(sent_at, sent_at + 20 * MILLISECOND), (lab.end_at() + SECOND, lab.end_at() + 2 * SECOND)];
     let (of, nodes) = (TopicPartition::new(&"orders".into(), 0), [lab.world().client("p1").expect("the producer")]);
-    let run = SpaceTime::read(&DiagramInput {
+    let run = SpaceTime::build(&DiagramInput {
         lab: &lab,
         chain: &[],
         partition: Some(&of),
@@ -122,7 +124,7 @@ fn leaderships_and_messages_continue_into_folded_time() {
 fn arrow_keys_reach_every_message() {
     let lab = Player::open(LATE_FETCH_SCENARIO).expect("the scenario").lab;
     let (of, position) = default_subject(&lab).expect("a lost record");
-    let (run, _) = diagram(&lab, &why(&lab, &WhyTarget::Record(of, position)));
+    let (run, _) = diagram(&lab, &cause_chain(&lab, &WhyTarget::Record(of, position)));
     let (mut reached, mut next) = (BTreeSet::new(), vec![(run.lines[0].lanes.0, 0)]);
     while let Some(at) = next.pop() {
         if reached.insert(at) {
@@ -144,15 +146,15 @@ fn a_close_up_has_one_scale_and_folds_the_rest() {
     let (from, width) = (lab.end_at() - 2 * SECOND, 7_000);
     let close_up = CloseUp { stretches: vec![(from, from + 10 * MILLISECOND), (from + SECOND, from + SECOND + 5 * MILLISECOND)], width };
     let mut chronicle = TimelineBuilder::default();
-    chronicle.follow(lab.facts());
+    chronicle.catch_up(lab.facts());
     let run =
         TimelineInput { lab: &lab, commands: lab.commands().len(), brokers: &[1, 2, 3], end_at: lab.end_at(), close_up: Some(&close_up) };
-    let timeline = chronicle.timeline(&run);
-    assert_eq!((timeline.axis.x(from), timeline.end, timeline.gaps.len()), (0, width, 2));
-    let [long, short] = [0, 1].map(|at| close_up.stretches[at]).map(|(from, to)| timeline.axis.x(to) - timeline.axis.x(from));
+    let timeline = chronicle.layout(&run);
+    assert_eq!((timeline.axis.x_at(from), timeline.end, timeline.gaps.len()), (0, width, 2));
+    let [long, short] = [0, 1].map(|at| close_up.stretches[at]).map(|(from, to)| timeline.axis.x_at(to) - timeline.axis.x_at(from));
     assert!(long.abs_diff(2 * short) <= 2, "{long} {short}");
     for at in (from..from + 10 * MILLISECOND).step_by(700) {
-        assert!((timeline.axis.at(timeline.axis.x(at)) - at).abs() < 10);
+        assert!((timeline.axis.time_at(timeline.axis.x_at(at)) - at).abs() < 10);
     }
     assert!(timeline.marks.iter().all(|mark| mark.at >= from));
 }

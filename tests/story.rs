@@ -19,7 +19,7 @@ pub(crate) fn front_page(lang: Lang) -> Article {
     Article::parse(lang, &file(&format!("{}.md", lang.tag())).expect("the text"), &file).unwrap_or_else(|error| panic!("{error}"))
 }
 
-pub(crate) fn start(article: &Article, name: &str) -> Playback {
+pub(crate) fn start_figure(article: &Article, name: &str) -> Playback {
     let worded = article.figures().find(|worded| worded.figure.name == name).expect("a figure of this name");
     Playback::new(worded.figure.clone(), worded.words.clone(), article.lang).expect("a figure that starts")
 }
@@ -59,7 +59,7 @@ fn both_languages_tell_the_same_story() {
 
 #[test]
 fn a_mistake_is_named_with_its_file_and_line() {
-    // This message is the only help that a teacher gets when writing a story.
+    // Error messages are the only help that a teacher gets when writing a story.
     let mistakes = [
         ("en.md", "title:", "titel:", "en.md:2: found `titel:"),
         ("en.md", "figure spare", "figure spar", "en.md:9: found no file `spar.txt`"),
@@ -119,18 +119,18 @@ fn every_figure_opens_in_the_lab_as_it_is() {
     // figure has planned ahead.
     let article = front_page(Lang::En);
     for worded in article.figures() {
-        let mut playback = start(&article, &worded.figure.name);
+        let mut playback = start_figure(&article, &worded.figure.name);
         for frame in 0..400 {
             if frame % 100 == 10 {
                 let step = if let Some(PlaybackControl::Step(step)) = playback.control() { step } else { 0 };
                 playback.press(Press::Action(step)).and_then(|()| playback.press(Press::Answer(0))).expect("a press");
             }
             if frame % 50 == 15 {
-                let opened = link::open(&playback.link("A figure")).expect("a link that opens");
+                let opened = link::open(&playback.url_fragment("A figure")).expect("a link that opens");
                 assert!(opened.ends_as_linked && !opened.player.playing && !opened.player.lab.is_in_past(), "{}", worded.figure.name);
                 assert_eq!(opened.player.lab.world().state_hash(), playback.lab().world().state_hash(), "{}", worded.figure.name);
             }
-            playback.frame(100_000);
+            playback.advance(100_000);
         }
     }
 }

@@ -34,8 +34,8 @@ struct FigureFrame<'a> {
 
 impl FigureFrame<'_> {
     fn of(playback: &Playback) -> FigureFrame<'_> {
-        let picture = playback.picture();
-        FigureFrame { playback, tokens: playback.tokens(&picture), picture }
+        let picture = playback.figure_view();
+        FigureFrame { playback, tokens: playback.messages_in_flight(&picture), picture }
     }
 
     fn column(&self, partition: i32) -> &PartitionView {
@@ -53,10 +53,10 @@ impl FigureFrame<'_> {
     }
 
     fn cells(&self, partition: i32, broker: i32) -> &[CellView] {
-        self.column(partition).log_on(broker).map_or(&[], |log| &log.cells)
+        self.column(partition).replica_on(broker).map_or(&[], |log| &log.cells)
     }
 
-    /// The keys in a replica of the first partition, without lost ones.
+    /// The record keys in a broker's replica of the first partition, excluding lost records.
     fn keys(&self, broker: i32) -> Vec<&str> {
         self.cells(0, broker).iter().filter(|cell| cell.mark.is_none()).filter_map(|cell| cell.key.as_deref()).collect()
     }
@@ -65,16 +65,17 @@ impl FigureFrame<'_> {
         self.picture.last_record.as_ref().map(|(_, status)| *status)
     }
 
-    /// Checks the current caption. Pass `is_over` if its display time has ended, so that the event it announces must have happened.
+    /// Checks the current caption. If `is_over` is true, the caption's display time has ended, so the event that it announces must have
+    /// happened.
     fn check(&self, is_over: bool) -> Result<(), String> {
-        let text = self.playback.sentences().joined().text();
+        let text = self.playback.caption_sentences().joined().text();
         ensure!(!text.is_empty() && !text.contains(['{', '–']) && !text.contains("-1"));
         match self.playback.caption() {
             FigureCaption::Moment(moment, subject) => {
                 ensure!(subject.partition == self.picture.lane);
                 if subject.record.is_some() { self.check_record(*moment, subject, is_over) } else { self.check_cluster(*moment, subject) }
             }
-            FigureCaption::Said(key) => self.check_authored_caption(key, is_over),
+            FigureCaption::Text(key) => self.check_authored_caption(key, is_over),
             FigureCaption::Ask => {
                 ensure!(self.is_off(2) && self.column(0).leader == Some(2) && self.status() == Some(LastRecordStatus::Waiting));
                 Ok(())
@@ -87,7 +88,7 @@ impl FigureFrame<'_> {
         let world = self.playback.lab().world();
         let (_, producer) = world.producers().next().expect("a producer");
         // The caption must be about the visitor's last record, and the producer's card must show that record.
-        ensure!(subject.record.map(|record| record.number + 1) == Some(producer.client.next_record().number));
+        ensure!(subject.record.map(|record| record.number + 1) == Some(producer.client.next_record_id().number));
         ensure!(self.picture.last_record.as_ref().is_some_and(|(key, _)| *key == subject.key));
         if let Some((key, partition)) = subject.key.as_ref().zip(subject.partition) {
             let count = self.picture.cluster.partitions().count() as u32;
@@ -159,8 +160,8 @@ impl FigureFrame<'_> {
         let (cluster, broker) = (&self.picture.cluster, subject.broker.unwrap_or(-1));
         let is_in_sync = |broker: i32| {
             let has_all = |column: &PartitionView| {
-                let leader = column.leader.and_then(|leader| column.log_on(leader));
-                column.log_on(broker).zip(leader).is_some_and(|(own, leader)| own.end_offset >= leader.high_watermark)
+                let leader = column.leader.and_then(|leader| column.replica_on(leader));
+                column.replica_on(broker).zip(leader).is_some_and(|(own, leader)| own.end_offset >= leader.high_watermark)
             };
             cluster.partitions().all(|column| column.isr.contains(&broker) && has_all(column))
         };
@@ -180,7 +181,7 @@ impl FigureFrame<'_> {
             CaptionTrigger::Behind => ensure!(!self.is_off(broker) && !self.is_starting(subject.broker) && !is_in_sync(broker)),
             CaptionTrigger::Synced => ensure!(!self.is_off(broker) && is_in_sync(broker)),
             CaptionTrigger::Together | CaptionTrigger::Apart | CaptionTrigger::Split => {
-                let sends = self.playback.lab().world().ledger.sends(cluster.producers[0].node);
+                let sends = self.playback.lab().world().ledger.recent_sends(cluster.producers[0].node);
                 let partitions: BTreeSet<i32> = sends.rev().take(4).map(|sent| sent.partition.partition).collect();
                 let expected = [(CaptionTrigger::Together, 1..=1), (CaptionTrigger::Split, 2..=3), (CaptionTrigger::Apart, 4..=4)];
                 ensure!(expected.iter().any(|(of, count)| *of == moment && count.contains(&partitions.len())));
@@ -200,15 +201,15 @@ impl FigureFrame<'_> {
         let holders: Vec<i32> = holders.collect();
         let lags = || self.picture.cluster.consumers().flat_map(|consumer| &consumer.positions).map(|position| position.lag);
         match (figure.name.as_str(), key) {
-            (_, "start") => ensure!(!self.playback.is_touched() && self.tokens.is_empty()),
+            (_, "start") => ensure!(!self.playback.is_modified() && self.tokens.is_empty()),
             ("log", "reread") => ensure!(!is_over || lags().all(|lag| lag == 0)),
             ("no-key" | "groups", "sending") if is_over => {
-                let sends = self.playback.lab().world().ledger.sends(self.picture.cluster.producers[0].node);
+                let sends = self.playback.lab().world().ledger.recent_sends(self.picture.cluster.producers[0].node);
                 let partitions: Vec<i32> = sends.rev().take(4).map(|sent| sent.partition.partition).collect();
                 ensure!(partitions.len() == 4 && (figure.name != "groups" || BTreeSet::from_iter(partitions).len() == 4));
             }
             // The caption appears before the first of the four records is sent.
-            ("no-key" | "groups", "sending") => ensure!(self.playback.is_touched()),
+            ("no-key" | "groups", "sending") => ensure!(self.playback.is_modified()),
             ("groups", "received") => ensure!(self.picture.cluster.producers[0].pending == 0 && lags().all(|lag| lag == 0)),
             ("groups", "joining") => ensure!(self.picture.cluster.groups[0].members.len() == 2),
             ("groups", "joined") => ensure!(self.picture.cluster.groups[0].members.iter().map(|member| member.positions.len()).eq([2, 2])),
@@ -269,9 +270,10 @@ impl Visit {
         self.history += &format!(" {}ms", real / MILLISECOND);
         let mut left = real;
         while left > 0 && self.playback.needs_frames() {
-            let (step, needed) = (self.playback.progress().0, reading_time(self.playback.lang(), &self.playback.sentences().joined()));
+            let (step, needed) =
+                (self.playback.progress().0, reading_time(self.playback.lang(), &self.playback.caption_sentences().joined()));
             let mut playback = self.playback.clone();
-            playback.frame(left.min(FRAME));
+            playback.advance(left.min(FRAME));
             self.shown_for = self.shown_for.saturating_add(left.min(FRAME));
             left -= FRAME;
             if playback.progress().0 != step {
@@ -284,7 +286,7 @@ impl Visit {
                         let checked = FigureFrame::of(&playback).check_record(*moment, subject, true);
                         assert_eq!(checked, Ok(()), "{moment:?} did not come true, after{}", self.history);
                     }
-                    FigureCaption::Said(_) if self.playback.lab().now() + 1 >= playback.lab().now() => {
+                    FigureCaption::Text(_) if self.playback.lab().now() + 1 >= playback.lab().now() => {
                         self.verify(&self.playback.clone(), true)
                     }
                     _ => {}
@@ -298,9 +300,9 @@ impl Visit {
     }
 }
 
-/// Presses a figure's controls in random order, once per seed. Returns the moments that appeared in captions.
+/// Presses a figure's controls in random order, once per seed. Returns the triggers of the captions that appeared.
 fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
-    let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start(&front_page(lang), name));
+    let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start_figure(&front_page(lang), name));
     let figure = starts[0].figure().clone();
     let mut presses: Vec<Press> = (0..figure.actions().len()).map(Press::Action).collect();
     presses = presses.repeat(3);
@@ -346,7 +348,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
 fn the_first_screen_tells_the_truth() {
     use CaptionTrigger::*;
     let seen = visit("first", 0..1_000);
-    // All these moments must appear. Otherwise the random presses cover too little to prove anything.
+    // All these caption triggers must occur. Otherwise the random presses cover too little to prove anything.
     let expected = [
         Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Behind, Synced,
     ];
@@ -371,14 +373,14 @@ fn every_chapter_tells_the_truth() {
 
 #[test]
 fn ten_quick_clicks_make_ten_records_flow() {
-    // Send never blocks: each record is seen on its way to the leader, and all arrive.
-    let mut playback = crate::story::start(&front_page(Lang::En), "first");
+    // The Send button never blocks: each record is drawn on its way to the leader, and all records arrive.
+    let mut playback = crate::story::start_figure(&front_page(Lang::En), "first");
     let mut flown = BTreeSet::new();
     for frame in 0..3_000 {
         if frame < 100 && frame % 10 == 0 {
             playback.press(Press::Choose(frame / 10 % 4)).and_then(|()| playback.press(Press::Action(0))).expect("a press");
         }
-        playback.frame(16_667);
+        playback.advance(16_667);
         let screen = FigureFrame::of(&playback);
         for token in screen.tokens.iter().filter(|token| screen.picture.cluster.consumer(token.to).is_some()) {
             if let TokenPayload::Records { partition, offset: Some(first), keys, .. } = &token.load {
@@ -393,7 +395,7 @@ fn ten_quick_clicks_make_ten_records_flow() {
 #[test]
 fn a_delivered_record_is_not_narrated_again_after_an_election() {
     // With the exact presses that the page suggests, the election's caption was once replaced by a caption about the earlier record.
-    let playback = crate::story::start(&front_page(Lang::En), "first");
+    let playback = crate::story::start_figure(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
     for press in [Press::Action(0), Press::Switch(2)] {
         visit.press(press);
@@ -404,8 +406,8 @@ fn a_delivered_record_is_not_narrated_again_after_an_election() {
 
 #[test]
 fn a_producer_that_gives_up_says_so() {
-    // A visitor who keeps switching brokers lets the two minutes of `delivery.timeout.ms` pass, which random presses rarely do.
-    let playback = crate::story::start(&front_page(Lang::En), "first");
+    // A visitor who keeps switching brokers off and on can exceed the two minutes of `delivery.timeout.ms`, which random presses rarely do.
+    let playback = crate::story::start_figure(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
     let presses = [Press::Action(0), Press::Switch(2), Press::Switch(3), Press::Switch(1), Press::Action(0)];
     for press in presses.into_iter().chain([Press::Switch(3); 40]) {

@@ -1,6 +1,6 @@
 //! Tests text formatting in both languages: Korean particles depend on the preceding sound, and templates show every argument.
 
-use kafka_playground::text::{Arg, Lang, Particle, PieceStyle, Term, clock, clock_short, fill, local_time, particle, span, speed};
+use kafka_playground::text::{Arg, Lang, Particle, PieceStyle, Term, clock, clock_short, fill, format_speed, local_time, particle, span};
 
 #[test]
 fn particles_follow_the_last_sound() {
@@ -46,7 +46,7 @@ fn a_count_of_one_uses_the_singular() {
 
 #[test]
 fn bold_words_may_wrap_and_names_may_not() {
-    // A whole question is shown in bold below the scene, where it needs two lines.
+    // A whole question can be bold, as it is below the scene, where it must be able to wrap onto two lines.
     let told = fill("**broker-2**가 `orders-1`을 이끕니다. **다음 리더는 누구일까요?**", &[]);
     let pieces: Vec<_> = told.0.iter().map(|piece| (piece.kind, piece.text.as_str(), piece.tail.as_str())).collect();
     assert_eq!(pieces[0], (PieceStyle::Name, "broker-2", "가"));
@@ -69,7 +69,7 @@ fn times_and_speeds_print_as_designed() {
     );
     assert_eq!([11_000, 8_900_000, 180_000_000].map(|us| span(Lang::Ko, us)), ["11 ms", "8.9초", "3분"]);
     assert_eq!(
-        (speed(4_167, Lang::En), speed(1_000_000, Lang::En), speed(100_000_000, Lang::En)),
+        (format_speed(4_167, Lang::En), format_speed(1_000_000, Lang::En), format_speed(100_000_000, Lang::En)),
         ("1/240×".to_owned(), "1×".to_owned(), "100×".to_owned())
     );
 }
@@ -102,7 +102,7 @@ fn kafka_terms_are_found_in_text() {
         assert_eq!(Term::split_marked(text).into_iter().map(|(piece, _)| piece).collect::<String>(), text);
     }
     assert_eq!(
-        [Term::named("HW"), Term::named("로그 끝"), Term::named("isr"), Term::named("name")],
+        [Term::from_label("HW"), Term::from_label("로그 끝"), Term::from_label("isr"), Term::from_label("name")],
         [Some(Term::HighWatermark), Some(Term::LogEndOffset), Some(Term::Isr), None]
     );
 }

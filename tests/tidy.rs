@@ -9,7 +9,8 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every file under `folder` whose name ends in one of `endings`, with its path from the root and its text, in order.
+/// Returns the path (from the repository root) and the text of every file under `folder` whose name ends in one of `endings`, sorted by
+/// path.
 fn files(folder: &str, endings: &[&str]) -> Vec<(String, String)> {
     fn walk(folder: &Path, endings: &[&str], found: &mut Vec<(String, String)>) {
         let Ok(entries) = std::fs::read_dir(folder) else { return };
@@ -39,7 +40,7 @@ fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// The lines of a source without their comments, with their numbers.
+/// Returns the line number and the code of each line in a source file, with comments removed.
 fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with("//"));
     lines.map(|(number, line)| (number, line.split(" // ").next().unwrap_or(line)))
@@ -89,7 +90,7 @@ fn paths(file: &str, text: &str) -> Vec<(String, Option<String>)> {
     found
 }
 
-/// The first segment of a path, or of each path of a list in braces, with the text after its `::`.
+/// Returns the first segment of a path, paired with the text after its `::`. A list in braces gives one pair for each of its paths.
 fn segments(text: &str) -> Vec<(String, Option<&str>)> {
     let Some(list) = text.strip_prefix('{') else {
         let end = text.find(|c| !is_word(c)).unwrap_or(text.len());
@@ -113,7 +114,7 @@ fn segments(text: &str) -> Vec<(String, Option<&str>)> {
     found
 }
 
-/// The modules directly in a folder, each with those of its siblings that it uses.
+/// Maps each module directly in `folder` to the sibling modules that it uses.
 fn uses(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
     let sources = rust(&[folder]);
     let module = |file: &str| file[folder.len() + 1..].split('/').next().unwrap_or_default().trim_end_matches(".rs").to_string();
@@ -131,7 +132,7 @@ fn uses(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
     uses
 }
 
-/// The modules that depend on each other in a cycle. They remain after repeatedly removing modules that use no other, or that no other uses.
+/// Finds the modules that form dependency cycles, by repeatedly removing every module that has no dependencies or no dependents.
 fn cycles(mut uses: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
     loop {
         let used: BTreeSet<String> = uses.values().flatten().cloned().collect();
@@ -145,7 +146,7 @@ fn cycles(mut uses: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
 
 #[test]
 fn the_import_parser_finds_paths_and_cycles() {
-    // The cycle test would pass vacuously if these functions found nothing.
+    // The cycle test would always pass if the path parser found no dependencies.
     let text = "use crate::sim::{Micros, rng::Rng};
         use kafka_playground::{lab::Lab, world};
         let x = crate::kafka::log::Log::default(); // crate::app
@@ -169,7 +170,7 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
 
 #[test]
 fn the_library_needs_no_browser() {
-    // The command line and the native tests use these modules. The package depends on Yew for its two programs only.
+    // The command line and the native tests use these modules, so they must not use Yew or browser APIs. Only the two wasm programs may.
     let mut wrong = Vec::new();
     for (file, text) in rust(&["src/scene", "src/text", "src/question", "src/story"]) {
         for (number, line) in code(&text) {
@@ -183,7 +184,7 @@ fn the_library_needs_no_browser() {
 
 #[test]
 fn every_source_says_what_it_is_for() {
-    // A reader decides by the first line whether this is the file they look for.
+    // A reader decides from a file's first line whether it is the file that they are looking for.
     let silent: Vec<String> = rust(&["src", "tests", "crates", "xtask", "benches"])
         .into_iter()
         .filter(|(_, text)| !text.starts_with("//! "))
@@ -224,7 +225,7 @@ fn no_file_names_a_home_folder_or_a_registry() {
 
 #[test]
 fn the_core_is_a_function_of_its_inputs() {
-    // A hash map's order, a clock or a rounding would make two runs of one recording differ.
+    // Hash map iteration order, the system clock or floating-point rounding would make two runs of one recording differ.
     const BANNED: &[&str] = &["HashMap", "HashSet", "SystemTime", "f32", "f64", "thread", "std::time", "std::fs", "std::env", "std::net"];
     let mut wrong = Vec::new();
     for (file, text) in rust(&["crates/kafka/src", "crates/lab/src"]) {
@@ -242,7 +243,7 @@ fn the_core_is_a_function_of_its_inputs() {
 
 #[test]
 fn the_page_keeps_its_content_security_policy() {
-    // The policy forbids inline styles and scripts, so one that slips in works in no browser that obeys it.
+    // The content security policy forbids inline styles and scripts, so browsers would block any that were added by mistake.
     const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; object-src 'none'; base-uri 'none'";
     let pages = ["index.html", "www/lab.html"].map(|file| (file.to_owned(), read(file)));
     for (file, page) in &pages {
@@ -300,7 +301,8 @@ fn every_mutant_can_still_be_made() {
 
 #[test]
 fn what_is_marked_as_simulated_is_read() {
-    // The user is warned about a configuration that has no effect, so one that no code reads must not be marked as simulated (`s`).
+    // The user is warned about configurations that have no effect. So a configuration that no code reads must not be marked as simulated
+    // (`s`).
     let sources: String = rust(&["crates/kafka/src", "crates/lab/src/world"])
         .into_iter()
         .filter(|(file, _)| !file.ends_with("tests.rs") && (!file.starts_with("crates/kafka/src/config/") || file.ends_with("rules.rs")))
@@ -310,7 +312,7 @@ fn what_is_marked_as_simulated_is_read() {
     let table: Vec<Vec<&str>> = table.lines().filter(|line| !line.starts_with('#')).map(|line| line.split('|').collect()).collect();
     let quoted: BTreeSet<&str> = sources.split('"').collect();
     let is_read = |name: &str| quoted.contains(name);
-    // A topic's configuration also reads the broker's synonym, and that one's forms in coarser units (`Config::of_topic`).
+    // Reading a topic configuration also reads its broker-level synonym, and the synonym's variants in coarser units (`Config::of_topic`).
     let by_topics: Vec<&str> = table.iter().filter(|fields| is_read(fields[0])).filter_map(|fields| fields.get(5).copied()).collect();
     let coarser = ["log.roll.hours", "log.retention.hours", "log.retention.minutes"];
     let simulated = table.iter().filter(|fields| fields.get(4).is_some_and(|flags| flags.contains('s'))).map(|fields| fields[0]);
@@ -337,7 +339,7 @@ fn contrast(a: &str, b: &str) -> f64 {
     (a.max(b) + 0.05) / (a.min(b) + 0.05)
 }
 
-/// Every `--name: light-dark(#day, #night)` of a style sheet, by name; the first of a name.
+/// Maps each `--name: light-dark(#light, #dark)` token in a style sheet to its two colours. If a name repeats, the first definition wins.
 fn tokens(text: &str) -> BTreeMap<String, [String; 2]> {
     let mut found = BTreeMap::new();
     for declaration in text.split("--").skip(1) {
@@ -353,7 +355,7 @@ fn tokens(text: &str) -> BTreeMap<String, [String; 2]> {
 
 #[test]
 fn every_colour_can_be_seen() {
-    // Text needs 4.5 and graphics 3 as contrast ratio (WCAG 1.4.3, 1.4.11), in both themes and on every background.
+    // Text needs a contrast ratio of 4.5, and graphics a ratio of 3 (WCAG 1.4.3, 1.4.11), in both themes and on every background.
     const TEXT: &[&str] = &["ink", "ink-2", "ink-3", "leader-ink", "record-ink", "consumer-ink", "control-ink", "fault-ink"];
     const GRAPHICS: &[&str] = &["edge", "leader", "follower", "record-edge", "consumer", "control", "fault"];
     const ON: &[(&str, &str)] = &[("on-leader", "leader"), ("on-follower", "follower-fill"), ("on-record", "record"), ("on-dead", "dead")];
@@ -382,7 +384,7 @@ fn every_colour_can_be_seen() {
 
 #[test]
 fn colours_come_from_the_tokens() {
-    // A colour written anywhere else escapes the contrast test, and does not follow the dark theme.
+    // A colour that is not a design token escapes the contrast test, and does not change with the dark theme.
     let mut wrong = Vec::new();
     let sheets = files("www", &[".css"]);
     assert!(sheets.len() > 10, "the style sheets are somewhere else");
@@ -402,7 +404,7 @@ fn colours_come_from_the_tokens() {
 
 #[test]
 fn styles_are_in_the_sheet_of_their_folder() {
-    // The styles of a component are easy to find: those of src/app/panels/keys are in www/keys.css.
+    // The styles of a component must be easy to find: for example, src/app/panels/keys is styled in www/keys.css.
     let sources = rust(&["src/app", "src/front"]);
     let is_folder = |name: &str| sources.iter().any(|(file, _)| file.contains(&format!("/{name}/")));
     let sheets = files("www", &[".css"]).into_iter().map(|(sheet, _)| sheet);

@@ -61,11 +61,11 @@ fn twins_without_a_change_never_differ() {
         let mut twin = Twin::new(&lab, change).expect("a setting of the run");
         for at in [1, 6, 3, 9] {
             lab.seek(began + at * SECOND);
-            while twin.follow(&lab, 100) {}
+            while twin.catch_up(&lab, 100) {}
             assert_eq!(twin.lab.now(), lab.now(), "it follows the playhead");
         }
         lab.seek(end);
-        while twin.follow(&lab, 100) {}
+        while twin.catch_up(&lab, 100) {}
         assert!(lab.all_facts().iter().eq(twin.lab.all_facts()), "seed {seed}: every fact is the same, with its time");
         let compared = twin.compare(&lab);
         assert_eq!((&compared.differences[..], compared.metrics[0]), (&[][..], compared.metrics[1]), "seed {seed}");
@@ -98,8 +98,8 @@ fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
     assert_eq!(lab.review().report.leaderless, next - at(|fact| *fact == Fact::Killed));
 }
 
-/// Counts the facts of a run, keyed by their text without times, batches and epochs. Returns the count before the instant `before`, and the
-/// total.
+/// Counts the facts of a run, keyed by their text without times, batches and epochs. Each value is the count before the time `before`, and
+/// the total count.
 fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];
     let mut counts: BTreeMap<String, (usize, usize)> = BTreeMap::new();
@@ -115,7 +115,7 @@ fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
                 | Fact::Paused
         );
         if is_told && !entry.fact.is_internal() {
-            let line = canon::fact(lab.world(), &entry.fact);
+            let line = canon::format_fact(lab.world(), &entry.fact);
             let words = line.split(' ').filter(|word| !word.contains('=') || NAMED.iter().any(|name| word.starts_with(name)));
             let count = counts.entry(words.collect::<Vec<_>>().join(" ")).or_default();
             count.0 += usize::from(entry.at < before);
@@ -167,7 +167,7 @@ fn acks_all_would_have_kept_the_record() {
     let Some(RunDifference { side: Side::A, kind: DifferenceKind::EarlyAck, .. }) = compared.differences.first() else {
         panic!("{:?}", compared.differences)
     };
-    let (headline, because) = say::difference(Lang::En, [&lab, &twin.lab], &compared.differences[0]);
+    let (headline, because) = say::difference_caption(Lang::En, [&lab, &twin.lab], &compared.differences[0]);
     assert_eq!(headline.text(), "Only in A does p1 get an ack before the record is committed: orders-0@0.");
     assert_eq!(because.text(), "With acks=1, a leader doesn't wait for its followers.");
     // The twin is an independent run, and its scenario opens like any other.
@@ -176,8 +176,8 @@ fn acks_all_would_have_kept_the_record() {
 
 #[test]
 fn the_comparison_explains_how_the_twin_kept_the_record() {
-    // Why: an early ack alone doesn't explain the loss to a new user. The explanation needs both runs: a producer retries only records that
-    // have no ack.
+    // Why: an early acknowledgement alone doesn't explain the loss to a new user. The explanation needs both runs, because a producer
+    // retries only unacknowledged records.
     let lab = run_scenario(LOST);
     let kept_by = |twin: &Twin| {
         let is_it = |difference: &RunDifference| matches!(difference.kind, DifferenceKind::SentAgain(_));
@@ -185,7 +185,7 @@ fn the_comparison_explains_how_the_twin_kept_the_record() {
     };
     let all = twin(&lab, "acks=all");
     let kept = kept_by(&all).expect("it was sent again");
-    let (lost, because) = say::difference(Lang::En, [&lab, &all.lab], &kept);
+    let (lost, because) = say::difference_caption(Lang::En, [&lab, &all.lab], &kept);
     assert_eq!(lost.text(), "In A, broker-2 became the leader without orders-0@1. p1 already has the ack, so it does not retry.");
     assert_eq!(because.text(), "In B, p1 had no ack yet, so it sent the record to broker-2.");
     assert_eq!(kept_by(&twin(&lab, "without kill 1")), None, "nothing had to be sent again");
@@ -193,8 +193,8 @@ fn the_comparison_explains_how_the_twin_kept_the_record() {
 
 #[test]
 fn records_of_overlapping_commands_differ_in_their_order_alone() {
-    // Why: the speed of the acks determines which of two commands sends next. That renumbers the records, but none is missing in either
-    // run.
+    // Why: how fast acknowledgements arrive determines which of two overlapping `produce` commands sends next. The records then get
+    // different numbers, but no record is missing in either run.
     let set_up =
         "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 linger.ms=0\n@4 produce p1 orders key=lemon value=1 count=6\n";
     let contrasts = |lab: &Lab| -> Vec<DifferenceKind> {
@@ -234,7 +234,7 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
     let worlds = runs.map(Lab::world);
     let views = runs.map(|run| {
         let mut memory = SceneHistory::default();
-        memory.follow(run.facts());
+        memory.catch_up(run.facts());
         view(run.world(), &memory, &ViewOptions { aligned_end_offsets: max_end_offsets(worlds), ..ViewOptions::default() })
     });
     let [a, b] = [0, 1].map(|side| WorldWithView { world: worlds[side], view: &views[side] });
@@ -243,8 +243,8 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
 
 #[test]
 fn only_what_differs_has_colour() {
-    // Why: side by side, users look only for colour. Without a change nothing is coloured, and a record drawn as filled must be absent from
-    // the other run.
+    // Why: in the side-by-side view, users look only for colour. Without a change nothing may be coloured, and a record drawn as filled
+    // must be absent from the other run.
     let mut filled = 0;
     for seed in 0..4 {
         let mut lab = run_scenario(&random_run(seed));
@@ -254,7 +254,7 @@ fn only_what_differs_has_colour() {
         for before in [0, 3, 8, 13, 17] {
             lab.seek(end - before * SECOND);
             for twin in [&mut same, &mut other, &mut late] {
-                while twin.follow(&lab, 1_000) {}
+                while twin.catch_up(&lab, 1_000) {}
             }
             assert_eq!(colours([&lab, &same.lab]), <[Colours; 2]>::default(), "seed {seed}, {before} s before the end");
             for there in [&other.lab, &late.lab] {
@@ -278,7 +278,7 @@ fn only_what_differs_has_colour() {
 
 #[test]
 fn the_record_that_was_kept_stands_out() {
-    // Why: this is the picture that answers "what if it had been acks=all?".
+    // Why: the side-by-side view must answer "what if it had been acks=all?".
     let lab = run_scenario(LOST);
     let twin = twin(&lab, "acks=all");
     let [here, there] = colours([&lab, &twin.lab]);
@@ -290,16 +290,16 @@ fn the_record_that_was_kept_stands_out() {
         records.filter(|(.., differs)| **differs == RecordDifference::OnlyHere).map(|(broker, offset, _)| (*broker, *offset)).collect()
     };
     assert_eq!((only(&here), only(&there)), (vec![], vec![(1, 1), (2, 1), (3, 1)]));
-    assert_eq!([here.sends.len(), there.sends.len()], [1, 1], "it was lost here, and acknowledged there");
+    assert_eq!([here.sent_records.len(), there.sent_records.len()], [1, 1], "it was lost here, and acknowledged there");
 }
 
 #[test]
 fn a_pair_is_compared_up_to_the_end_of_the_recording() {
-    // Why: a user who rewinds to one difference still wants to see the later ones. A command applied there starts a new run, which must be
-    // compared again.
+    // Why: a user who rewinds to one difference still wants to see the later differences. A command applied after rewinding starts a new
+    // run, which must be compared again.
     let mut lab = run_scenario(LOST);
     let mut pair = TwinPair::new(&lab, Change::setting("acks=all")).expect("a producer");
-    let settle = |pair: &mut TwinPair, lab: &Lab| while pair.follow(lab, 500) || pair.compare(lab, 500) {};
+    let settle = |pair: &mut TwinPair, lab: &Lab| while pair.catch_up(lab, 500) || pair.compare(lab, 500) {};
     settle(&mut pair, &lab);
     let all = pair.differences().to_vec();
     assert_eq!(all, twin(&lab, "acks=all").compare(&lab).differences);
@@ -349,8 +349,8 @@ fn only_the_users_own_commands_are_offered_for_removal() {
 
 #[test]
 fn the_first_difference_stays_when_a_new_leader_commits_again() {
-    // Why: a new leader's high watermark passes records that were committed before. The twin's ack for one of them then looked early too, and
-    // the first difference vanished while the user watched.
+    // Why: a new leader's high watermark passes records that were already committed. The twin's acknowledgement of such a record then
+    // looked early too, so the first difference vanished while the user watched.
     let before = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 2s\nsend p t value=a\nwait 100ms\n";
     let first = |scenario: &str| {
         let lab = run_scenario(scenario);
@@ -364,7 +364,7 @@ fn the_first_difference_stays_when_a_new_leader_commits_again() {
 
 #[test]
 fn two_recordings_name_the_acks_that_were_changed() {
-    // Why: both runs got the same ack, but the comparison used to report it as unique to each run.
+    // Why: both runs got the same acknowledgement, but the comparison used to report it as unique to each run.
     let [before, after] = [1, -1].map(|acks| {
         let mut server = TestServer::new();
         server.connect(1, "shop", 1);
@@ -372,8 +372,8 @@ fn two_recordings_name_the_acks_that_were_changed() {
         server.run(3 * SECOND);
         server.open_recording()
     });
-    let comparison = Comparison::new([&RunDigest::of(&before), &RunDigest::of(&after)], &Default::default());
-    let said = say::comparison(Lang::En, [&before, &after], &comparison, 9).join("\n");
+    let comparison = Comparison::new([&RunDigest::from_run(&before), &RunDigest::from_run(&after)], &Default::default());
+    let said = say::comparison_lines(Lang::En, [&before, &after], &comparison, 9).join("\n");
     assert!(said.contains("Only in A does shop write with acks=1.") && said.contains("Only in B does shop write with acks=all."), "{said}");
     assert!(!said.contains("gets the ack"), "{said}");
 }
@@ -391,10 +391,10 @@ fn what_cannot_be_compared_is_refused_with_its_reason() {
     assert!(matches!(refused, Some(TwinStopReason::Refused(_))), "{refused:?}");
     let other = run_scenario("cluster brokers=1\ntopic invoices\n");
     let nothing = Comparison::check_comparable([&lab, &other]).expect_err("no topic in common");
-    assert!(say::nothing_in_common(Lang::En, &nothing).text().contains("A has the topics orders, and B has invoices"));
-    // The same test before and after a change of the application.
+    assert!(say::explain_nothing_in_common(Lang::En, &nothing).text().contains("A has the topics orders, and B has invoices"));
+    // Two recordings of the same test, made before and after a change to the application, can be compared.
     let after = run_scenario(&LOST.replace("acks=1", "acks=all").replace("seed=1", "seed=2"));
-    let compared = Comparison::new([&RunDigest::of(&lab), &RunDigest::of(&after)], &Default::default());
+    let compared = Comparison::new([&RunDigest::from_run(&lab), &RunDigest::from_run(&after)], &Default::default());
     assert_eq!(compared.metrics.map(|outcome| outcome.lost), [1, 0]);
     assert!(!compared.differences.is_empty());
 }

@@ -1,4 +1,4 @@
-//! Tests "What if" and the run report that it is built on. Users decide by these numbers whether they can take a broker down.
+//! Tests "What if" and the run report that it is built on. Users rely on these results to decide whether they can take a broker down.
 
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
@@ -50,12 +50,13 @@ fn apply_failure(lab: &mut Lab, failure: BrokerFailure, brokers: &[i32], until: 
         let next = (lab.now() + 333_333).min(until);
         assert!(lab.advance_to(next, usize::MAX));
     }
-    ImpactTracker::default().follow(lab, first).expect("a report")
+    ImpactTracker::default().updated_report(lab, first).expect("a report")
 }
 
 #[test]
 fn a_row_predicts_the_real_outcome() {
-    // Why: "nothing acknowledged would be lost" must not be followed by 27 lost records, whatever state the cluster is in.
+    // Why: if the table predicts that no acknowledged record would be lost, applying the failure must lose none, whatever state the cluster
+    // is in.
     let seeds = std::env::var("SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(24);
     let (mut lost, mut waited) = (0, 0);
     for seed in 0..seeds {
@@ -76,7 +77,7 @@ fn a_row_predicts_the_real_outcome() {
         let report = apply_failure(&mut lab, failure, &brokers, outcome.report.until);
         assert_eq!(report, outcome.report, "seed {seed}, {failure:?} of {brokers:?}\n{}", storm.script);
         recount(&lab, began, &report, seed);
-        lost += report.lost();
+        lost += report.lost_count();
         waited += report.clients.iter().filter(|client| seconds(&client.tally.longest_ack_wait) > 5).count();
     }
     println!("{lost} lost records, {waited} producers that waited");
@@ -130,7 +131,7 @@ fn a_dead_follower_holds_up_every_write() {
     // With acks=1, p2 needs only its healthy leader. But consumers can't read the records until they are committed.
     assert_eq!(seconds(&tally_of(&outcome.report, "p2").longest_ack_wait), 0);
     assert!((8..=10).contains(&seconds(&tally_of(&outcome.report, "g").unread)));
-    assert_eq!(outcome.report.lost(), 0);
+    assert_eq!(outcome.report.lost_count(), 0);
 }
 
 #[test]
@@ -146,18 +147,18 @@ fn disks_of_brokers_that_are_down_can_be_lost_too() {
     let commands: Vec<String> = failure.commands(lab.world(), &[1, 3]).iter().map(Command::to_string).collect();
     assert_eq!(commands, ["lose-disk 1", "lose-disk 3", "after 30s start 1", "after 30s start 2", "after 30s start 3"]);
     let report = outcome(&lab, failure, &[1, 3]).report;
-    assert!(report.lost() > 20, "{report:?}");
+    assert!(report.lost_count() > 20, "{report:?}");
 }
 
 #[test]
 fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
-    // Why: broker 3 was elected while it was paused, and took over when another broker was already the leader. That leader's records were
-    // once reported as lost.
+    // Why: broker 3 was elected while it was paused, and acted on that election when another broker was already the leader. The other
+    // broker's records were once reported as lost.
     let lab = run_scenario(
         "cluster brokers=3\ntopic orders replicas=1,3,2 min.insync.replicas=2\nproducer p1\nwait 8s\nrate p1 orders 1/s\npause 1\nwait 3s\npause 3\n\
          wait 12s\nresume 1\nwait 3s\nresume 3\nwait 30s\n",
     );
-    assert_eq!(lab.world().ledger.lost().count(), 0);
+    assert_eq!(lab.world().ledger.lost_after_ack().count(), 0);
 }
 
 #[test]
@@ -189,7 +190,7 @@ fn work_done_twice_and_order_are_counted() {
         "cluster brokers=3\ntopic orders partitions=2 replication=3 min.insync.replicas=2\nproducer p1\n\
          consumer c1 topics=orders group=g {slow}\nconsumer c2 topics=orders group=g {slow}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d\nwait 60s\n"
     ));
-    let report = ImpactTracker::default().follow(&lab, 0).expect("a report");
+    let report = ImpactTracker::default().updated_report(&lab, 0).expect("a report");
     let group = tally_of(&report, "g");
     // Count from the facts how many records were delivered more than once.
     let (mut seen, mut twice) = (BTreeSet::new(), 0);
@@ -208,13 +209,13 @@ fn work_done_twice_and_order_are_counted() {
 
 #[test]
 fn partitions_added_later_break_the_order_of_keys() {
-    // Why: this is how key order is lost in practice: the key moves to a new partition, and that partition is read first.
+    // Why: in practice, the order of a key's records is lost when the key moves to a new partition, and that partition is read first.
     let lab = run_scenario(
         "cluster brokers=1\ntopic t partitions=1 replication=1\nproducer p metadata.max.age.ms=1000\n\
          consumer c assign=t-0,t-1 auto.offset.reset=earliest max.poll.records=5 process=100ms\nwait 2s\n\
          send p t key=a value=v count=100\nwait 1s\npartitions t 2\nwait 3s\nsend p t key=a value=w count=20\nwait 30s\n",
     );
-    let report = ImpactTracker::default().follow(&lab, 0).expect("a report");
-    let moved = lab.world().ledger.acknowledged(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
+    let report = ImpactTracker::default().updated_report(&lab, 0).expect("a report");
+    let moved = lab.world().ledger.acknowledged_count(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
     assert!(moved == 0 || tally_of(&report, "c").out_of_order > 0, "{:?}", tally_of(&report, "c"));
 }

@@ -5,7 +5,7 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{CauseKind, WhyTarget, why};
+use kafka_playground::lab::why::{CauseKind, WhyTarget, cause_chain};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::summary::ImpactTracker;
@@ -18,7 +18,8 @@ use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeSet;
 
 fn chain(player: &Player, question: &WhyTarget) -> Vec<String> {
-    let told = why(&player.lab, question).into_iter().map(|moment| text::describe_cause_step(Lang::En, player.lab.world(), &moment));
+    let told =
+        cause_chain(&player.lab, question).into_iter().map(|moment| text::describe_cause_step(Lang::En, player.lab.world(), &moment));
     told.map(|told| format!("{} {}", told.who, told.said.text())).collect()
 }
 
@@ -40,8 +41,8 @@ const LOST_CHAIN: [&str; 8] = [
 fn a_lost_record_leads_to_the_clicks_that_lost_it() {
     let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     assert_eq!(chain(&Player::open(LOST).expect("the scenario"), &record), LOST_CHAIN);
-    // Later the last replica truncates the record too. The chain must still show the producer's acks at the time of the send, not its
-    // current setting.
+    // Later, the last replica that has the record truncates it too. The chain must still show the `acks` setting that the producer had when
+    // it sent the record, not the current setting.
     let later = format!("{LOST}heal\nclose p1\nproducer p1 acks=all\nstart 1\nwait 9s\n");
     let last = ["You start 1", "broker-1 truncates orders-0 to match its leader: log end 2 → 1"];
     assert_eq!(chain(&Player::open(&later).expect("the scenario"), &record), [&LOST_CHAIN[..], &last].concat());
@@ -105,7 +106,8 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     // The leader is up, so nothing in the scene shows why the write is stalled.
     let run = format!("{THREE_BROKERS}kill 2\nwait 12s\nkill 3\nwait 12s\nsend p1 orders key=lime\nwait 1s\n");
     let player = Player::open(&run).expect("the scenario");
-    let sent = player.lab.world().ledger.sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
+    let sent =
+        player.lab.world().ledger.recent_sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
     let refusal = WhyTarget::Refusal(TopicPartition::new(&"orders".into(), 0));
     for question in [refusal, WhyTarget::Send(sent)] {
         let told = chain(&player, &question);
@@ -115,9 +117,9 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
         assert!(told.iter().any(|line| line.contains("min.insync.replicas")), "{question:?}: {told:#?}");
     }
     let mut memory = SceneHistory::default();
-    memory.follow(player.lab.facts());
+    memory.catch_up(player.lab.facts());
     let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
-    let waits = waiting::record(player.lab.world(), &cluster, sent);
+    let waits = waiting::record_wait_reasons(player.lab.world(), &cluster, sent);
     assert!(waits.iter().any(|wait| matches!(wait, WaitReason::Refused { isr: 1, min: 2, .. })), "{waits:?}");
 }
 
@@ -146,7 +148,7 @@ kinds! { Fact, FACTS, fact_name:
 }
 
 kinds! { WaitReason, WAITS, waiting_name:
-    Followers IsrNews MinIsr Leader Session Copies Refused Link Resent Metadata Answer Poll Work Timeout MemberSession Rebalance Release GroupType Coordinator Assignment NewPartitions Topic Transaction Records
+    Followers IsrUpdate MinIsr Leader Session Reassignment Refused Link Retransmission Metadata Response Poll Work Timeout MemberSession Rebalance Release GroupType Coordinator Assignment NewPartitions Topic Transaction Records
 }
 
 /// Scenarios that together produce every kind of fact and every waiting state.
@@ -229,7 +231,7 @@ const SCENES: &[&str] = &[
      wait 1s
      produce p1 t value=v
      wait 500ms",
-    // Old records that an administrator, or compaction, removes.
+    // Old records that are removed by an administrator or by compaction.
     "cluster brokers=1 seed=1 log.cleaner.backoff.ms=500
      topic t replicas=1
      topic c replicas=1 cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0.01
@@ -240,7 +242,7 @@ const SCENES: &[&str] = &[
      wait 2s
      produce p1 c key=a value=w
      wait 2s",
-    // Transactions that commit, are fenced, and take too long.
+    // Transactions that commit, are fenced, or time out.
     "cluster brokers=1 seed=1 transaction.abort.timed.out.transaction.cleanup.interval.ms=1000
      topic t replicas=1
      producer p1 transactional.id=x
@@ -286,7 +288,7 @@ const SCENES: &[&str] = &[
      wait 1s
      freeze c4
      wait 5s",
-    // A consumer of a broker without power.
+    // A consumer whose broker loses power.
     "cluster brokers=3 seed=1
      topic t replicas=1,2,3
      consumer c1 assign=t-0
@@ -303,7 +305,7 @@ const SCENES: &[&str] = &[
      wait 8s",
     // A record that reaches the next leader too late.
     super::space_time::LATE_FETCH_SCENARIO,
-    // Faults of brokers, disks and links.
+    // Faults of brokers, disks and network links.
     "cluster brokers=4 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100 replica.lag.time.max.ms=500 log.dirs=a,b
      topic t replicas=1,2,3 min.insync.replicas=2
      producer one acks=1 linger.ms=0
@@ -423,18 +425,19 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
         let mut memory = SceneHistory::default();
         let lab = run(scene, |lab| {
             let world = lab.world();
-            memory.follow(lab.facts());
+            memory.catch_up(lab.facts());
             let cluster = view(world, &memory, &ViewOptions::default());
             let partitions = world.metadata().into_iter().flat_map(|image| image.topics.keys()).flat_map(|topic| world.partitions(topic));
             let found = partitions
-                .flat_map(|partition| waiting::partition(world, &cluster, &partition))
-                .chain(world.producers().flat_map(|(node, _)| waiting::producer(world, &cluster, *node)))
-                .chain(world.clients.keys().flat_map(|node| waiting::consumer(world, &cluster, *node)));
+                .flat_map(|partition| waiting::partition_wait_reasons(world, &cluster, &partition))
+                .chain(world.producers().flat_map(|(node, _)| waiting::producer_wait_reasons(world, &cluster, *node)))
+                .chain(world.clients.keys().flat_map(|node| waiting::consumer_wait_reasons(world, &cluster, *node)));
             for state in found {
                 waits.insert(waiting_name(&state));
                 for lang in [Lang::En, Lang::Ko] {
                     wrong.extend(
-                        untranslated_text(lang, &text::waiting(lang, &state)).map(|said| format!("{}: {said}", waiting_name(&state))),
+                        untranslated_text(lang, &text::describe_wait_reason(lang, &state))
+                            .map(|said| format!("{}: {said}", waiting_name(&state))),
                     );
                 }
             }
@@ -442,7 +445,7 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
         for (number, entry) in lab.facts().since(0) {
             let name = fact_name(&entry.fact);
             facts.insert(name);
-            let chain = why(&lab, &WhyTarget::Fact(number));
+            let chain = cause_chain(&lab, &WhyTarget::Fact(number));
             if !matches!(
                 chain.first().map(|moment| &moment.what),
                 Some(CauseKind::Command(_) | CauseKind::Outside(..) | CauseKind::Timer(..))
@@ -465,7 +468,7 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
 
 /// Returns the latest range of records that `group` read twice.
 fn last_reread(player: &Player, group: &str) -> Option<Reread> {
-    ImpactTracker::default().follow(&player.lab, 0)?.client(&ReportedClient::Group(group.into()))?.last_reread.clone()
+    ImpactTracker::default().updated_report(&player.lab, 0)?.client(&ReportedClient::Group(group.into()))?.last_reread.clone()
 }
 
 #[test]
@@ -490,7 +493,7 @@ fn records_read_twice_are_explained() {
 
 #[test]
 fn a_fenced_producer_leads_to_the_producer_that_fenced_it() {
-    // "Who fenced my producer?" takes minutes to answer when the other producer is named, and days when only the error is shown.
+    // A user who asks "Who fenced my producer?" needs the name of the other producer. With only the error, finding it can take days.
     let text = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer a transactional.id=x\nbegin a\nproduce a t value=1\n\
                 producer b transactional.id=x\nproduce a t value=2\nwait 1s\n";
     let player = Player::open(text).expect("the scenario");
@@ -503,29 +506,29 @@ fn a_fenced_producer_leads_to_the_producer_that_fenced_it() {
 
 #[test]
 fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
-    // A click on `acks` closes the producer and opens a new one. Its card must continue with the new producer's records.
+    // Changing `acks` on a producer's card closes the producer and opens a new one. The card must continue with the new producer's records.
     let text = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t value=1 count=3\nclose p\n\
                 producer p acks=1\nproduce p t value=2\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
     let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
     let node = world.client("p").expect("p");
-    assert_eq!(waiting::producer(world, &cluster, node), []);
+    assert_eq!(waiting::producer_wait_reasons(world, &cluster, node), []);
     let last = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
     assert!(matches!(last, Some(OutcomeView::Acknowledged { offset: Some(3), .. })), "{last:?}");
 }
 
 #[test]
 fn an_idle_consumer_waits_for_partitions_that_its_group_has_not_discovered() {
-    // A user adds partitions for the idle members, and nothing changes for five minutes. "The others read them all" would be a false
-    // explanation.
+    // A user adds partitions for the idle members, and nothing changes for five minutes. It would be false to explain that the other
+    // members read all partitions.
     let text = "cluster brokers=1\ntopic t partitions=1\nconsumer a topics=t group=g\nwait 5s\nconsumer b topics=t group=g\nwait 10s\n\
                 partitions t 2\nwait 5s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
     let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
     let idle = cluster.consumers().find(|consumer| consumer.positions.is_empty()).expect("one has nothing to read");
-    let waits = waiting::consumer(world, &cluster, idle.node);
+    let waits = waiting::consumer_wait_reasons(world, &cluster, idle.node);
     assert!(
         matches!(&waits[..], [WaitReason::NewPartitions { partitions, .. }] if partitions[..] == [TopicPartition::new(&"t".into(), 1)]),
         "{waits:?}"
@@ -549,14 +552,14 @@ fn an_idle_share_consumer_waits_for_its_missing_topic() {
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
     let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
-    assert_eq!(waiting::consumer(world, &cluster, world.client("s").expect("s")), [WaitReason::Topic]);
+    assert_eq!(waiting::consumer_wait_reasons(world, &cluster, world.client("s").expect("s")), [WaitReason::Topic]);
 }
 
 /// Runs a scenario and returns the player and the view that the page would show.
 fn open_with_view(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
     let player = Player::open(text).expect("the scenario");
     let mut memory = SceneHistory::default();
-    memory.follow(player.lab.facts());
+    memory.catch_up(player.lab.facts());
     let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
     (player, cluster)
 }
@@ -607,8 +610,8 @@ fn a_record_sent_with_acks_0_is_not_called_acknowledged() {
 
 #[test]
 fn no_waiting_state_names_a_follower_that_has_left_the_isr() {
-    // Why: "waits for broker-2" was once shown beside a header that listed the ISR as 1,3. In slow motion such an instant lasts for
-    // seconds.
+    // Why: "waits for broker-2" was once shown beside a header that listed the ISR as 1,3. In slow motion, even a brief mismatch is visible
+    // for seconds.
     let scene = "cluster brokers=3 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100
      topic t replicas=1,2,3
      producer p1
@@ -618,14 +621,14 @@ fn no_waiting_state_names_a_follower_that_has_left_the_isr() {
     let (mut memory, mut has_news) = (SceneHistory::default(), false);
     run(scene, |lab| {
         let world = lab.world();
-        memory.follow(lab.facts());
+        memory.catch_up(lab.facts());
         let cluster = view(world, &memory, &ViewOptions::default());
         for column in cluster.partitions() {
-            for wait in waiting::partition(world, &cluster, &column.partition) {
+            for wait in waiting::partition_wait_reasons(world, &cluster, &column.partition) {
                 if let WaitReason::Followers { followers, .. } = &wait {
                     assert!(followers.iter().all(|id| column.isr.contains(id)), "{wait:?} beside ISR {:?}", column.isr);
                 }
-                has_news |= matches!(&wait, WaitReason::IsrNews { gone, .. } if gone[..] == [2]);
+                has_news |= matches!(&wait, WaitReason::IsrUpdate { gone, .. } if gone[..] == [2]);
             }
         }
     });

@@ -11,7 +11,7 @@
     }
   };
 
-  // The lab used to be at this URL. Its link fragments begin with a digit, and its iframes have `?embed`.
+  // The lab used to be at this URL. Old links to it have a fragment that begins with a digit, and old iframes have `?embed`.
   const forwardsToLab = () => {
     const isLab = /^#\d/.test(location.hash) || new URLSearchParams(location.search).has("embed");
     if (isLab) location.replace(new URL(`lab.html${location.search}${location.hash}`, site));
@@ -19,7 +19,7 @@
   };
   addEventListener("hashchange", forwardsToLab);
 
-  // A visitor who comes from another page of this site has chosen this language.
+  // Redirect Korean browsers, unless the visitor comes from another page of this site and so has chosen the language.
   const prefersKorean = /^ko\b/i.test(stored("lang") ?? navigator.language);
   if (!forwardsToLab() && isFrontPage && prefersKorean && !document.referrer.startsWith(site.href)) {
     location.replace(new URL(`ko/${location.hash}`, site));

@@ -3,7 +3,7 @@ const root = document.documentElement;
 const figures = [...document.querySelectorAll("[data-figure]")];
 const isEmbedded = figures[0].dataset.place === "frame";
 
-// The lab reads the same settings.
+// Saves a setting in the browser. The lab reads the same settings.
 function remember(name, value) {
   try {
     localStorage.setItem(name, value);
@@ -78,7 +78,7 @@ async function start(program, figure) {
   program.mount(figure);
   await nextTask();
   if (focused) control(focused)?.focus({ preventScroll: true });
-  // Replay only the first "step" press: a repeated press was not meant for the button that replaces it.
+  // Replay only the first "step" press: a repeated press would hit the different button that has replaced the step button by then.
   for (const name of presses.filter((name, index) => name !== "step" || presses.indexOf(name) === index)) {
     control(name)?.click();
     await nextTask();

@@ -29,7 +29,7 @@ impl VersionRange {
     }
 }
 
-/// Generates code that evaluates `yes` for the versions in `versions`, and `no` for the other versions in `all`.
+/// Generates an expression that is the code `yes` for the versions in `versions`, and the code `no` for the rest of `all`.
 fn version_branch(coder: &str, versions: VersionRange, all: VersionRange, yes: &str, no: &str) -> String {
     let condition = match (versions.0 > all.0, versions.1 < all.1) {
         _ if versions.is_empty() => return no.to_owned(),
@@ -131,9 +131,9 @@ fn write_struct(name: &str, fields: &[Value], versions: VersionRange, out: &mut 
     }
     if decode_tags.is_empty() {
         decode = format!("let value = Self {{ {decode} }};\nfrom.skip_tags()?;");
-        encode += "to.no_tags();";
+        encode += "to.write_empty_tags();";
     } else {
-        decode_tags = format!("from.tags(&mut |tag, from| {{ match tag {{ {decode_tags} _ => {{}} }} Ok(()) }})?;");
+        decode_tags = format!("from.read_tags(&mut |tag, from| {{ match tag {{ {decode_tags} _ => {{}} }} Ok(()) }})?;");
         decode = format!("let mut value = Self {{ {decode} }};\n{decode_tags}");
         encode += &format!("if to.flexible {{ let tags = to.begin_tags(); {encode_tags} }}");
     }
@@ -157,7 +157,7 @@ fn nullable_structs(fields: &[Value], found: &mut BTreeSet<String>) {
     }
 }
 
-/// `ForgottenTopicsData` becomes `forgotten_topics_data`.
+/// Converts a name to snake case: `ForgottenTopicsData` becomes `forgotten_topics_data`.
 fn snake_case(name: &str) -> String {
     let mut snake = String::new();
     for letter in name.chars() {

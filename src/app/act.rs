@@ -67,12 +67,12 @@ impl FactFilter {
     pub(crate) const ALL: [FactFilter; 4] = [FactFilter::Main, FactFilter::Records, FactFilter::Cluster, FactFilter::All];
 }
 
-/// A tab of an opened item's inside view.
+/// A tab of the inside view, which shows the internals of one producer, group or partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum InsideTab {
     /// A producer's batches, from `send()` to completion.
     Batches,
-    /// A group's latest rebalance, in this run and under other protocols.
+    /// A group's latest rebalance, compared with the same rebalance under other protocols.
     Rebalance,
     /// An overview of a group's members.
     Members,
@@ -82,11 +82,11 @@ pub(crate) enum InsideTab {
     Records,
 }
 
-/// The tabs of the bottom sheet that replaces the rail in narrow windows.
+/// A tab of the bottom sheet, which replaces the rail (side panel) in narrow windows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tab {
     Facts,
-    /// The upper part of the rail.
+    /// The open page of the rail, such as the selected item's panel.
     #[default]
     Selected,
     /// The form for sending records.
@@ -94,25 +94,25 @@ pub(crate) enum Tab {
     Console,
 }
 
-/// How far the rail is expanded in layouts where it is a drawer (closed or open) or a bottom sheet.
+/// How far the rail (side panel) is expanded, in layouts that show it as a drawer or a bottom sheet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Sheet {
-    /// The sheet is below the dock and covers nothing; the drawer is closed.
+    /// Collapsed. A sheet stays below the timeline and covers nothing, and a drawer is closed.
     #[default]
     Peek,
-    /// Half the window.
+    /// The sheet covers half the window.
     Half,
-    /// The whole window below the top bar.
+    /// The sheet covers the whole window below the top bar.
     Full,
 }
 
 impl Sheet {
-    /// One size larger, if there is one.
+    /// Returns the next larger size, or the same size if this is the largest.
     pub(crate) fn larger(self) -> Sheet {
         if self == Sheet::Peek { Sheet::Half } else { Sheet::Full }
     }
 
-    /// One size smaller, if there is one.
+    /// Returns the next smaller size, or the same size if this is the smallest.
     pub(crate) fn smaller(self) -> Sheet {
         if self == Sheet::Full { Sheet::Half } else { Sheet::Peek }
     }
@@ -132,9 +132,9 @@ pub(crate) enum TimeAct {
     First,
     /// Seeks to the newest instant of the run. With a live cluster, this returns to the live view.
     Last,
-    /// Seeks back to the latest mark and plays from there at the director's speed.
+    /// Seeks back to the latest mark on the timeline and plays from there at automatic speed.
     Replay,
-    /// Lets the director choose the speed.
+    /// Switches to automatic playback speed, which the director chooses.
     Director,
     /// Sets a fixed speed, in millionths of real time.
     Fixed(u64),
@@ -145,7 +145,7 @@ pub(crate) enum TimeAct {
 /// The part of a run that the summary covers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum SummaryRange {
-    /// Since the latest outage began.
+    /// The time since the latest outage began.
     #[default]
     Outage,
     Run,
@@ -156,7 +156,7 @@ pub(crate) enum SummaryRange {
 pub(crate) enum WhatIfAct {
     /// Sets how brokers fail, and for how long.
     Fail(BrokerFailure),
-    /// Expands a row and illustrates it in the scene, or collapses it if it is expanded.
+    /// Expands the row with this index and illustrates its failure in the scene. Collapses the row if it is already expanded.
     Select(Option<usize>),
     /// Sets whether pairs of brokers are shown too.
     Pairs(bool),
@@ -167,14 +167,14 @@ pub(crate) enum WhatIfAct {
 /// The values of the search form.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct SearchForm {
-    /// The selected promise, as the argument of the `promise` command. Empty if the user wrote a custom promise in `own`.
+    /// The selected promise, as the argument of the `promise` command. Empty if the user typed a custom promise instead.
     pub(crate) chosen: String,
     pub(crate) own: String,
     pub(crate) kinds: Vec<FaultKind>,
-    /// The roles of the nodes that may fail. `spared` names the nodes that are excluded.
+    /// The roles of the nodes that may fail. Nodes listed in `spared` never fail, whatever their role.
     pub(crate) roles: Vec<NodeClass>,
     pub(crate) spared: Vec<String>,
-    /// The topic that producers write to during the search. If `None`, each continues where it last wrote.
+    /// The topic that producers write to during the search. If `None`, each producer keeps writing to its last topic.
     pub(crate) topic: Option<String>,
     /// The maximum number of faults in one run.
     pub(crate) faults: usize,
@@ -215,23 +215,23 @@ pub(crate) enum SearchAct {
     Resume,
     /// Continues the search with random runs.
     AtRandom,
-    /// Shows the same run with `acks=1`, and searches that.
+    /// Opens a copy of the run with `acks=1`, and searches the copy.
     TryAcks1,
     /// Discards the result and shows the form again.
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
     WorkerMessage(Option<Rc<JobProgress>>),
-    /// Shows the found run, from the start of the search or at the given instant.
+    /// Replays the run that the search found, from the given time or else from where the search began.
     Replay(Option<Micros>),
     /// Shows the run of the grid cell with this index.
     Open(usize),
-    /// Copies the link to the found run.
+    /// Copies the URL of the run that the search found.
     CopyLink,
-    /// Shows the found run side by side with a twin that has this setting.
+    /// Shows the run that the search found side by side with a twin that has this setting.
     Compare(Rc<str>),
 }
 
-/// An action in the "How likely is it?" panel, which counts how many runs of a plan lose a record.
+/// An action in the "How likely is it?" panel, which simulates an operation many times and counts the runs that lose a record.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum OddsAct {
     /// Opens the panel with this operation preselected.
@@ -243,24 +243,24 @@ pub(crate) enum OddsAct {
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
     WorkerMessage(Option<Rc<JobProgress>>),
-    /// Shows a run, chosen by the index of its setting and by whether it loses a record.
+    /// Opens an example run. The fields are the index of the compared setting, and whether the run should be one that loses a record.
     Open(usize, bool),
     /// Seeks to an instant of the opened run.
     At(Micros),
 }
 
-/// An action on questions.
+/// An action in the Questions feature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum QuestionAct {
     /// Fetches the question in this folder.
     Open(Rc<str>),
-    /// Asks the named question. The texts are `None` if they could not be fetched.
+    /// Opens the named question with its fetched files, which are `None` if the fetch failed.
     Ask(Rc<str>, Option<QuestionFiles>),
-    /// The text of the question index, or `None` if it could not be fetched.
-    Shelf(Option<Rc<str>>),
+    /// Delivers the text of the question index, or `None` if it could not be fetched.
+    IndexFetched(Option<Rc<str>>),
     /// Guesses the option with this index.
     Guess(usize),
-    /// Shows a "Try it" run.
+    /// Shows the question's run with these "Try it" parameter values.
     Try(AxisChoice),
     /// Asks the open question again.
     Again,
@@ -275,7 +275,7 @@ pub(crate) enum QuestionAct {
 pub(crate) enum ShareFormat {
     Link,
     /// The HTML for an `<iframe>` that embeds the run.
-    Frame,
+    EmbedHtml,
     /// A text report on whether the run kept its promises.
     Report,
 }
@@ -302,7 +302,7 @@ pub(crate) enum RunAct {
 /// An action in the incident view, which shows the history of a real cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum IncidentAct {
-    /// Reads a log from the named folder's files.
+    /// Reads a metadata log. The fields are the name of its folder and its files.
     Read(Rc<str>, Rc<Vec<File>>),
     /// A sample log could not be fetched.
     Unavailable,
@@ -313,10 +313,10 @@ pub(crate) enum IncidentAct {
     /// Seeks to the event with this index.
     Event(usize),
     /// Seeks to the metadata change with this index.
-    Moment(usize),
+    MetadataChange(usize),
     /// Explains a partition's state. The tuple is the topic index and the partition number.
     Ask((u32, i32)),
-    /// Explains the state of the selected report line's first partition.
+    /// Explains the state of the first partition in the selected report line.
     Why,
     Report,
     /// Sets whether the names of topics and racks are anonymized.
@@ -329,7 +329,7 @@ pub(crate) enum IncidentAct {
     TryAgain,
 }
 
-/// Which keys are listed.
+/// Selects which keys the Keys view lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum KeyFilter {
     #[default]
@@ -347,7 +347,7 @@ pub(crate) enum KeysAct {
     Paste(Rc<str>),
     /// Generates keys from a pattern such as `user-{1..200}`.
     Generate(Rc<str>),
-    /// Sets the first (0) or second (1) compared client to an index into `CLIENTS`.
+    /// Chooses a client to compare. The fields are its position in the comparison (0 or 1) and its index in `CLIENTS`.
     Client(usize, usize),
     Topic(Rc<str>),
     /// Sets the increased partition count to preview.
@@ -382,7 +382,7 @@ pub(crate) enum Setting {
     Timeline(bool),
     /// Whether background traffic is shown.
     Background(bool),
-    /// Whether single keys are shortcuts.
+    /// Whether keyboard shortcuts without a modifier key are enabled.
     SingleKeys(bool),
 }
 
@@ -390,22 +390,22 @@ pub(crate) enum Setting {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct NextRecord {
     pub(crate) key: Option<Rc<str>>,
-    /// If `None`, the first topic is used.
+    /// The topic to send to, or `None` for the cluster's first topic.
     pub(crate) topic: Option<Rc<str>>,
 }
 
 /// A user action, which the root component dispatches.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Act {
-    /// A command of the scenario language.
+    /// Applies a command of the scenario language.
     Do(Command),
-    /// Several commands, one after another.
+    /// Applies several commands, one after another.
     Routine(Routine),
     /// A line entered in the console.
     Line(Rc<str>),
-    /// The output of the console line with this number, or `None` if the user left its run first.
-    Answered(u64, Option<Vec<String>>),
-    /// A producer's Send button: one record with the key of its card.
+    /// Delivers the output of the console line with this number. The output is `None` if the user switched runs before it arrived.
+    ConsoleOutput(u64, Option<Vec<String>>),
+    /// Sends one record from this producer, with the key that is chosen on the producer's card.
     Send(NodeId),
     /// Starts or stops a producer's stream of records.
     KeepSending(NodeId),
@@ -413,7 +413,7 @@ pub(crate) enum Act {
     Next(NodeId, NextRecord),
     /// Kills a broker, or starts it.
     Power(i32),
-    /// Injects a fault on a link, or removes it.
+    /// Injects a fault on the network link between two nodes, or removes the fault if it is active.
     Link(NodeId, NodeId, LinkFault),
     /// Changes a config, and restarts the brokers or reopens the client if required.
     Configure {
@@ -424,7 +424,7 @@ pub(crate) enum Act {
     Time(TimeAct),
     /// Undoes the last action.
     Undo,
-    /// Starts again with the opening scene.
+    /// Starts a new run from the default scenario.
     StartOver,
     /// Shows the charts of metrics, or hides them.
     Metrics,
@@ -437,12 +437,12 @@ pub(crate) enum Act {
     OpenInside(Option<Selected>),
     /// Switches to another tab of the inside view.
     Inside(InsideTab),
-    /// Makes the named consumer, or a new one if `None`, join a group.
+    /// Adds a consumer to a group. The fields are the consumer's name (`None` creates a new consumer) and the group's name.
     Join(Option<Rc<str>>, Rc<str>),
-    /// Dims all group members except the matching ones.
-    Glance(Option<MemberCategory>),
+    /// Highlights the group members in this category by dimming all others.
+    HighlightMembers(Option<MemberCategory>),
     Keys(KeysAct),
-    /// Switches to a twin that the inside view compared this run with.
+    /// Switches to the twin run with this change, which the inside view uses for comparison.
     OpenTwin(Change),
     /// Shows the run side by side with a twin that has this change. `None` closes the comparison.
     Compare(Option<Change>),
@@ -452,9 +452,9 @@ pub(crate) enum Act {
     Acknowledge(Acknowledgement),
     Open(RailPage),
     /// Shows another view.
-    Go(MainView),
-    /// Switches between the cluster and Import/export.
-    GoInOut,
+    ShowView(MainView),
+    /// Toggles between the cluster view and the import/export view.
+    ToggleImportExport,
     Paste(Rc<str>),
     /// Corrects a pasted line as suggested.
     CorrectLine(usize),
@@ -462,10 +462,10 @@ pub(crate) enum Act {
     Load,
     /// Closes the notice above the scene.
     CloseNotice,
-    /// Shows the caption from this many captions ago. 0 is the current caption.
-    Reread(usize),
+    /// Shows an earlier caption. The number says how many captions to go back, and 0 means the current caption.
+    ShowEarlierCaption(usize),
     /// Announces a text in the ARIA live region.
-    Say(&'static str),
+    Announce(&'static str),
     /// Copies the cluster's bootstrap address.
     CopyAddress,
     /// Reports whether copying the address succeeded.

@@ -2,7 +2,7 @@
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
 use super::act::ShareFormat;
-use super::panels::runs::share;
+use super::panels::runs::text_to_share;
 use super::session::{AppliedLine, Session, SharedSession};
 use js_sys::{Array, Error, Object, Promise, Reflect, Uint8Array};
 use kafka_playground::incident::{File, reader};
@@ -48,7 +48,7 @@ fn shared() -> SharedSession {
     active_session().0
 }
 
-/// Serialized as an object with a property for each name.
+/// A list of name-value pairs that is serialized as a JavaScript object.
 struct ObjectEntries<T>(Vec<(String, T)>);
 
 impl<T: Serialize> Serialize for ObjectEntries<T> {
@@ -140,8 +140,8 @@ fn to_js<T: Serialize>(value: &T) -> Result<JsValue, JsValue> {
 /// Runs a scenario in a separate world and returns its text with the output of each command.
 ///
 /// # Errors
-/// If the scenario cannot continue, throws an `Error` that names the line, what was found and what was expected. Its `text` property holds
-/// the scenario so far.
+/// Throws an `Error` if the scenario cannot continue. The message names the line, what was found and what was expected. The error's `text`
+/// property holds the scenario up to that line.
 #[wasm_bindgen]
 pub fn run(script: &str) -> Result<String, JsValue> {
     let outcome = runner::run(script);
@@ -156,8 +156,8 @@ pub fn run(script: &str) -> Result<String, JsValue> {
     }
 }
 
-/// Applies one command to the displayed world immediately. As in the console, `cluster` starts a new run. The promise resolves to the
-/// command's output lines when the playhead reaches them, and rejects if the user leaves the run first.
+/// Applies one command to the displayed world immediately. As in the console, `cluster` starts a new run. The returned `Promise` resolves
+/// to the command's output lines once the output is available, and rejects if the user switches runs before that.
 #[wasm_bindgen]
 pub fn apply(line: &str) -> Promise {
     let given = shared().borrow_mut().apply_line(line);
@@ -217,7 +217,7 @@ pub fn state() -> Result<JsValue, JsValue> {
         let state = ConsumerState {
             group: c.group.as_ref().map(|g| g.to_string()),
             positions: ObjectEntries(positions.collect()),
-            read: c.client.received().total() as f64,
+            read: c.client.received().total_count() as f64,
         };
         (c.name.to_string(), state)
     });
@@ -225,7 +225,7 @@ pub fn state() -> Result<JsValue, JsValue> {
         let state = ConsumerState {
             group: Some(share.group.to_string()),
             positions: ObjectEntries(Vec::new()),
-            read: share.client.received().total() as f64,
+            read: share.client.received().total_count() as f64,
         };
         (share.name.to_string(), state)
     });
@@ -244,7 +244,7 @@ pub fn state() -> Result<JsValue, JsValue> {
         end: since_start(lab.end_at()),
         playing: session.player.playing,
         steps: world.step as f64,
-        facts: lab.facts().end() as f64,
+        facts: lab.facts().next_number() as f64,
         hash: format!("{:016x}", world.state_hash()),
         topics: ObjectEntries(topics.collect()),
         brokers: ObjectEntries(brokers.collect()),
@@ -266,7 +266,7 @@ pub fn facts(from: f64) -> Result<JsValue, JsValue> {
             number: number as f64,
             time: since_start(entry.at),
             node: lab.world().name(entry.node).to_string(),
-            text: canon::line(lab.world(), entry),
+            text: canon::format_entry(lab.world(), entry),
         })
         .collect();
     to_js(&facts)
@@ -275,7 +275,7 @@ pub fn facts(from: f64) -> Result<JsValue, JsValue> {
 /// Returns a URL that opens this page with the whole run and the playhead position.
 #[wasm_bindgen]
 pub fn link() -> String {
-    share(&shared().borrow(), ShareFormat::Link, Lang::default())
+    text_to_share(&shared().borrow(), ShareFormat::Link, Lang::default())
 }
 
 /// Returns the facts up to the playhead as JSON Lines.
@@ -290,7 +290,7 @@ pub fn events() -> String {
 /// The run up to the playhead as trace events, which Perfetto opens.
 #[wasm_bindgen]
 pub fn trace() -> String {
-    export::trace(&shared().borrow().player.lab)
+    export::chrome_trace(&shared().borrow().player.lab)
 }
 
 /// Returns the `describe` output for a real cluster as it was after the metadata record at `offset`. `files` maps the name of each metadata
@@ -302,8 +302,8 @@ pub fn incident(files: &Object, offset: f64) -> Result<String, JsValue> {
         File { path: entry.get(0).as_string().unwrap_or_default(), data: Uint8Array::new(&entry.get(1)).to_vec() }
     };
     let incident = reader::read(Object::entries(files).iter().map(file).collect());
-    let incident = incident.map_err(|refused| Error::new(&text::refused(Lang::En, &refused)))?;
-    Ok(incident.describe(incident.after_offset(offset as i64)))
+    let incident = incident.map_err(|refused| Error::new(&text::describe_read_error(Lang::En, &refused)))?;
+    Ok(incident.describe(incident.change_count_at_offset(offset as i64)))
 }
 
 /// Moves the playhead to `time`, in microseconds since the start.
@@ -326,7 +326,8 @@ pub fn pause() {
     notify_changed(ApiChange::Run);
 }
 
-/// The fingerprint of a long run, as sixteen hexadecimal digits: equal natively and in every browser, since the core is deterministic.
+/// Simulates a long run and returns its hash as sixteen hexadecimal digits. The simulation is deterministic, so the hash must be the same
+/// in native builds and in every browser.
 #[wasm_bindgen]
 pub fn fingerprint() -> String {
     format!("{:016x}", golden::golden_fingerprint())
@@ -338,7 +339,7 @@ pub fn drawn() -> Vec<f64> {
     let session = shared();
     let session = session.borrow();
     let picture = session.drawn.borrow();
-    let flights: BTreeSet<u64> = picture.hit_areas.iter().map(|s| s.flight).collect();
+    let flights: BTreeSet<u64> = picture.hit_areas.iter().map(|s| s.message_id).collect();
     flights.into_iter().map(|id| id as f64).collect()
 }
 

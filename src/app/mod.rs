@@ -1,4 +1,4 @@
-//! The lab page: Yew components that render the scene's values and send user actions (`Act`) up to the root.
+//! The lab page: Yew components that render the scene and send user actions (`Act`) up to the root component.
 
 pub(crate) mod act;
 mod browser;

@@ -7,17 +7,17 @@ use crate::app::session::{PendingOutput, Session, SharedSession};
 use crate::app::stage::caption::CaptionBar;
 use crate::app::stage::inside;
 use crate::app::stage::narration::Narration;
-use crate::app::stage::rings::Ring;
+use crate::app::stage::rings::CandidateRing;
 use crate::app::stage::scene::{PaintOptions, Scene};
 use crate::app::stage::side_by_side;
 use crate::app::stage::space_time;
 use crate::app::stage::supposed::WhatIfOverlay;
 use crate::app::stage::targets::AnswerTargets;
 use crate::app::stage::why::{CauseChain, ChainLine};
-use crate::app::stage::{Hint, NextRecords, Stage, clicks, producer_card};
+use crate::app::stage::{Hint, NextRecords, Stage, count_clicks, producer_card};
 use crate::app::timeline::charts::{ChartView, ChartsView};
-use crate::app::timeline::rhythm::Rhythm;
-use crate::app::timeline::{self, Unfolded, is_waiting, pending_command};
+use crate::app::timeline::rhythm::ActivityLanes;
+use crate::app::timeline::{self, ExpandedSections, is_waiting_for_clients, pending_command};
 use crate::app::ui::Ui;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
@@ -39,13 +39,13 @@ use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
 use yew::{AttrValue, Callback, Html, html};
 
-/// The keys that "Keep sending" uses. In the opening scene they cover every partition.
+/// The record keys that "Keep sending" uses. In the default scenario they cover every partition.
 const STREAM_KEYS: &str = "lemon,apple,lime,banana,cherry,mango,plum,fig";
 
 pub(crate) struct RunView {
     pub(crate) session: SharedSession,
     pub(crate) scene: Scene,
-    /// The scene as it was when last visible, which is what the stage renders.
+    /// The scene that the stage renders. It is not updated while another view hides it.
     last_visible: (Rc<ClusterView>, Rc<Layout>),
     pub(crate) timeline: timeline::TimelineState,
     pub(crate) narration: Narration,
@@ -58,21 +58,21 @@ pub(crate) struct RunView {
     space_time: space_time::SpaceTimeState,
     pub(crate) overlay: Overlay,
     cards: Rc<NextRecords>,
-    /// How many times the user has clicked Send, and a broker's power button.
+    /// The number of clicks on Send buttons, and the number of clicks on brokers' power buttons.
     clicks: (u32, u32),
-    /// Why the last command was rejected, and its line.
+    /// The error and the text of the last command, if it was rejected.
     pub(crate) refused: Option<(LineError, Rc<str>)>,
     /// The broker that the user has just taken down.
     pub(crate) failed_broker: Option<i32>,
-    /// The index of the command at which the summary starts, if the user applied a specific outage.
+    /// The index of the first command of the outage that the user applied, if any. The summary starts at that command.
     pub(crate) outage: Option<usize>,
     /// Whether the playhead has jumped, rather than advanced by playback, since the panels were last refreshed.
     pub(crate) has_moved: bool,
-    /// The cached review, with the commands and the end time for which it was computed.
+    /// The cached review of the run's promises, preceded by its cache key: the run's commands and end time.
     review: Option<(CommandPrefix, Micros, Rc<Review>)>,
 }
 
-/// The overlays that panels put on a run. Each panel updates its own overlays when it refreshes.
+/// Extra content that panels draw over a run's scene and timeline. Each panel updates its own fields when it refreshes.
 #[derive(Default)]
 pub(crate) struct Overlay {
     /// A replacement for the run's name.
@@ -82,26 +82,27 @@ pub(crate) struct Overlay {
     /// The items that the user can click to answer a question.
     pub(crate) targets: Option<Rc<AnswerTargets>>,
     /// The nodes that may fail in a search.
-    pub(crate) rings: Vec<Ring>,
+    pub(crate) rings: Vec<CandidateRing>,
     /// Overrides the hint for new users.
     pub(crate) hint: Option<Hint>,
     /// Overrides the selected item's chain of causes.
     pub(crate) chain: Option<Rc<Vec<ChainLine>>>,
-    /// Lanes for acks and reads that replace the timeline's cluster and record lanes.
-    pub(crate) rhythm: Option<Rc<Rhythm>>,
-    /// The charts above the timeline, and how many the user chose (`None` while they are hidden).
+    /// Timeline lanes that show acknowledgements and reads. They replace the usual cluster and record lanes.
+    pub(crate) rhythm: Option<Rc<ActivityLanes>>,
+    /// The charts above the timeline, and the number of metrics that the user selected. The number is `None` while the charts are hidden.
     pub(crate) charts: (Rc<ChartsView>, Option<usize>),
     /// An extra chart from the odds panel, shown above the others.
     pub(crate) odds: Option<ChartView>,
 }
 
 impl RunView {
-    /// `on_size` receives the stage's size in CSS pixels, and `on_rack_size` the size of one side-by-side pane.
+    /// Creates the view of `session`. `on_size` receives the stage's size in CSS pixels. `on_rack_size` receives the size of one
+    /// side-by-side pane.
     pub(crate) fn new(session: Session, on_size: Callback<(f64, f64)>, on_rack_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RunView {
         RunView {
             side_by_side: side_by_side::SideBySideState::new(on_rack_size, on),
             scene: Scene::new(session.drawn.clone(), on_size),
-            clicks: clicks(&session.player.lab),
+            clicks: count_clicks(&session.player.lab),
             session: Rc::new(RefCell::new(session)),
             last_visible: Default::default(),
             timeline: timeline::TimelineState::default(),
@@ -120,7 +121,8 @@ impl RunView {
         }
     }
 
-    /// The review of the run, if it has promises and has ended. The result is cached, because it is slow to compute.
+    /// Returns the review of whether the run kept its promises, or `None` if the run has no promises or has not ended. The result is
+    /// cached, because it is slow to compute.
     pub(crate) fn review(&mut self) -> Option<Rc<Review>> {
         let player = &self.session.borrow().player;
         let lab = &player.lab;
@@ -130,7 +132,7 @@ impl RunView {
         let commands = CommandPrefix::of(lab.commands());
         let is_known = self.review.as_ref().is_some_and(|(known, end, _)| *known == commands && *end == lab.end_at());
         if !is_known {
-            if lab.is_followed() || (player.playing && !lab.is_in_past()) {
+            if lab.is_remote() || (player.playing && !lab.is_in_past()) {
                 return None;
             }
             self.review = Some((commands, lab.end_at(), Rc::new(lab.review())));
@@ -143,12 +145,12 @@ impl RunView {
     /// Advances by `real` microseconds of real time. Returns true if anything may have changed.
     pub(crate) fn frame(&mut self, real: i64) -> bool {
         let mut session = self.session.borrow_mut();
-        let may_differ = self.timeline.run(&mut session, &mut self.narration.narrator, real);
+        let may_differ = self.timeline.advance(&mut session, &mut self.narration.narrator, real);
         session.deliver_outputs();
         may_differ | self.inside.advance_twins(&session.player) | self.side_by_side.advance(&session.player, real)
     }
 
-    /// Whether the caption would lag behind the next painted frame.
+    /// Whether the caption must be refreshed now to match the next painted frame.
     pub(crate) fn is_caption_outdated(&self) -> bool {
         self.narration.narrator.is_outdated(&self.session.borrow().player.lab)
     }
@@ -174,7 +176,8 @@ impl RunView {
         if self.narration.is_question {
             crate::app::ui::set_if_changed(&mut self.cards, producer_card::last_keys(&player.lab));
         }
-        // The diagram follows the caption to each new record or failure. In the past, the user chooses the selection.
+        // In the space-time diagram, select each new record or failure that the caption describes. After a rewind, keep the user's
+        // selection.
         if is_space_time && self.narration.subject != told && !player.lab.is_in_past() && !self.narration.is_question {
             self.selected = self.narration.subject.clone();
         }
@@ -190,7 +193,7 @@ impl RunView {
         } else {
             self.space_time = space_time::SpaceTimeState::default();
         }
-        self.timeline.close_up = is_space_time.then(|| self.space_time.close_up(window, inside::stage_width(window)));
+        self.timeline.close_up = is_space_time.then(|| self.space_time.magnified_ranges(window, inside::stage_width(window)));
         self.timeline.refresh(lang, player, cluster, window);
         self.inside.refresh(player, selected, window);
         self.timeline.refresh_twin(
@@ -199,12 +202,12 @@ impl RunView {
             self.side_by_side.pair().filter(|_| self.side_by_side.is_open() && !is_space_time),
         );
         if let Some(command) = pending_command(player) {
-            let (headline, because) = text::queued_command(lang, player.lab.world(), command);
+            let (headline, because) = text::queued_command_caption(lang, player.lab.world(), command);
             self.narration.set_caption(headline, because);
-        } else if is_waiting(player) {
-            let (headline, because) = text::waits_for_application(lang);
+        } else if is_waiting_for_clients(player) {
+            let (headline, because) = text::no_clients_caption(lang);
             self.narration.set_caption(headline, because);
-        } else if let Some((headline, because)) = self.space_time.too_late(&player.lab) {
+        } else if let Some((headline, because)) = self.space_time.late_record_caption(&player.lab) {
             self.narration.set_caption(headline, because);
             // The diagram and the rail already show the explanation.
             self.narration.why = None;
@@ -238,8 +241,8 @@ impl RunView {
 
     /// Called after each render, which may have replaced the canvas element.
     pub(crate) fn rendered(&mut self) {
-        self.scene.rendered();
-        self.side_by_side.rendered();
+        self.scene.on_rendered();
+        self.side_by_side.on_rendered();
     }
 
     /// Reloads the canvas colours after a theme change.
@@ -255,7 +258,7 @@ impl RunView {
 
     /// Called when the playhead has jumped, rather than advanced by playback.
     pub(crate) fn on_seek(&mut self) {
-        self.timeline.moved();
+        self.timeline.on_seek();
         self.narration.on_seek();
         self.has_moved = true;
     }
@@ -273,10 +276,10 @@ impl RunView {
     // ---- user actions
 
     /// Moves the playhead, or changes the playback speed.
-    pub(crate) fn time(&mut self, time: TimeAct) {
+    pub(crate) fn apply_time_act(&mut self, time: TimeAct) {
         let mut session = self.session.borrow_mut();
         let before = session.player.lab.playhead_position();
-        self.timeline.act(&mut session, time);
+        self.timeline.apply_action(&mut session, time);
         if matches!(time, TimeAct::Toggle | TimeAct::Steps(_)) {
             session.is_paused_by_user = !session.player.playing;
         }
@@ -304,7 +307,7 @@ impl RunView {
         self.record_result(given, &command.to_string())
     }
 
-    /// Stores a line's error for the console, or clears the error on success. Returns the success value.
+    /// Stores the error of a failed command line for the console, or clears the stored error on success. Returns the success value.
     pub(crate) fn record_result<T>(&mut self, given: Result<T, LineError>, line: &str) -> Option<T> {
         let (given, refused) = match given {
             Ok(given) => (Some(given), None),
@@ -339,7 +342,7 @@ impl RunView {
 
     /// Applies a routine's next command, and schedules the rest for when that command completes.
     pub(crate) fn continue_routine(&mut self, mut routine: Routine, on: &Callback<Act>) {
-        let next = routine.next(self.session.borrow().player.lab.world());
+        let next = routine.next_command(self.session.borrow().player.lab.world());
         let Some(answer) = next.and_then(|command| self.apply(&command)) else { return };
         let on = on.clone();
         spawn_local(async move {
@@ -374,8 +377,7 @@ impl RunView {
         Rc::make_mut(&mut self.cards).insert(producer, next);
     }
 
-    /// Whether an item has an inside view.
-    pub(crate) fn can_open(&self, thing: &Selected) -> bool {
+    pub(crate) fn has_inside_view(&self, thing: &Selected) -> bool {
         inside::can_open(self.session.borrow().player.lab.world(), thing)
     }
 
@@ -384,11 +386,11 @@ impl RunView {
         self.side_by_side.open(&self.session.borrow().player.lab, change);
     }
 
-    /// Switches to a twin that the inside view compared this run with.
+    /// Switches to the twin run with `change`, which the inside view uses for comparison.
     pub(crate) fn open_twin(&mut self, change: &Change) {
         let Some(mut twin) = self.inside.twin(change).cloned() else { return };
-        // Catch up first: the twin stops advancing once nothing more happens to the opened item.
-        while twin.follow(&self.session.borrow().player.lab, usize::MAX) {}
+        // Bring the twin up to date first: it stops being simulated once nothing more happens to the item in the inside view.
+        while twin.catch_up(&self.session.borrow().player.lab, usize::MAX) {}
         self.switch_to_twin(twin);
     }
 
@@ -416,7 +418,7 @@ impl RunView {
         self.overlay.name.clone().unwrap_or_else(|| self.session.borrow().runs.view.name.clone())
     }
 
-    /// The chain of causes that is numbered on the scene and on the timeline.
+    /// The chain of causes whose steps are shown as numbers on the scene and on the timeline.
     pub(crate) fn chain(&self) -> &Rc<Vec<ChainLine>> {
         self.overlay.chain.as_ref().unwrap_or(&self.why.lines)
     }
@@ -425,10 +427,10 @@ impl RunView {
         let (view, layout) = &self.last_visible;
         let for_newcomers = || {
             let session = self.session.borrow();
-            if is_waiting(&session.player) {
+            if is_waiting_for_clients(&session.player) {
                 Hint::Connect
-            } else if session.runs.is_opening() {
-                Hint::after(self.clicks)
+            } else if session.runs.is_from_default_scenario() {
+                Hint::for_clicks(self.clicks)
             } else {
                 Hint::None
             }
@@ -453,7 +455,7 @@ impl RunView {
         }
     }
 
-    /// Explains the partitioner once the user has chosen a card's key, if that key doesn't decide the partition.
+    /// Renders a note on how the partitioner works, if the user's choice on a producer's card leaves the partition independent of the key.
     pub(crate) fn partitioner_note(&self, ui: &Ui) -> Option<Html> {
         let mut producers = self.cards.iter().filter_map(|(node, next)| Some((self.scene.view.producer(*node)?, next)));
         let (producer, _) = producers.find(|(producer, next)| next.key.is_none() || producer.is_round_robin)?;
@@ -462,18 +464,19 @@ impl RunView {
 
     /// Renders the run as a space-time diagram.
     pub(crate) fn space_time(&self, ui: &Ui) -> Html {
-        let at = (self.timeline.track(), self.session.borrow().player.lab.now());
+        let at = (self.timeline.width_px(), self.session.borrow().player.lab.now());
         self.space_time.view(ui, &self.timeline.axes, at, self.selected.as_ref(), self.scene.layout.mode == LayoutMode::Narrow)
     }
 
     /// Renders the caption below the scene.
     pub(crate) fn caption(&self, ui: &Ui, has_background: bool) -> Html {
         let Narration { headline, because, why, earlier, place, .. } = &self.narration;
-        html! { <CaptionBar {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside()} {place} /> }
+        html! { <CaptionBar {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside_clients()} {place} /> }
     }
 
     pub(crate) fn dock(&self, ui: &Ui, settings: &Settings, open: &OpenPanels) -> Html {
-        let unfolded = Unfolded { details: settings.has_details, events: open.shows_events(), timeline: settings.has_timeline };
+        let unfolded =
+            ExpandedSections { details: settings.has_details, events: open.is_event_list_visible(), timeline: settings.has_timeline };
         self.timeline.view(ui, &self.session.borrow(), &self.overlay.charts, &self.overlay.rhythm, self.chain(), unfolded)
     }
 }

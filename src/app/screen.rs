@@ -18,12 +18,12 @@ pub(crate) struct Screen {
     pub(crate) settings: Settings,
     pub(crate) open: OpenPanels,
     pub(crate) notice: Option<Notice>,
-    /// The text of the ARIA live region, and the real microseconds since it was set.
+    /// The text of the ARIA live region, and the real time in microseconds since the text was set.
     pub(crate) status: (AttrValue, i64),
     pub(crate) run: RunView,
-    /// Set while a panel has paused the run: the number of commands that the run had then.
+    /// The run's command count at the time when a panel paused it, or `None` if no panel has paused the run.
     pub(crate) paused_by_panel: Option<usize>,
-    /// The rail page and the run from which the open comparison was started.
+    /// The rail page and the run that were shown when the user opened the side-by-side comparison.
     pub(crate) compared_from: Option<(RailPage, RunId)>,
 }
 
@@ -33,9 +33,9 @@ impl Screen {
         self.status = (words.into(), 0);
     }
 
-    pub(crate) fn set(&mut self, setting: Setting) {
+    pub(crate) fn apply_setting(&mut self, setting: Setting) {
         if let Setting::Events(is_on) = setting {
-            self.open.show_events(is_on);
+            self.open.set_events_expanded(is_on);
         }
         self.settings.set(setting);
         self.ui.lang = self.settings.lang;
@@ -58,12 +58,12 @@ impl Screen {
     /// Pauses the run, so that the scene shows the instant that a panel analyzes. A live cluster can't be paused.
     pub(crate) fn pause_for_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
-        if player.playing && !player.lab.is_followed() {
+        if player.playing && !player.lab.is_remote() {
             (player.playing, self.paused_by_panel) = (false, Some(player.lab.commands().len()));
         }
     }
 
-    /// Resumes playback once the panel that paused it is closed, or the user has applied a command.
+    /// Resumes playback that a panel paused, if that panel has been closed or the user has applied a command.
     pub(crate) fn resume_after_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
         let is_open = self.open.page.is_about_an_instant() || self.run.side_by_side.is_open();
@@ -104,7 +104,7 @@ impl Screen {
 
     /// Replaces the scene with an item's inside view. `None` returns to the scene.
     pub(crate) fn open_inside(&mut self, thing: Option<Selected>) {
-        let thing = thing.filter(|thing| self.run.can_open(thing));
+        let thing = thing.filter(|thing| self.run.has_inside_view(thing));
         if thing.is_some() {
             self.open.main = MainView::Cluster;
             self.select(thing.clone());
@@ -119,7 +119,7 @@ impl Screen {
         if change.is_some() {
             if self.run.side_by_side.change().is_none() {
                 let page = if self.open.page == RailPage::Selection { RailPage::None } else { self.open.page };
-                self.compared_from = Some((page, self.run.session.borrow().runs.present()));
+                self.compared_from = Some((page, self.run.session.borrow().runs.current_id()));
             }
             self.show_view(MainView::Cluster);
             (self.run.selected, self.notice) = (None, None);
@@ -138,7 +138,7 @@ impl Screen {
         self.run.on_run_replaced();
     }
 
-    /// If the run is finished and has promises, opens its report and seeks to its worst moment.
+    /// If the run has ended and has promises, opens its report and seeks to the worst violation, if there is one.
     pub(crate) fn open_report(&mut self) {
         let was_playing = std::mem::take(&mut self.run.session.borrow_mut().player.playing);
         let Some(review) = self.run.review() else {
@@ -146,8 +146,8 @@ impl Screen {
             return;
         };
         self.open.show_page(RailPage::Summary);
-        if let Some(at) = review.worst().and_then(|verdict| verdict.at()) {
-            self.run.time(TimeAct::At(at));
+        if let Some(at) = review.first_timed_violation().and_then(|verdict| verdict.worst_case_time()) {
+            self.run.apply_time_act(TimeAct::At(at));
         }
     }
 

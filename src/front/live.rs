@@ -24,7 +24,8 @@ pub fn mount(root: Element) -> Result<(), JsError> {
     let figure = Figure::parse(&data("figure"), &data("scenario"))?;
     let playback = Playback::new(Rc::new(figure), Rc::new(words), Lang::from_tag(&data("lang")))?;
     let place = data("place").parse().unwrap_or(FigurePlacement::Chapter);
-    let surroundings = PageContext { place, title: data("title"), site: data("site"), link_text: data("link-text"), link: data("link") };
+    let surroundings =
+        PageContext { place, title: data("title"), site_root: data("site"), link_text: data("link-text"), link: data("link") };
     root.set_inner_html("");
     let props = Props { root: root.clone(), start: Rc::new((playback, surroundings)) };
     yew::Renderer::<LiveFigure>::with_root_and_props(root, props).render();
@@ -79,7 +80,7 @@ impl Component for LiveFigure {
         let mut playback = playback.clone();
         playback.reduced_motion = prefers_reduced_motion();
         LiveFigure {
-            run_link: playback.link(&surroundings.title),
+            run_link: playback.url_fragment(&surroundings.title),
             playback,
             on_input: context.link().callback(Message::Input),
             frames: FrameLoop::new(context.link().callback(Message::Frame)),
@@ -98,14 +99,14 @@ impl Component for LiveFigure {
                 if matches!(press, Press::Action(_) | Press::Switch(_)) {
                     self.playback.reduced_motion = prefers_reduced_motion();
                 }
-                // The build has tested every control. If the cluster rejects one because they are pressed in another order, the figure
-                // stays unchanged.
+                // The build tests every control, but the user may press them in another order. If the cluster then rejects a command, the
+                // figure stays unchanged.
                 if let Err(error) = self.playback.press(press) {
                     web_sys::console::warn_1(&error.to_string().into());
                 }
             }
             Message::Input(FigureInput::NeedLink) => {}
-            Message::Frame(real) => self.playback.frame(real),
+            Message::Frame(real) => self.playback.advance(real),
             Message::InView(is_in_view) => {
                 self.is_in_view = is_in_view;
                 self.schedule();
@@ -113,7 +114,7 @@ impl Component for LiveFigure {
             }
         }
         if wants_link || !self.playback.needs_frames() {
-            self.run_link = self.playback.link(&start.1.title);
+            self.run_link = self.playback.url_fragment(&start.1.title);
         }
         self.schedule();
         true

@@ -18,7 +18,7 @@ fn main() {}
 fn main() -> std::process::ExitCode {
     let folders: Vec<std::path::PathBuf> = std::env::args_os().skip(1).map(Into::into).collect();
     let result = match &folders[..] {
-        [stories, site] => pages::write(stories, site),
+        [stories, site] => pages::write_pages(stories, site),
         _ => Err("expected two folders: the stories, and the site to write their pages into; `cargo xtask serve` does that".into()),
     };
     result.map_or_else(

@@ -1,7 +1,7 @@
 //! Writes the stories as static pages, so that the text and each figure's first picture are readable before the wasm loads, and without
 //! JavaScript.
 
-use crate::figure::{FigurePlacement, PageContext, figure, icon, sentences};
+use crate::figure::{FigurePlacement, PageContext, figure, icon, render_sentences};
 use kafka_playground::story::article::{Article, ArticleBlock, Chapter, LabLink, LocalizedFigure};
 use kafka_playground::story::{Playback, Sentences, transcript};
 use kafka_playground::text::Lang;
@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 /// The HTML template of every page, with `{{name}}` placeholders.
 const TEMPLATE: &str = include_str!("../../index.html");
-/// The story at the root of the site. Every other story is in a folder with its name.
+/// The name of the story that is served at the site's root. Every other story is served from a folder named after it.
 const FRONT_PAGE: &str = "kafka";
 /// Folder names that the site uses for other purposes, so stories cannot have them.
 const RESERVED_FOLDERS: [&str; 6] = ["en", "ko", "figures", "icons", "questions", "samples"];
@@ -24,7 +24,7 @@ const RESERVED_FOLDERS: [&str; 6] = ["en", "ko", "figures", "icons", "questions"
 ///
 /// # Errors
 /// Fails on an I/O error, an invalid story, or a story with a reserved name.
-pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
+pub(crate) fn write_pages(stories: &Path, site: &Path) -> Result<(), String> {
     let at = |path: &Path, error: std::io::Error| format!("{}: {error}", path.display());
     let program_bytes = fs::metadata(site.join("front_bg.wasm")).map_or(0, |file| file.len());
     let site_url = std::env::var("SITE_URL").ok().map(|url| format!("{}/", url.trim_end_matches('/')));
@@ -40,7 +40,7 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
             ));
         }
         let articles = read(&folder)?;
-        // The first language is written to the story's folder, and the other to a subfolder.
+        // The page in the first language goes into the story's folder. The page in the other language goes into a subfolder.
         let base = if name == FRONT_PAGE { String::new() } else { format!("{name}/") };
         let address = |index: usize| if index == 0 { base.clone() } else { format!("{base}{}/", articles[index].lang.tag()) };
         let languages: Vec<(Lang, String)> = articles.iter().enumerate().map(|(index, article)| (article.lang, address(index))).collect();
@@ -241,10 +241,10 @@ impl Page<'_> {
             FigurePlacement::Chapter => (self.label(StoryLabel::Embed), format!("figures/{}.html", worded.figure.name)),
             FigurePlacement::Frame => (self.article.title.as_str(), format!("{}{}#chapter-{}", self.site(), self.home, worded.figure.name)),
         };
-        let surroundings = PageContext { place, title: title.to_owned(), site: self.site(), link_text: link_text.to_owned(), link };
+        let surroundings = PageContext { place, title: title.to_owned(), site_root: self.site(), link_text: link_text.to_owned(), link };
         let playback = self.start(worded)?;
         let notice = |state: &'static str, label| {
-            html! { <p class="caption" data-notice={state}>{ sentences(&Sentences::split(self.label(label))) }</p> }
+            html! { <p class="caption" data-notice={state}>{ render_sentences(&Sentences::split(self.label(label))) }</p> }
         };
         let notices = html! {
             <div class="notices" role="status">
@@ -264,12 +264,12 @@ impl Page<'_> {
                     data-lang={self.article.lang.tag()}
                     data-place={<&str>::from(place)}
                     data-title={surroundings.title.clone()}
-                    data-site={surroundings.site.clone()}
+                    data-site={surroundings.site_root.clone()}
                     data-link-text={surroundings.link_text.clone()}
                     data-link={surroundings.link.clone()}
                     data-loading={self.label(StoryLabel::Loading)}
                 >
-                    { figure(&playback, &surroundings, &playback.link(title), &Callback::noop()) }
+                    { figure(&playback, &surroundings, &playback.url_fragment(title), &Callback::noop()) }
                 </div>
                 <template>{ notices }</template>
             </div>
@@ -284,7 +284,7 @@ impl Page<'_> {
                 <noscript>
                     <div class="transcript">
                         <p>{ self.label(StoryLabel::Transcript) }</p>
-                        <ol>{ for captions.iter().map(|caption| html! { <li>{ sentences(caption) }</li> }) }</ol>
+                        <ol>{ for captions.iter().map(|caption| html! { <li>{ render_sentences(caption) }</li> }) }</ol>
                     </div>
                 </noscript>
             }

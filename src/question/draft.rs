@@ -30,7 +30,7 @@ why: 이유를 한두 문장으로.
 ///
 /// # Errors
 /// If the run stops early, returns the line number and the error.
-pub fn draft(run: &str) -> Result<[(&'static str, String); 3], ScenarioError> {
+pub fn draft_question(run: &str) -> Result<[(&'static str, String); 3], ScenarioError> {
     let run = run.trim_end();
     let outcome = runner::run(&format!("{run}\n\nwait 15s\n"));
     if let Some(stopped) = outcome.stopped {

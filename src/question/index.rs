@@ -22,8 +22,9 @@ pub struct IndexSection {
 pub struct IndexEntry {
     /// The name of the question's folder.
     pub folder: String,
-    /// A thumbnail of the decisive instant: one row per broker (per member, if the question is about a group) and one cell per partition.
-    pub picture: Vec<Vec<ThumbnailCell>>,
+    /// A thumbnail of the cluster at the instant that decides the question. It has one row per broker and one cell per partition. For a
+    /// question about a group, the rows are the group's members.
+    pub thumbnail: Vec<Vec<ThumbnailCell>>,
     title: [String; 2],
 }
 
@@ -53,13 +54,13 @@ const LETTERS: [(char, ThumbnailCell); 7] = [
 ];
 
 impl IndexSection {
-    /// Lists the questions of a lesson, each identified by the lesson's link and its number. Thumbnails stay empty, because they would
-    /// require running every question.
+    /// Lists the questions of the lesson encoded in the URL `link`. Each entry is identified by that URL and the question's number.
+    /// Thumbnails stay empty, because they would require running every question.
     pub fn of_lesson(link: &str) -> Result<IndexSection, QuestionError> {
         let text = lesson_from_link(link).and_then(Result::ok).unwrap_or_default();
         let entry = |(number, texts): (usize, QuestionFiles)| {
-            let title = titles(&Question::parse(&texts).map_err(QuestionError::in_lesson)?);
-            Ok(IndexEntry { folder: format!("{link}/{number}"), picture: Vec::new(), title })
+            let title = titles(&Question::parse(&texts).map_err(QuestionError::without_file_name)?);
+            Ok(IndexEntry { folder: format!("{link}/{number}"), thumbnail: Vec::new(), title })
         };
         let entries = (1..).zip(QuestionFiles::of_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
         Ok(IndexSection { title: [Lang::En, Lang::Ko].map(|lang| Word::Lesson.of(lang).to_owned()), entries })
@@ -73,7 +74,7 @@ impl IndexSection {
 impl IndexEntry {
     /// Builds the entry for a question, taking the thumbnail from its run.
     pub fn new(folder: &str, question: &Question, run: &QuestionRun) -> IndexEntry {
-        IndexEntry { folder: folder.to_owned(), picture: picture(&run.lab, run.highlight_at(run.asked_at)), title: titles(question) }
+        IndexEntry { folder: folder.to_owned(), thumbnail: picture(&run.lab, run.highlight_at(run.asked_at)), title: titles(question) }
     }
 
     pub fn title(&self, lang: Lang) -> &str {
@@ -84,14 +85,14 @@ impl IndexEntry {
 impl fmt::Display for IndexEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let letter = |cell: &ThumbnailCell| LETTERS.iter().find(|(_, known)| known == cell).map_or('-', |(letter, _)| *letter);
-        let rows: Vec<String> = self.picture.iter().map(|row| row.iter().map(letter).collect()).collect();
+        let rows: Vec<String> = self.thumbnail.iter().map(|row| row.iter().map(letter).collect()).collect();
         write!(f, "{} | {} | {} | {}", self.folder, rows.join("/"), self.title[0], self.title[1])
     }
 }
 
 /// A question's title in English and Korean.
 pub fn titles(question: &Question) -> [String; 2] {
-    [Lang::En, Lang::Ko].map(|lang| question.words(lang).get("title").unwrap_or_default().text())
+    [Lang::En, Lang::Ko].map(|lang| question.wording(lang).get("title").unwrap_or_default().text())
 }
 
 /// Parses the index file.
@@ -107,7 +108,7 @@ pub fn parse(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
                 let picture = picture.ok_or_else(|| wrong("a picture of the letters `LFfXxR-`"))?;
                 section.entries.push(IndexEntry {
                     folder: (*folder).to_owned(),
-                    picture,
+                    thumbnail: picture,
                     title: [en, ko].map(|title| (*title).to_owned()),
                 });
             }
@@ -117,11 +118,11 @@ pub fn parse(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
     Ok(sections)
 }
 
-/// Draws the thumbnail at the lab's playhead: the members of the highlighted group, or else the replicas of the highlighted partition, or
-/// else all replicas.
+/// Draws the thumbnail at the lab's playhead. It shows the members of a highlighted group, or the replicas of a highlighted partition. If
+/// neither is highlighted, it shows all replicas.
 fn picture(lab: &Lab, shown: Option<&SceneObject>) -> Vec<Vec<ThumbnailCell>> {
     let mut memory = SceneHistory::default();
-    memory.follow(lab.facts());
+    memory.catch_up(lab.facts());
     let view = view(lab.world(), &memory, &ViewOptions::default());
     let only = match shown {
         Some(SceneObject::Partition(only) | SceneObject::Record(only, _)) => Some(only),
@@ -134,7 +135,7 @@ fn picture(lab: &Lab, shown: Option<&SceneObject>) -> Vec<Vec<ThumbnailCell>> {
         return group.members.iter().map(|member| partitions.iter().map(|p| cell(reads(member, p))).collect()).collect();
     }
     let row =
-        |broker: &BrokerView| partitions.iter().map(|p| p.log_on(broker.id).map_or(ThumbnailCell::Nothing, |log| cell(log))).collect();
+        |broker: &BrokerView| partitions.iter().map(|p| p.replica_on(broker.id).map_or(ThumbnailCell::Nothing, |log| cell(log))).collect();
     view.brokers.iter().map(row).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Quiz questions: a run pauses at the decisive instant, asks what will happen, and checks the guess against the rest of the run.
 //!
-//! A question is a folder of three files, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. Several of
-//! them in one text are a lesson.
+//! A question is a folder of three files, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. A lesson
+//! is a single text that contains several questions.
 
 mod draft;
 pub mod index;
@@ -11,10 +11,10 @@ mod texts;
 mod thing;
 mod words;
 
-pub use draft::draft;
+pub use draft::draft_question;
 pub use run::{DeliveryResult, QuestionRun, VariantRun};
 pub use scenario::VariantAxis;
-pub use texts::{FILES, QuestionFiles, is_lesson, lesson_from_link, lesson_link};
+pub use texts::{FILE_NAMES, QuestionFiles, is_lesson, lesson_from_link, lesson_link};
 pub use thing::SceneObject;
 pub use words::Wording;
 
@@ -42,13 +42,13 @@ impl fmt::Display for QuestionError {
 }
 
 impl QuestionError {
-    /// Drops the file name, because a lesson's line numbers run through all of its files.
-    pub fn in_lesson(self) -> QuestionError {
+    /// Removes the file name from the error. A lesson is a single text, so the line number alone locates the error.
+    pub fn without_file_name(self) -> QuestionError {
         QuestionError { file: "", ..self }
     }
 }
 
-/// The index of the chosen value on each axis; 0 for an axis that the question doesn't have.
+/// One cell of the "Try it" grid: the index of the chosen value on each of the two axes. The index is 0 for an unused axis.
 pub type AxisChoice = [usize; 2];
 
 /// A parsed quiz question: its scenario, its answer options and its wording.
@@ -68,9 +68,9 @@ impl Question {
     /// Fails if the scenario or both language files are missing, if a file is malformed, or if the wording doesn't match the scenario.
     pub fn parse(QuestionFiles([scenario, en, ko]): &QuestionFiles) -> Result<Question, QuestionError> {
         let scenario = scenario.as_deref().ok_or_else(|| scenario::scenario_error(1, "found no scenario, expected one"))?;
-        let axes = scenario::axes(scenario)?;
+        let axes = scenario::parse_axes(scenario)?;
         let mut words = Vec::new();
-        for (lang, file, text) in [(Lang::En, FILES[1], en), (Lang::Ko, FILES[2], ko)] {
+        for (lang, file, text) in [(Lang::En, FILE_NAMES[1], en), (Lang::Ko, FILE_NAMES[2], ko)] {
             if let Some(text) = text {
                 words.push((lang, Wording::parse(file, text)?));
             }
@@ -87,7 +87,7 @@ impl Question {
     }
 
     /// The wording in `lang`, falling back to the only language that the question has.
-    pub fn words(&self, lang: Lang) -> &Wording {
+    pub fn wording(&self, lang: Lang) -> &Wording {
         let (_, words) = self.words.iter().find(|(of, _)| *of == lang).unwrap_or(&self.words[0]);
         words
     }
@@ -98,12 +98,12 @@ impl Question {
     }
 
     /// The button label of the option with this index.
-    pub fn label(&self, lang: Lang, option: usize) -> Rich {
+    pub fn option_label(&self, lang: Lang, option: usize) -> Rich {
         let Some(option) = self.options.get(option) else { return Rich::default() };
-        self.words(lang).get(option).unwrap_or_else(|| fill("%0", &[Arg::Name(option)]))
+        self.wording(lang).get(option).unwrap_or_else(|| fill("%0", &[Arg::Name(option)]))
     }
 
-    /// The zero, one or two axes that "Try it" varies. The first axis has the most values and is horizontal.
+    /// The axes of the "Try it" grid, at most two. The first axis has the most values and is drawn horizontally.
     pub fn axes(&self) -> &[VariantAxis] {
         &self.axes
     }

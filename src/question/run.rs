@@ -23,14 +23,14 @@ const MAX_STEPS: u64 = 2_000_000;
 /// A question's run, recorded to its end.
 #[derive(Clone, Debug)]
 pub struct QuestionRun {
-    /// The recorded run, with the playhead at the instant of the question. Playing reveals the outcome; a command starts a branch, as
-    /// usual.
+    /// The recorded run, with the playhead at the instant when the question is asked. Playing on reveals the outcome. Applying a command
+    /// starts a new branch, as in any run.
     pub lab: Lab,
     pub asked_at: Micros,
     /// The first instant at which the outcome can be seen.
     pub decided_at: Micros,
-    /// The number of the deciding fact; `None` if the goal already held when the question was asked.
-    pub outcome: Option<u64>,
+    /// The number of the fact that decides the question, or `None` if the goal already held when the question was asked.
+    pub deciding_fact: Option<u64>,
     /// The index of the correct option; `None` for an open question without options.
     pub correct_option: Option<usize>,
     /// For each option, the object to click on the scene; `None` if the option is a button.
@@ -39,13 +39,13 @@ pub struct QuestionRun {
     /// The instants at which the cluster stopped waiting for a node and continued without it.
     waits_ended_at: Vec<Micros>,
     highlights: Vec<(Micros, SceneObject)>,
-    /// The change applied to the twin run, which can be shown beside this run after the user has answered.
+    /// The change that defines the twin run, if any. After answering, the user can view the twin beside this run.
     pub twin: Option<Change>,
 }
 
 impl QuestionRun {
-    /// The key of the caption shown at `at`, and the last instant at which it is shown. A caption ends when the next one starts, when the
-    /// outcome is decided, or when the cluster stops waiting for a node, because that may make the caption false.
+    /// Returns the key of the caption shown at `at`, and the last instant at which that caption is shown. A caption ends when the next one
+    /// starts or the outcome is decided. It also ends when the cluster stops waiting for a node, which may make it false.
     pub fn caption_at(&self, at: Micros) -> Option<(&str, Micros)> {
         let (since, key) = self.captions.iter().rfind(|(from, _)| *from <= at)?;
         let ends = self.captions.iter().map(|(from, _)| from).chain(&self.waits_ended_at).filter(|end| since < *end);
@@ -68,7 +68,7 @@ fn latest_highlight(shows: &[(Micros, SceneObject)], at: Micros) -> Option<&Scen
 pub enum DeliveryResult {
     /// All records were acknowledged and are in order.
     Kept,
-    /// A record comes before one of the same partition that was sent earlier.
+    /// A record was written ahead of a record that was sent earlier to the same partition.
     OrderChanged,
     /// A producer is still waiting for a response.
     Unanswered,
@@ -80,7 +80,7 @@ pub enum DeliveryResult {
 }
 
 impl DeliveryResult {
-    pub fn text(self, lang: Lang) -> &'static str {
+    pub fn label(self, lang: Lang) -> &'static str {
         match self {
             DeliveryResult::Kept => Word::Kept.of(lang),
             DeliveryResult::OrderChanged => Word::OrderChanged.of(lang),
@@ -106,8 +106,8 @@ impl Question {
     /// Runs the question with its default values.
     ///
     /// # Errors
-    /// Fails if a command fails or has an unexpected answer, if no goal holds, or if an option is neither a key in the wording nor an
-    /// object on the scene.
+    /// Fails if a command fails or returns an unexpected answer, or if no goal holds. Also fails if an option names neither a key in the
+    /// wording nor an object on the scene.
     pub fn run(&self) -> Result<QuestionRun, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(self.default_choice()))?;
         let Execution { runner, asked, verdict, unmet, captions: says, highlights: shows, twin } = play(&scenario, true)?;
@@ -121,7 +121,7 @@ impl Question {
         let (decided_at, outcome) = match &verdict {
             // An open question has no goal, so the whole run is the answer.
             None => (lab.end_at(), None),
-            // A goal that held all along is decided just before the next command, which may change it.
+            // If the goal held all along, count it as decided just before the next command, because that command may make it false.
             Some(Verdict { goal, at, .. }) if goal.holds(lab.world()) => ((at - 1).max(asked_at), None),
             Some(Verdict { goal, at, .. }) => {
                 let since = first_instant_holding(&mut lab, goal, asked_at, *at);
@@ -144,7 +144,7 @@ impl Question {
             lab,
             asked_at,
             decided_at,
-            outcome,
+            deciding_fact: outcome,
             correct_option: right,
             click_targets: things,
             captions: says,
@@ -182,7 +182,7 @@ fn ends_wait(fact: &Fact) -> bool {
 struct Verdict<'a> {
     goal: &'a Goal,
     at: Micros,
-    /// The number of commands applied before the goal. Goals with the same number are evaluated together.
+    /// The number of commands applied before the goal is checked. Goals with the same count are checked together.
     command_count: usize,
 }
 
@@ -280,7 +280,8 @@ impl Goal {
     }
 }
 
-/// The number of the latest fact. If the last step emitted several facts, prefers one about the highlighted partition.
+/// Returns the sequence number of the latest fact. If the last simulation step emitted several facts, a fact about the highlighted
+/// partition is preferred.
 fn deciding_fact(lab: &Lab, shown: Option<&SceneObject>) -> Option<u64> {
     let (latest, last) = lab.facts().since(0).next_back()?;
     let mut of_step = lab.facts().since(0).rev().take_while(|(_, entry)| entry.step == last.step);
@@ -304,7 +305,7 @@ fn first_instant_holding(lab: &mut Lab, goal: &Goal, mut before: Micros, mut aft
 
 /// The worst delivery result of any producer.
 fn worst_delivery_result(lab: &Lab) -> DeliveryResult {
-    let Some(report) = ImpactTracker::default().follow(lab, 0) else { return DeliveryResult::Kept };
+    let Some(report) = ImpactTracker::default().updated_report(lab, 0) else { return DeliveryResult::Kept };
     let of = |client: &ClientReport| {
         let tally = &client.tally;
         match (&client.client, tally.errors.keys().next()) {
@@ -316,7 +317,7 @@ fn worst_delivery_result(lab: &Lab) -> DeliveryResult {
         }
     };
     let world = lab.world();
-    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
+    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let gone = if sends.any(|sent| world.is_silently_lost(sent)) { DeliveryResult::Gone } else { DeliveryResult::Kept };
     report.clients.iter().map(of).chain([gone]).max().unwrap_or(DeliveryResult::Kept)
 }

@@ -8,9 +8,9 @@ use crate::world::script::{ANSWER_SEPARATOR, Script};
 use std::cmp::Reverse;
 
 const FILE: &str = "scenario.txt";
-/// The number of buttons that fit below the scene.
+/// The maximum number of answer options, limited by how many buttons fit below the scene.
 const MAX_OPTIONS: usize = 4;
-/// The number of "Try it" cells that fit across the side panel.
+/// The maximum number of values on an axis, limited by how many "Try it" cells fit across the side panel.
 const MAX_AXIS_VALUES: usize = 12;
 
 pub(super) fn scenario_error(line: usize, why: impl Into<String>) -> QuestionError {
@@ -41,8 +41,8 @@ impl VariantAxis {
     }
 }
 
-/// The axes of a scenario, the longest first.
-pub(crate) fn axes(text: &str) -> Result<Vec<VariantAxis>, QuestionError> {
+/// Parses the axes from a scenario's `{…}` placeholders. The axis with the most values comes first.
+pub(crate) fn parse_axes(text: &str) -> Result<Vec<VariantAxis>, QuestionError> {
     let mut axes: Vec<VariantAxis> = Vec::new();
     replace(text, |inside| {
         if axes.iter().all(|axis| axis.text != inside) {
@@ -79,10 +79,10 @@ fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) ->
     Ok(replaced)
 }
 
-/// Makes `option` the correct one if `command` returns `answer`.
+/// The condition under which an answer option is correct: `option` is correct if `command` returns `answer`.
 #[derive(Clone, Debug)]
 pub(crate) struct Goal {
-    /// An index of [`Scenario::options`].
+    /// An index into [`Scenario::options`].
     pub(crate) option: usize,
     pub(crate) command: Command,
     pub(crate) answer: Vec<String>,
@@ -95,7 +95,7 @@ pub(crate) enum Directive {
     Say(String),
     /// Highlights the object with this name from here on.
     Show(String),
-    /// The change applied to the twin run, which can be shown beside this run after the user has answered.
+    /// Defines the change for the twin run. After answering, the user can view the twin beside this run.
     Twin(String),
     Ask,
     Goal(Goal),
@@ -107,7 +107,7 @@ pub(crate) struct Scenario {
     /// The directives with their line numbers, in order.
     pub(crate) directives: Vec<(usize, Directive)>,
     pub(crate) options: Vec<String>,
-    /// The line of `ask`.
+    /// The line number of the `ask` directive.
     pub(crate) ask_line: usize,
 }
 

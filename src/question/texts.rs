@@ -1,30 +1,31 @@
-//! The source files of questions: the three files of a folder, or a lesson, which concatenates several questions into one shareable text.
+//! The source text of questions. A question is stored either as a folder of three files or as part of a lesson, which is one shareable text
+//! with several questions.
 
 use super::QuestionError;
 use crate::lab::link::{self, LinkError};
 use std::fmt;
 
 /// The file names of a question's scenario, English wording and Korean wording.
-pub const FILES: [&str; 3] = ["scenario.txt", "en.txt", "ko.txt"];
+pub const FILE_NAMES: [&str; 3] = ["scenario.txt", "en.txt", "ko.txt"];
 /// In a lesson, each file starts with a line that has this prefix followed by the file name.
 const FILE_HEADER_PREFIX: &str = "=== ";
-/// The prefix of a lesson's link. A run's link has its playhead in place of the `q`.
+/// The prefix of a shared link that encodes a lesson. A link that encodes a run has the playhead's time in place of the `q`.
 const LESSON_LINK_PREFIX: &str = "1.q.";
 
-/// The contents of one question's files, in the order of [`FILES`]. One language is enough.
+/// The contents of one question's files, in the order of [`FILE_NAMES`]. One of the two language files may be missing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QuestionFiles(pub [Option<String>; 3]);
 
 impl QuestionFiles {
-    /// Splits a lesson into its questions. A file name that the current question already has starts the next question.
+    /// Splits a lesson into its questions. A new question starts whenever a file name repeats.
     pub fn of_lesson(lesson: &str) -> Result<Vec<QuestionFiles>, QuestionError> {
         let mut all: Vec<QuestionFiles> = Vec::new();
         let mut file = None;
         for (number, line) in (1..).zip(lesson.trim_start_matches('\u{feff}').lines()) {
-            let expected = || format!("found `{line}`, expected `{FILE_HEADER_PREFIX}` and one of `{}`", FILES.join("`, `"));
+            let expected = || format!("found `{line}`, expected `{FILE_HEADER_PREFIX}` and one of `{}`", FILE_NAMES.join("`, `"));
             let wrong = || QuestionError { file: "", line: number, why: expected() };
             if let Some(name) = line.strip_prefix(FILE_HEADER_PREFIX) {
-                let index = FILES.iter().position(|file| *file == name.trim()).ok_or_else(wrong)?;
+                let index = FILE_NAMES.iter().position(|file| *file == name.trim()).ok_or_else(wrong)?;
                 if all.last().is_none_or(|last| last.0[index].is_some()) {
                     all.push(QuestionFiles::default());
                 }
@@ -41,7 +42,7 @@ impl QuestionFiles {
         Ok(all)
     }
 
-    /// The question with this 1-based number in the lesson that `link` encodes.
+    /// Decodes the lesson in the shared link `link` and returns its question with this 1-based number.
     pub fn of_link(link: &str, number: usize) -> Option<QuestionFiles> {
         let lesson = QuestionFiles::of_lesson(&lesson_from_link(link)?.ok()?).ok()?;
         lesson.into_iter().nth(number.checked_sub(1)?)
@@ -50,22 +51,22 @@ impl QuestionFiles {
 
 impl fmt::Display for QuestionFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let files = FILES.iter().zip(&self.0).filter_map(|(name, text)| Some((name, text.as_ref()?)));
+        let files = FILE_NAMES.iter().zip(&self.0).filter_map(|(name, text)| Some((name, text.as_ref()?)));
         files.into_iter().try_for_each(|(name, text)| writeln!(f, "{FILE_HEADER_PREFIX}{name}\n{}\n", text.trim()))
     }
 }
 
 /// Whether a text is a lesson, and not the scenario of a run.
 pub fn is_lesson(text: &str) -> bool {
-    text.lines().any(|line| line.strip_prefix(FILE_HEADER_PREFIX).is_some_and(|name| FILES.contains(&name.trim())))
+    text.lines().any(|line| line.strip_prefix(FILE_HEADER_PREFIX).is_some_and(|name| FILE_NAMES.contains(&name.trim())))
 }
 
-/// The link that opens a lesson.
+/// Encodes a lesson as a shareable link.
 pub fn lesson_link(lesson: &str) -> String {
     format!("{LESSON_LINK_PREFIX}{}", link::pack(lesson, 0))
 }
 
-/// Decodes the lesson in a link; `None` if the link is not a lesson's link.
+/// Decodes the lesson in a shared link. Returns `None` if the link does not encode a lesson.
 pub fn lesson_from_link(link: &str) -> Option<Result<String, LinkError>> {
     link.starts_with(LESSON_LINK_PREFIX).then(|| link::unpack(link, LESSON_LINK_PREFIX.len()).map(|(lesson, _)| lesson))
 }

@@ -11,7 +11,7 @@ pub enum SceneObject {
     Node(NodeId),
     Topic(Rc<str>),
     Partition(TopicPartition),
-    /// A record by its offset.
+    /// A record, identified by its partition and offset.
     Record(TopicPartition, i64),
     Group(Rc<str>),
 }

@@ -14,7 +14,7 @@ pub struct Wording {
     file: &'static str,
     /// The line number and text for each key.
     texts: SortedMap<String, (usize, Rich)>,
-    /// The line number after the last text, where missing keys are reported.
+    /// The line number just after the last entry. Errors about missing keys point to this line.
     end: usize,
 }
 

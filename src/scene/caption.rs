@@ -21,9 +21,12 @@ use std::rc::Rc;
 pub enum Caption {
     /// Acknowledged records are lost because the new leader doesn't have them; `position` is that of the first lost record.
     Lost { partition: TopicPartition, position: OffsetAndEpoch, leader: i32, failover: Failover },
-    /// A partition has a new leader. `replicas` are in assignment order, which decides elections. `silent` is the time since the old
-    /// leader's last heartbeat, if its session expired. `failover` reports lost records and is only known once the new leader has taken
-    /// over. `gone` counts the records that were sent with acks=0 and are in no log.
+    /// A partition has a new leader.
+    ///
+    /// - `replicas` are in assignment order, which decides elections.
+    /// - `silent` is the time since the old leader's last heartbeat, if its session expired.
+    /// - `failover` reports lost records. It is `None` until the new leader has taken over.
+    /// - `gone` counts the records that were sent with acks=0 and are in no log.
     Elected {
         partition: TopicPartition,
         leader_epoch: i32,
@@ -31,7 +34,7 @@ pub enum Caption {
         to: i32,
         replicas: Vec<i32>,
         unclean: bool,
-        /// Whether the old leader is healthy, and only handed the partition back to its preferred leader.
+        /// Whether this is a preferred leader election, in which a healthy leader hands the partition back to the preferred replica.
         is_preferred: bool,
         silent: Option<Micros>,
         failover: Option<Failover>,
@@ -43,17 +46,17 @@ pub enum Caption {
     Truncated { partition: TopicPartition, broker: i32, from: i64, to: i64 },
     /// The controller fenced a broker. `silent` is the time since the broker's last heartbeat, if its session expired.
     Fenced { broker: i32, silent: Option<Micros> },
-    /// A broker's ZooKeeper session ended; `silent` as in `Fenced`.
+    /// A broker's ZooKeeper session ended. `silent` is the time since the broker's last heartbeat, if the session expired.
     SessionEnded { broker: i32, silent: Option<Micros> },
     /// A broker became the controller (ZooKeeper mode).
     ControllerElected { broker: i32, epoch: i32 },
-    /// ZooKeeper is down, or it is up and no broker is the controller.
+    /// The cluster has no controller in ZooKeeper mode. `up` is false if ZooKeeper itself is down.
     NoZooKeeper { up: bool },
     /// The controller has unfenced a broker.
     Unfenced { broker: i32 },
     /// Another controller of the quorum took over.
     Activated { controller: i32, epoch: i32 },
-    /// There is no active controller; `electing` if a majority of the voters is up to elect one.
+    /// There is no active controller. `electing` is true if a majority of the voters is up and can elect one.
     NoController { electing: bool },
     /// The replicas in `gone` have left the ISR.
     IsrShrank { partition: TopicPartition, gone: Vec<i32>, isr: Vec<i32> },
@@ -63,24 +66,24 @@ pub enum Caption {
     Injected { server: Rc<str>, api: Api, client: Rc<str>, fault: RequestFault },
     /// A leader refused a write. `min` is `min.insync.replicas`.
     Refused { partition: TopicPartition, error: ErrorCode, isr: Vec<i32>, min: i32 },
-    /// A step in a record's journey from its producer to its ack.
+    /// A stage in a record's journey from its producer to its acknowledgement.
     Record(Journey),
-    /// An external client has not received the acks it is waiting for; `waiting` is the reason.
+    /// An external client is still waiting for acknowledgements. `waiting` is the reason.
     NoAck { node: NodeId, client: Rc<str>, waiting: WaitReason },
     /// A group is rebalancing. `missing` are the members that have not joined yet.
     Rebalancing { group: Rc<str>, missing: Vec<Rc<str>> },
-    /// A broker is down, but its session expires only after `left`, so the controller still lists it as the leader of `leads`. `client` is
-    /// an external client that gets no ack as a result.
+    /// A broker is down, but the controller has not noticed and still lists it as the leader of the partitions in `leads`. `left` is the
+    /// time until its session expires. `client` is an external client that gets no acknowledgement as a result.
     Unnoticed { broker: i32, left: Micros, leads: Vec<TopicPartition>, client: Option<(NodeId, Rc<str>)> },
     /// Brokers are down and fenced.
     Down { brokers: Vec<i32>, under_replicated: usize },
     /// A broker is paused.
     Paused { broker: i32 },
-    /// A broker is starting; `waits` if it must wait for the session of its previous process to expire.
+    /// A broker is starting. `waits` is true if it must wait for the session of its previous process to expire.
     Starting { broker: i32, waits: bool },
-    /// A broker is handing its leaderships over.
+    /// A broker is shutting down and handing its partitions over to other leaders.
     Stopping { broker: i32 },
-    /// A link is cut; `one_way` if only packets from `from` to `to` are dropped.
+    /// A network link is cut. `one_way` is true if only packets from `from` to `to` are dropped.
     LinkCut { ends: (NodeId, NodeId), from: Rc<str>, to: Rc<str>, one_way: bool },
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
@@ -88,7 +91,7 @@ pub enum Caption {
     Dropped { partition: TopicPartition, count: usize },
     /// A consumer can't make progress although all brokers are healthy.
     Waits { node: NodeId, consumer: Rc<str>, waiting: WaitReason },
-    /// A group has no members and `records` unread records. `busy` is a consumer that will rejoin at its next poll.
+    /// A group has no members. `records` counts its unread records, and `busy` names a consumer that will rejoin at its next poll.
     Unread { group: Rc<str>, records: i64, busy: Option<Rc<str>> },
     /// A group's members have a total lag of `records`.
     Behind { group: Rc<str>, records: i64 },
@@ -96,7 +99,7 @@ pub enum Caption {
     NoTopic,
     /// Everything is in sync, and there is no producer.
     NoProducer,
-    /// Everything is in sync; `can_send` if a click would send a record.
+    /// All replicas are in sync. `can_send` is true if the user can send a record with a click.
     Quiet { can_send: bool },
     /// Everything is in sync, and this producer sends a steady stream.
     Streaming { producer: Rc<str> },
@@ -179,7 +182,8 @@ impl Caption {
         let holds = match self {
             Caption::Elected { partition, leader_epoch, to, replicas, .. } => {
                 let column = view.partition(partition)?;
-                // Another order of the assignment would have given another leader.
+                // The caption is outdated if the leader or the assignment has changed. A reordered assignment could elect a different
+                // leader.
                 if column.leader_epoch != *leader_epoch || column.replicas != *replicas || !leads(view, partition, *to) {
                     return None;
                 }
@@ -217,7 +221,7 @@ impl Caption {
 
 /// Counts the partition's records that were sent with acks=0 and are in no log.
 fn count_dropped_records(world: &World, partition: &TopicPartition) -> usize {
-    let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
+    let sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     sends.filter(|sent| sent.partition == *partition && world.is_silently_lost(sent)).count()
 }
 
@@ -227,7 +231,7 @@ fn sorted(ids: &[i32]) -> Vec<i32> {
     ids
 }
 
-/// The lag, in records, from which a group counts as behind. A group that keeps up stays below it.
+/// The minimum lag, in records, at which a group is reported as behind. A group that keeps up has less lag than this.
 const MIN_REPORTED_LAG: i64 = 50;
 
 /// How many consumers are checked for being stuck.
@@ -238,8 +242,8 @@ pub(super) fn is_cluster_change(fact: &Fact) -> bool {
     !fact.is_internal() && !matches!(fact.kind(), FactKind::Records | FactKind::Detail)
 }
 
-/// The caption for `entry`, which is one of the recent cluster changes in `news`.
-pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>], entry: &TraceEntry) -> Option<Caption> {
+/// Builds the caption for `entry`. `changes` lists the recent cluster changes, including `entry`.
+pub(super) fn caption_for_fact(world: &World, view: &ClusterView, changes: &[Rc<TraceEntry>], entry: &TraceEntry) -> Option<Caption> {
     match &entry.fact {
         Fact::Killed | Fact::PowerLost | Fact::DiskLost => unnoticed(world, view, view.broker(entry.node.0)?),
         Fact::BecameLeader { partition, leader_epoch, .. } => {
@@ -252,7 +256,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>]
             if *to < 0 {
                 return offline(view, column);
             }
-            // A new topic's first election moves no leadership, and neither does a new epoch of the same leader.
+            // Show no caption for a new topic's first election or for a new epoch of the same leader, because leadership does not move.
             if *from < 0 && *leader_epoch == 0 || from == to {
                 return None;
             }
@@ -268,7 +272,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>]
                 replicas: column.replicas.clone(),
                 unclean: *unclean,
                 is_preferred: column.replicas.first() == Some(to) && column.isr.contains(from),
-                silent: news.iter().find_map(silent),
+                silent: changes.iter().find_map(silent),
                 failover: world.ledger.failover(partition, *leader_epoch),
                 gone: count_dropped_records(world, partition),
             })
@@ -281,7 +285,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<TraceEntry>]
         Fact::ControllerElected { broker, epoch } => Some(Caption::ControllerElected { broker: *broker, epoch: *epoch }),
         Fact::ControllerActivated { epoch } => Some(Caption::Activated { controller: entry.node.0, epoch: *epoch }),
         Fact::BrokerUnfenced { broker } if view.broker(*broker)?.state == BrokerStatus::Alive => {
-            // A broker is also unfenced when a new cluster starts. It then has nothing to catch up on.
+            // Brokers are also unfenced when a new cluster starts. That needs no caption, because they have nothing to catch up on.
             let has_to_rejoin = view.partitions().any(|column| column.replicas.contains(broker) && !column.isr.contains(broker));
             has_to_rejoin.then_some(Caption::Unfenced { broker: *broker })
         }
@@ -313,7 +317,9 @@ fn unnoticed(world: &World, view: &ClusterView, broker: &BrokerView) -> Option<C
         return None;
     }
     let left = world.session_ends_at(broker.id).map_or(0, |at| (at - world.now).max(0));
-    let waits = |client: &&Rc<OutsideView>| waiting::writes(world, view, client.node).iter().any(|waiting| waiting.is_for(broker.id));
+    let waits = |client: &&Rc<OutsideView>| {
+        waiting::outside_write_wait_reasons(world, view, client.node).iter().any(|waiting| waiting.is_caused_by(broker.id))
+    };
     let client = clients_without_acks(view).find(waits).map(|client| (client.node, client.name.clone()));
     Some(Caption::Unnoticed { broker: broker.id, left, leads: broker.leads.clone(), client })
 }
@@ -343,19 +349,23 @@ fn leads(view: &ClusterView, partition: &TopicPartition, broker: i32) -> bool {
     leader(view, partition) == Some(broker) && view.broker(broker).is_some_and(|b| b.state != BrokerStatus::Down)
 }
 
-/// The caption when nothing has just happened: a record in flight, if `is_allowed` accepts that caption, or else the state of the cluster.
-pub fn of_instant(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&Caption) -> bool) -> Caption {
+/// Returns the caption to show when there is no recent event. It describes a record in flight if `is_allowed` accepts that caption, and the
+/// state of the cluster otherwise.
+pub fn fallback_caption(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&Caption) -> bool) -> Caption {
     // The reason why an external client gets no acks matters more than an occasional TCP retransmission.
-    let hop = journey::of_any(world).map(Caption::Record).filter(|hop| clients_without_acks(view).next().is_none() && is_allowed(hop));
+    let hop = journey::most_notable_journey(world)
+        .map(Caption::Record)
+        .filter(|hop| clients_without_acks(view).next().is_none() && is_allowed(hop));
     hop.unwrap_or_else(|| of_state(world, view).swap_remove(0))
 }
 
-/// The caption about the records lost so far: acknowledged ones if there are any, otherwise those sent with acks=0.
-pub fn of_loss(world: &World) -> Option<Caption> {
-    if let Some((partition, position)) = world.ledger.lost().next() {
-        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.ledger.lost().count() });
+/// Returns a caption about the records lost so far. It reports lost acknowledged records if there are any, and otherwise lost records that
+/// were sent with acks=0.
+pub fn loss_caption(world: &World) -> Option<Caption> {
+    if let Some((partition, position)) = world.ledger.lost_after_ack().next() {
+        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.ledger.lost_after_ack().count() });
     }
-    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
+    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let LedgerSend { partition, .. } = sends.find(|sent| world.is_silently_lost(sent))?;
     Some(Caption::Dropped { partition: partition.clone(), count: count_dropped_records(world, partition) })
 }
@@ -372,8 +382,8 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
         });
     }
     found.extend(clients_without_acks(view).filter_map(|client| {
-        let waiting = waiting::writes(world, view, client.node).into_iter().next()?;
-        let dead = view.brokers.iter().filter(|broker| waiting.is_for(broker.id)).find_map(|broker| unnoticed(world, view, broker));
+        let waiting = waiting::outside_write_wait_reasons(world, view, client.node).into_iter().next()?;
+        let dead = view.brokers.iter().filter(|broker| waiting.is_caused_by(broker.id)).find_map(|broker| unnoticed(world, view, broker));
         Some(dead.unwrap_or_else(|| Caption::NoAck { node: client.node, client: client.name.clone(), waiting }))
     }));
     for broker in &view.brokers {
@@ -392,7 +402,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let rebalancing = |group: &Rc<GroupView>| Caption::Rebalancing { group: group.name.clone(), missing: group.missing.clone() };
     found.extend(view.groups.iter().filter(|g| g.is_rebalancing()).map(rebalancing));
     found.extend(view.partitions().find_map(|p| offline(view, p)));
-    found.extend(of_loss(world));
+    found.extend(loss_caption(world));
     if let Some(link) = view.links.iter().find(|l| l.forward.cut || l.backward.cut) {
         let one_way = link.forward.cut != link.backward.cut;
         let (from, to) = if link.forward.cut { (link.from, link.to) } else { (link.to, link.from) };
@@ -413,7 +423,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
         found.push(Caption::UnderReplicated { partitions: view.health.under_replicated });
     }
     let waits = |consumer: &ConsumerView| {
-        let waiting = waiting::consumer(world, view, consumer.node).into_iter().next()?;
+        let waiting = waiting::consumer_wait_reasons(world, view, consumer.node).into_iter().next()?;
         use WaitReason::{Assignment, GroupType, MemberSession, NewPartitions, Poll, Topic, Transaction};
         let is_stuck = matches!(
             waiting,

@@ -1,4 +1,5 @@
-//! Tab completion: completes the last word of a line with the keywords that the parser expects there and the names in the cluster.
+//! Tab completion for the console. The candidates for the last word are the keywords that the parser expects and the names used in the
+//! cluster.
 
 use super::view::ClusterView;
 use crate::kafka::config::{Scope, keys};
@@ -16,7 +17,7 @@ pub struct Completion {
 
 /// Completes a line. An empty line is left unchanged, so that Tab moves the focus out of an empty field.
 pub fn complete(line: &str, cluster: &ClusterView) -> Completion {
-    // A word, a value, or an item of a list.
+    // The unfinished token at the end of the line. It can be a word, a value after `=`, or a list item after `,`.
     let begun = line.rsplit(|c: char| c.is_whitespace() || "=,".contains(c)).next().unwrap_or_default();
     let before = &line[..line.len() - begun.len()];
     let mut choices = if line.trim().is_empty() { Vec::new() } else { candidates(before, cluster) };
@@ -74,7 +75,7 @@ fn candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
         Some(Expected::Option(names)) => options(names),
         Some(Expected::Configuration(names, scope)) => {
             let configs: Vec<&str> = keys(scope).map(|key| key.name).collect();
-            // `config` takes a topic first, if any.
+            // The first argument of `config` can be a topic.
             let topics = topics().filter(|_| before.trim() == "config");
             topics.chain(options(names)).chain(options(&configs)).collect()
         }
@@ -88,7 +89,8 @@ fn candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     }
 }
 
-/// The candidates after `twin`: a client, topic or cluster setting, or `without` and a command to leave out.
+/// The words that can come after `twin`. These are the settings of clients, topics and the cluster, or `without` followed by a command to
+/// omit.
 fn twin_candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     const OF_CLUSTER: [&str; 4] = ["profile", "truncate", "elr", "seed"];
     if let Some(command) = before.strip_prefix("without ") {

@@ -15,9 +15,10 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
 
-/// Up to this many messages are drawn in full.
+/// The maximum number of messages in flight at which each one is still drawn in full detail.
 pub const MAX_DETAILED_MESSAGES: usize = 300;
-/// Up to this many messages are drawn as small rectangles; with more, each link becomes a band.
+/// The maximum number of messages in flight at which each one is still drawn as a small rectangle. Above it, each network link is drawn as
+/// one band.
 pub const MAX_RECT_MESSAGES: usize = 10_000;
 /// The maximum number of labels shown at once.
 pub const MAX_LABELS: usize = 3;
@@ -35,7 +36,7 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// In the order of the legend.
+    /// All message kinds, in the order of the legend.
     pub const ALL: [MessageKind; 7] = [
         MessageKind::Record,
         MessageKind::Ack,
@@ -46,7 +47,7 @@ impl MessageKind {
         MessageKind::Group,
     ];
 
-    pub fn of(payload: &Payload) -> MessageKind {
+    pub fn from_payload(payload: &Payload) -> MessageKind {
         match payload {
             Payload::Produce(_) => MessageKind::Record,
             Payload::ProduceResponse { .. } => MessageKind::Ack,
@@ -66,12 +67,12 @@ pub enum Draw {
     Rect { x: f64, y: f64, w: f64, h: f64, ink: Ink, alpha: f64 },
     /// A rounded rectangle with an edge.
     Frame { x: f64, y: f64, w: f64, h: f64, radius: f64, fill: Ink, edge: Ink, line: f64, alpha: f64 },
-    /// The offset in the middle of a record.
+    /// A record's offset, printed in the middle of the record.
     Digits { x: f64, y: f64, number: i64, ink: Ink },
-    /// A clock face: the message is late.
+    /// A clock face, which marks a message as late.
     Clock { x: f64, y: f64 },
-    /// A tick or a cross.
-    Verdict { x: f64, y: f64, good: bool },
+    /// A check mark if `good` is true, and a cross otherwise.
+    CheckOrCross { x: f64, y: f64, good: bool },
     /// An open chevron pointing along (dx, dy).
     Chevron { x: f64, y: f64, dx: f64, dy: f64, ink: Ink, alpha: f64 },
     /// A filled diamond.
@@ -88,17 +89,17 @@ pub enum Draw {
     Arrow { points: Vec<Point>, ink: Ink, alpha: f64 },
     /// A fading ring that marks where a fact happened.
     Pulse { x: f64, y: f64, radius: f64, ink: Ink, alpha: f64 },
-    /// A crowded link, and how many messages are on it.
+    /// A band that stands for all `count` messages on a crowded network link.
     Band { points: Vec<Point>, width: f64, ink: Ink, count: usize },
 }
 
-/// A label beside a message. The page keeps it in the DOM.
+/// A text label beside a message. It is rendered in the DOM instead of on the canvas.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MessageLabel {
-    /// The middle of its left edge.
+    /// The midpoint of the label's left edge.
     pub at: Point,
     pub width: f64,
-    /// Such as `orders-0@5`.
+    /// The label's text, such as `orders-0@5`.
     pub text: String,
 }
 
@@ -106,7 +107,7 @@ pub struct MessageLabel {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct HitArea {
     /// The message's id.
-    pub flight: u64,
+    pub message_id: u64,
     /// The centre of the area.
     pub at: Point,
     pub radius: f64,
@@ -115,9 +116,9 @@ pub struct HitArea {
 /// Everything to be drawn on the canvas.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DisplayList {
-    /// Rectangles by colour (left, top, width, height), drawn below everything else.
+    /// Rectangles as (left, top, width, height), grouped by colour. They are drawn below everything else.
     pub rects: Vec<(Ink, Vec<[f32; 4]>)>,
-    /// From back to front.
+    /// The draw commands, ordered from back to front.
     pub draws: Vec<Draw>,
     pub labels: Vec<MessageLabel>,
     /// One hit area for each place at which a message is drawn.
@@ -130,17 +131,17 @@ impl DisplayList {
     }
 
     fn add_hit_area(&mut self, flight: u64, at: Point, radius: f64) {
-        self.hit_areas.push(HitArea { flight, at, radius });
+        self.hit_areas.push(HitArea { message_id: flight, at, radius });
     }
 
-    /// The topmost message at a point.
-    pub fn hit(&self, p: Point) -> Option<u64> {
+    /// Returns the id of the topmost message at a point.
+    pub fn message_at(&self, p: Point) -> Option<u64> {
         let near = |s: &&HitArea| (s.at.x - p.x).hypot(s.at.y - p.y) <= s.radius;
-        self.hit_areas.iter().rev().find(near).map(|s| s.flight)
+        self.hit_areas.iter().rev().find(near).map(|s| s.message_id)
     }
 }
 
-/// Looks up the rows, columns and cards of a view by node and partition.
+/// Maps nodes and partitions to their rows, columns and cards in a view.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeIndex {
     ends: SortedMap<NodeId, Endpoint>,
@@ -150,7 +151,7 @@ pub struct NodeIndex {
 }
 
 impl NodeIndex {
-    pub fn of(view: &ClusterView) -> NodeIndex {
+    pub fn from_view(view: &ClusterView) -> NodeIndex {
         let mut ends = SortedMap::from_iter([(crate::world::ADMIN, Endpoint::Admin)]);
         for (i, controller) in view.controllers.iter().enumerate() {
             ends.insert(NodeId(controller.id), Endpoint::Controller(i));
@@ -176,17 +177,17 @@ impl NodeIndex {
         NodeIndex { ends, writers, columns }
     }
 
-    pub fn end(&self, node: NodeId) -> Option<Endpoint> {
+    pub fn endpoint(&self, node: NodeId) -> Option<Endpoint> {
         self.ends.get(&node).copied()
     }
 
     /// The card from which a client's produce requests start.
-    pub fn writer(&self, node: NodeId) -> Option<Endpoint> {
-        self.writers.get(&node).copied().or_else(|| self.end(node))
+    pub fn producer_endpoint(&self, node: NodeId) -> Option<Endpoint> {
+        self.writers.get(&node).copied().or_else(|| self.endpoint(node))
     }
 
     pub fn row(&self, broker: i32) -> Option<usize> {
-        match self.end(NodeId(broker)) {
+        match self.endpoint(NodeId(broker)) {
             Some(Endpoint::Broker(row)) => Some(row),
             _ => None,
         }
@@ -208,13 +209,13 @@ pub struct FrameInput<'a> {
     /// Arrows that show leadership changes, with their opacity.
     pub leader_arrows: &'a [(Path, f64)],
     pub at: Micros,
-    /// The selected message; drawn even if its kind is hidden.
+    /// The id of the selected message. That message is drawn even if its kind is hidden.
     pub selected: Option<u64>,
     /// Kinds that are switched off in the legend.
     pub hidden: &'a [MessageKind],
-    /// Draw messages at the midpoint of their route (reduced motion).
+    /// Whether the user prefers reduced motion. If so, each message is drawn at the midpoint of its route.
     pub reduced_motion: bool,
-    /// Whether playback is paused. Messages that are late or will be discarded are then marked.
+    /// Whether playback is paused. While it is, late messages and messages that will be discarded get a mark.
     pub paused: bool,
 }
 
@@ -225,7 +226,7 @@ pub struct Composer {
 }
 
 impl Composer {
-    /// Must be called when the layout changes.
+    /// Clears the cached routes. Must be called when the layout changes.
     pub fn layout_changed(&mut self) {
         self.routes.clear();
     }
@@ -240,12 +241,12 @@ impl Composer {
             let radius = 8.0 + 14.0 * pulse.age;
             list.draws.push(Draw::Pulse { x: pulse.at.x, y: pulse.at.y, radius, ink: pulse.ink, alpha: 0.6 * (1.0 - pulse.age) });
         }
-        let shown = |f: &&FlightView| !picture.hidden.contains(&MessageKind::of(&f.payload)) || picture.selected == Some(f.id);
+        let shown = |f: &&FlightView| !picture.hidden.contains(&MessageKind::from_payload(&f.payload)) || picture.selected == Some(f.id);
         let count = picture.flights.iter().filter(shown).count();
         if count <= MAX_DETAILED_MESSAGES {
             // Draw notable messages last, so that they are on top.
             for interesting in [false, true] {
-                for flight in picture.flights.iter().filter(shown).filter(|f| f.is_interesting() == interesting) {
+                for flight in picture.flights.iter().filter(shown).filter(|f| f.is_notable() == interesting) {
                     self.draw_detailed(picture, flight, interesting, &mut list);
                 }
             }
@@ -278,10 +279,10 @@ impl Composer {
             draw_symbol(flight, picture.node_index, at, heading, if internal { 0.6 } else { faint }, list);
             return;
         }
-        let from_broker = matches!(picture.node_index.end(flight.from), Some(Endpoint::Broker(_)));
-        let to_broker = matches!(picture.node_index.end(flight.to), Some(Endpoint::Broker(_)));
+        let from_broker = matches!(picture.node_index.endpoint(flight.from), Some(Endpoint::Broker(_)));
+        let to_broker = matches!(picture.node_index.endpoint(flight.to), Some(Endpoint::Broker(_)));
         let capsule = from_broker && !to_broker;
-        // A client's message is drawn once; a follower's fetch response once for each partition, in its lane.
+        // A client's message is drawn once. A fetch response to a follower is drawn once per partition, in that partition's lane.
         let drawn = if from_broker && to_broker { shown.len() } else { 1 };
         for load in shown.iter().take(drawn) {
             let (at, _) = self.position(picture, flight, Some(load));
@@ -300,14 +301,14 @@ impl Composer {
     fn draw_delivery_mark(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
         if flight.will_be_discarded && !flight.held {
             let end = self.route(picture, flight, load).path.end();
-            list.draws.push(Draw::Verdict { x: end.x, y: end.y, good: false });
+            list.draws.push(Draw::CheckOrCross { x: end.x, y: end.y, good: false });
         } else if flight.late || flight.held {
             let (at, _) = self.position(picture, flight, load);
             list.draws.push(Draw::Clock { x: at.x - 16.0, y: at.y - 10.0 });
         }
     }
 
-    /// Where a message is, and its direction.
+    /// Returns a message's current position and its direction of travel.
     fn position(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>) -> (Point, Point) {
         let route = self.route(picture, flight, load);
         let length = route.path.length().max(1e-9);
@@ -323,17 +324,17 @@ impl Composer {
 
     fn route(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>) -> Rc<Route> {
         let is_write = matches!(flight.payload, Payload::Produce(_) | Payload::ProduceResponse { .. });
-        let end = |node| if is_write { picture.node_index.writer(node) } else { picture.node_index.end(node) };
+        let end = |node| if is_write { picture.node_index.producer_endpoint(node) } else { picture.node_index.endpoint(node) };
         let (from, to) = match (end(flight.from), end(flight.to)) {
             (Some(from), Some(to)) => (from, to),
-            // A message to or from a removed client is drawn at the other end.
+            // If one end of the message is a client that was removed, draw the message at the remaining end.
             (Some(one), None) | (None, Some(one)) => (one, one),
             (None, None) => (Endpoint::Admin, Endpoint::Admin),
         };
         let column = load.and_then(|l| Some((picture.node_index.column(&l.partition)?, l)));
         let x = column.map(|(column, load)| {
             let view = picture.view.partition(&load.partition);
-            let end = || view.and_then(|v| v.log_on(v.leader?)).map_or(0, |l| l.end_offset);
+            let end = || view.and_then(|v| v.replica_on(v.leader?)).map_or(0, |l| l.end_offset);
             picture.layout.offset_x(column, first_slot_offset(picture, flight, load), load.offset.unwrap_or_else(end))
         });
         let way = match (from, to, x) {
@@ -403,7 +404,7 @@ impl Composer {
         let slot = layout.slot_width;
         let first = load.offset.unwrap_or(0);
         let base = first_slot_offset(picture, flight, load);
-        // Records that a cut link has held for a long time may be older than every offset that the lane shows.
+        // If a cut network link has held the records for a long time, their offsets may be lower than any offset shown in the lane.
         let shown = first.max(base).min(first + load.records - 1);
         let room = (base + layout.slots as i64 - shown).clamp(1, layout.slots as i64);
         let records = (first + load.records - shown).clamp(1, room);
@@ -444,7 +445,7 @@ impl Composer {
         let mut rect =
             |ink: Ink, x: f64, y: f64, w: f64, h: f64| rects.entry(ink).or_default().push([x as f32, y as f32, w as f32, h as f32]);
         for flight in picture.flights {
-            let kind = MessageKind::of(&flight.payload);
+            let kind = MessageKind::from_payload(&flight.payload);
             if picture.hidden.contains(&kind) {
                 continue;
             }
@@ -467,8 +468,11 @@ impl Composer {
                     }
                 }
                 Payload::FetchResponse(_) => {
-                    let ink =
-                        if matches!(picture.node_index.end(flight.to), Some(Endpoint::Broker(_))) { Ink::Follower } else { Ink::Consumer };
+                    let ink = if matches!(picture.node_index.endpoint(flight.to), Some(Endpoint::Broker(_))) {
+                        Ink::Follower
+                    } else {
+                        Ink::Consumer
+                    };
                     frame(ink, 8.0, 6.0);
                 }
                 Payload::Control { .. } => {
@@ -486,7 +490,7 @@ impl Composer {
     fn draw_bands(&mut self, picture: &FrameInput, list: &mut DisplayList) {
         let mut crowds: SortedMap<(NodeId, NodeId, MessageKind), (usize, &FlightView)> = SortedMap::new();
         for flight in picture.flights {
-            let kind = MessageKind::of(&flight.payload);
+            let kind = MessageKind::from_payload(&flight.payload);
             if !picture.hidden.contains(&kind) {
                 crowds.entry((flight.from, flight.to, kind)).or_insert((0, flight)).0 += 1;
             }
@@ -511,11 +515,11 @@ impl Composer {
 /// The offset in the first slot of the receiving replica, or of the sending replica if the receiver is a client.
 fn first_slot_offset(picture: &FrameInput, flight: &FlightView, load: &RecordSpan) -> i64 {
     let Some(column) = picture.view.partition(&load.partition) else { return 0 };
-    column.log_on(flight.to.0).map_or_else(|| column.base_on(flight.from.0), |log| log.base)
+    column.replica_on(flight.to.0).map_or_else(|| column.base_offset_on(flight.from.0), |log| log.base)
 }
 
-/// The label for a record between two broker rows, placed beside its capsule, whose left and right edges are `sides`. `None` over a row,
-/// where the label would hide content.
+/// Builds the label for a record in flight between two broker rows. The label goes beside the record, whose left and right edges are
+/// `sides`. Returns `None` if the label would overlap a row.
 fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<MessageLabel> {
     const FONT_SIZE: f64 = 11.0;
     const HALF_HEIGHT: f64 = 10.0;
@@ -562,8 +566,10 @@ fn draw_client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
 /// Draws the symbol for a message without visible records.
 fn draw_symbol(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
     let (x, y) = (at.x, at.y);
-    let between_brokers =
-        matches!((node_index.end(flight.from), node_index.end(flight.to)), (Some(Endpoint::Broker(_)), Some(Endpoint::Broker(_))));
+    let between_brokers = matches!(
+        (node_index.endpoint(flight.from), node_index.endpoint(flight.to)),
+        (Some(Endpoint::Broker(_)), Some(Endpoint::Broker(_)))
+    );
     let side = if between_brokers { Ink::Follower } else { Ink::Consumer };
     let mut radius = 10.0;
     match &flight.payload {
@@ -571,7 +577,7 @@ fn draw_symbol(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: 
         Payload::ProduceResponse { error } => {
             let edge = if *error { Ink::Fault } else { Ink::Ink };
             list.frame(Rect { x: x - 6.5, y: y - 6.5, w: 13.0, h: 13.0 }, 3.0, Ink::Surface, edge, 1.5, 1.0);
-            list.draws.push(Draw::Verdict { x, y, good: !error });
+            list.draws.push(Draw::CheckOrCross { x, y, good: !error });
             radius = 14.0;
         }
         Payload::Fetch { .. } => list.draws.push(Draw::Chevron { x, y, dx: heading.x, dy: heading.y, ink: side, alpha }),

@@ -8,14 +8,14 @@ use crate::world::World;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetadataReaderView {
     pub id: i32,
-    /// `None` for a controller.
+    /// The broker's status, or `None` if this node is a controller.
     pub broker: Option<BrokerStatus>,
     pub up: bool,
-    /// Whether it leads the quorum.
-    pub leads: bool,
+    /// Whether this node is the quorum's leader.
+    pub is_leader: bool,
     /// The log end offset of a voter, or the last offset a broker has applied.
     pub offset: i64,
-    /// Records behind the leader's log end, or for a broker, behind the high watermark.
+    /// The lag in metadata records. A voter's lag is measured from the leader's log end offset, and a broker's from the high watermark.
     pub lag: i64,
 }
 
@@ -24,13 +24,13 @@ pub struct MetadataReaderView {
 pub struct SessionView {
     pub broker: i32,
     pub state: BrokerStatus,
-    /// A fenced broker has no session.
+    /// Whether the broker is fenced. A fenced broker has no session.
     pub fenced: bool,
-    /// Time since its last heartbeat.
+    /// The time since the broker's last heartbeat, or `None` if it has no session.
     pub since_heartbeat: Option<Micros>,
 }
 
-/// What the controller panel shows.
+/// The view model of the controller panel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ControlView {
     /// The active controller.
@@ -38,8 +38,8 @@ pub struct ControlView {
     pub epoch: i32,
     /// The high watermark of the metadata log.
     pub high_watermark: i64,
-    /// Voters that are up, out of how many.
-    pub alive: (usize, usize),
+    /// The number of voters that are up, and the total number of voters.
+    pub voters_up: (usize, usize),
     pub voters: Vec<MetadataReaderView>,
     pub brokers: Vec<MetadataReaderView>,
     pub sessions: Vec<SessionView>,
@@ -47,10 +47,10 @@ pub struct ControlView {
     pub session_timeout: Micros,
 }
 
-/// Heartbeats are sent every two seconds, so a heartbeat counts as late after this time.
+/// The time since the last heartbeat after which the next one counts as late. Heartbeats are sent every two seconds.
 const LATE_HEARTBEAT_DELAY: Micros = 2_600_000;
 
-pub fn control(world: &World, view: &ClusterView) -> ControlView {
+pub fn control_view(world: &World, view: &ClusterView) -> ControlView {
     let active = world.active_controller();
     let committed = world.metadata().map_or(0, |image| image.end_offset);
     let leader_end = active.map_or(committed, |c| c.log().end_offset());
@@ -68,13 +68,13 @@ pub fn control(world: &World, view: &ClusterView) -> ControlView {
     for c in &view.controllers {
         let Some(voter) = world.controllers.get(&c.id) else { continue };
         let end = voter.log().end_offset();
-        control.alive.0 += usize::from(c.up);
-        control.alive.1 += 1;
+        control.voters_up.0 += usize::from(c.up);
+        control.voters_up.1 += 1;
         control.voters.push(MetadataReaderView {
             id: c.id,
             broker: None,
             up: c.up,
-            leads: c.active,
+            is_leader: c.active,
             offset: end,
             lag: (leader_end - end).max(0),
         });
@@ -86,7 +86,7 @@ pub fn control(world: &World, view: &ClusterView) -> ControlView {
         let lag = (control.high_watermark - 1 - applied).max(0);
         // In ZooKeeper mode brokers don't read a log: the controller sends them the metadata.
         if world.zookeeper.is_none() {
-            control.brokers.push(MetadataReaderView { id: b.id, broker: Some(b.state), up, leads: false, offset: applied, lag });
+            control.brokers.push(MetadataReaderView { id: b.id, broker: Some(b.state), up, is_leader: false, offset: applied, lag });
         }
         let passed = time_since_heartbeat(world, b.id, b.fenced);
         control.sessions.push(SessionView { broker: b.id, state: b.state, fenced: b.fenced, since_heartbeat: passed });
@@ -104,9 +104,9 @@ pub(super) fn time_since_heartbeat(world: &World, broker: i32, fenced: bool) -> 
     Some(world.now - contact.last_at)
 }
 
-/// The broker that will be fenced next unless it sends a heartbeat, with the earliest and latest instant of the fencing. KRaft only:
-/// ZooKeeper clients ping often enough never to be late.
-pub fn fenced_next(world: &World, view: &ClusterView) -> Option<(i32, Micros, Micros)> {
+/// Returns the broker that will be fenced next unless it sends a heartbeat, and the earliest and latest time at which it will be fenced.
+/// This applies only to KRaft, because ZooKeeper clients ping too often ever to be late.
+pub fn next_fencing(world: &World, view: &ClusterView) -> Option<(i32, Micros, Micros)> {
     let timeout = world.active_controller()?.settings.session_timeout;
     let late = |b: &BrokerView| {
         time_since_heartbeat(world, b.id, b.fenced).filter(|passed| *passed > LATE_HEARTBEAT_DELAY).map(|passed| (b.id, passed))

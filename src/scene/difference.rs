@@ -13,24 +13,24 @@ use std::rc::Rc;
 
 /// Records are compared only once they are this old.
 const SETTLE_DURATION: Micros = 100 * MILLISECOND;
-/// How many records at the end of a log are searched for a record that has a different offset there.
+/// The number of records at the end of a log that are searched when looking for a record of the other run at a different offset.
 const MAX_SEARCHED_RECORDS: i64 = 500;
 
 /// How a record differs from the other run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecordDifference {
-    /// The other run doesn't have it.
+    /// The other run doesn't have the record.
     OnlyHere,
-    /// The other run has it on other brokers or at another offset.
+    /// The other run has the record, but on other brokers or at another offset.
     Elsewhere,
 }
 
 /// How a replica differs from the same replica in the other run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaDifference {
-    /// Whether its role or its in-sync status differs.
+    /// Whether the replica's role or ISR membership differs between the two runs.
     pub role: bool,
-    /// Whether it is the leader and its high watermark differs.
+    /// Whether the partition's high watermark differs between the two runs. Always false if this replica is not the leader.
     pub high_watermark: bool,
     /// The records that differ, by offset.
     pub records: SortedMap<i64, RecordDifference>,
@@ -44,8 +44,8 @@ pub struct SceneDifference {
     /// Partitions with a different leader or ISR.
     pub partitions: BTreeSet<TopicPartition>,
     pub replicas: SortedMap<(i32, TopicPartition), Rc<ReplicaDifference>>,
-    /// Sent records with a different outcome.
-    pub sends: BTreeSet<RecordId>,
+    /// The sent records whose outcome differs between the two runs.
+    pub sent_records: BTreeSet<RecordId>,
     /// Consumer positions that differ.
     pub positions: BTreeSet<(NodeId, TopicPartition)>,
 }
@@ -85,7 +85,8 @@ impl SceneDifference {
             }
         }
         let sends = here.view.producers.iter().flat_map(|producer| &producer.outcomes);
-        found.sends = sends.filter(|(record, outcome)| there.has_different_outcome(*record, outcome)).map(|(record, _)| *record).collect();
+        found.sent_records =
+            sends.filter(|(record, outcome)| there.has_different_outcome(*record, outcome)).map(|(record, _)| *record).collect();
         found
     }
 }
@@ -101,12 +102,13 @@ impl WorldWithView<'_> {
         young.min().unwrap_or(i64::MAX)
     }
 
-    /// Compares `replica`, from the other run, with this run's partition `own`.
+    /// Compares a replica from the other run with its counterpart in this run. `own` is this run's view of the partition. Offsets from
+    /// `settled` on are ignored.
     fn compare(&self, replica: &ReplicaView, own: Option<&PartitionView>, settled: i64) -> ReplicaDifference {
         let stands = |replica: &ReplicaView| (replica.role, replica.listing);
-        let role = own.and_then(|own| own.log_on(replica.broker)).is_none_or(|other| stands(other) != stands(replica));
+        let role = own.and_then(|own| own.replica_on(replica.broker)).is_none_or(|other| stands(other) != stands(replica));
         let high_watermark = |leader: &ReplicaView| leader.high_watermark.min(settled);
-        let leader = own.and_then(|own| own.log_on(own.leader?));
+        let leader = own.and_then(|own| own.replica_on(own.leader?));
         let is_settled = |cell: &&CellView| cell.offset < settled && cell.mark != Some(CellMark::Truncated);
         let records = replica.cells.iter().filter(is_settled).filter_map(|cell| Some((cell.offset, self.compare_record(replica, cell)?)));
         ReplicaDifference {
@@ -117,7 +119,7 @@ impl WorldWithView<'_> {
         }
     }
 
-    /// How a record in the other run's replica differs from this run; `None` if the same replica has it here too.
+    /// Returns how a record of the other run's `replica` differs in this run, or `None` if the same replica has the record in both runs.
     fn compare_record(&self, replica: &ReplicaView, cell: &CellView) -> Option<RecordDifference> {
         let log = |broker: i32| self.world.brokers.get(&broker)?.log(&replica.partition);
         if log(replica.broker).is_some_and(|log| contains_cell(log, cell)) {
@@ -129,7 +131,7 @@ impl WorldWithView<'_> {
 
     /// Whether a record's outcome in this run differs from `other`.
     fn has_different_outcome(&self, record: RecordId, other: &OutcomeView) -> bool {
-        let own = self.world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
+        let own = self.world.ledger.recent_sends(NodeId(record.producer)).find(|sent| sent.record == record);
         own.is_some_and(|sent| discriminant(&outcome(self.world, sent)) != discriminant(other))
     }
 }
@@ -144,8 +146,8 @@ fn contains_cell(log: &Log, cell: &CellView) -> bool {
     })
 }
 
-/// Compares records by key, value and producer. Record numbers are not enough: when several commands make a producer send at the same time,
-/// the numbering depends on how fast its acks arrive.
+/// Compares records by key, value and producer. Sequence numbers alone are unreliable: if several commands make a producer send at once,
+/// the numbering depends on how fast acknowledgements arrive.
 fn has_same_content(record: &Record, cell: &CellView) -> bool {
     let producer = |id: Option<RecordId>| id.map(|id| id.producer);
     (&record.key, &record.value) == (&cell.key, &cell.value) && producer(record.id) == producer(cell.record)

@@ -24,7 +24,7 @@ pub enum PaceReason {
     Decision,
     Election,
     Truncation,
-    /// Some other notable fact.
+    /// A notable event has just happened that no other variant covers.
     JustHappened,
     Rebalance,
     /// The user is still reading the caption.
@@ -32,20 +32,20 @@ pub enum PaceReason {
     /// Nothing notable is in flight.
     #[default]
     Quiet,
-    /// A fault has had no consequence yet.
+    /// A fault was injected and has had no consequence yet.
     FaultPending,
     /// Every broker is down.
     AllBrokersDown,
     /// The user chose the speed.
     Fixed,
-    /// The run follows a live server, whose clients run in real time.
+    /// The page shows a live server's cluster, whose clients run in real time.
     Live,
 }
 
 /// The playback speed and the reason for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PlaybackPace {
-    /// Cluster time per real time, in millionths.
+    /// The ratio of simulated time to real time. 1,000,000 means real time.
     pub rate: PlaybackRate,
     pub reason: PaceReason,
 }
@@ -60,9 +60,9 @@ impl Default for PlaybackPace {
 const MIN_IDLE_RATE: PlaybackRate = 10 * REAL_TIME;
 /// How long an idle period may last, in real microseconds. This includes the time to ramp up the rate.
 const MAX_IDLE_DURATION: Micros = 1_400_000;
-/// After a fault, playback keeps its normal pacing for this long, in real microseconds.
+/// How long playback keeps its normal pacing after a fault, in real microseconds.
 const FAULT_WATCH_DURATION: Micros = 4 * SECOND;
-/// A fault's first consequence is reached at most this long after the fault, in real microseconds.
+/// The maximum time that the user waits between a fault and its first consequence, in real microseconds.
 const MAX_CONSEQUENCE_DELAY: Micros = 7 * SECOND;
 /// The minimum real time allowed for reaching an event, even if the event is overdue.
 const MIN_CATCH_UP_DURATION: Micros = 50_000;
@@ -76,12 +76,13 @@ const DWELL_DURATION: Micros = 450_000;
 const LONG_DWELL_DURATION: Micros = 1_100_000;
 /// The lowest rate while a caption is being read. If the caption needs still more time, [`Player::limit`] stops the clock.
 const MIN_READING_RATE: PlaybackRate = MIN_PLAYBACK_RATE / 4;
-/// The rate takes this many real microseconds to double.
+/// The time in which the playback rate doubles while speeding up, in real microseconds.
 const RATE_DOUBLING_INTERVAL: Micros = 70_000;
 /// After this many rate changes in one frame, the rest of the frame runs at the current rate.
 const MAX_RATE_CHANGES_PER_FRAME: usize = 256;
 
-/// Chooses the playback speed. Keeps the current rate, so that it changes smoothly, and the recent fact on which playback is dwelling.
+/// Chooses the playback speed. It stores the current rate in order to change it smoothly, and it remembers the recent fact for which
+/// playback has slowed down.
 #[derive(Clone, Debug)]
 pub struct Director {
     rate: PlaybackRate,
@@ -89,11 +90,12 @@ pub struct Director {
     dwell_left: Micros,
     dwell_reason: PaceReason,
     facts_seen: usize,
-    /// The caption's remaining reading time, in real microseconds. The rate is capped so that [`Player::limit`] is not reached before then.
+    /// The caption's remaining reading time, in real microseconds. The playback rate is capped so that this time passes before the playhead
+    /// reaches [`Player::limit`].
     pub reading_time_left: Micros,
     /// How long the current idle period has lasted, in real microseconds.
     idle_time: Micros,
-    /// Real microseconds since a fault that has had no consequence yet.
+    /// The real microseconds since the fault whose first consequence is still pending, or `None` if there is no such fault.
     since_fault: Option<Micros>,
     next_event: Lookahead,
     next_consequence: Lookahead,
@@ -116,7 +118,7 @@ impl Default for Director {
     }
 }
 
-/// The desired rate, its reason, and the instant until which it applies unless another event comes first.
+/// The desired playback rate, the reason for it, and the time until which it applies. A new event can replace it earlier.
 struct TargetPace {
     rate: PlaybackRate,
     reason: PaceReason,
@@ -138,7 +140,9 @@ impl Director {
     /// Simulates a bounded number of steps ahead to find the next notable event. Returns true if the lookahead found out anything new.
     pub fn look_ahead(&mut self, lab: &Lab) -> bool {
         self.read_new_facts(lab);
-        if self.since_fault.is_some() && !self.next_consequence.advance(lab, MAX_LOOKAHEAD_STEPS) && self.next_consequence.found().is_none()
+        if self.since_fault.is_some()
+            && !self.next_consequence.advance(lab, MAX_LOOKAHEAD_STEPS)
+            && self.next_consequence.next_match_time().is_none()
         {
             // The fault has no consequence: a slow link, for example, may only add latency.
             self.since_fault = None;
@@ -147,11 +151,12 @@ impl Director {
     }
 
     /// The time of the next notable event, once the lookahead has found it.
-    pub fn next_event(&self) -> Option<Micros> {
-        self.next_event.found()
+    pub fn next_event_at(&self) -> Option<Micros> {
+        self.next_event.next_match_time()
     }
 
-    /// Advances the player by `real` microseconds at the rates that its events call for. The player must be playing.
+    /// Advances the player by `real` wall-clock microseconds, adjusting the playback rate to the events on the way. The player must be
+    /// playing.
     pub fn drive(&mut self, player: &mut Player, real: Micros) -> PlaybackPace {
         let mut left = real.clamp(0, MAX_FRAME_DURATION);
         let mut looks = 0;
@@ -176,13 +181,13 @@ impl Director {
             let needed = scaled(until, REAL_TIME as i64, self.rate.max(1) as i64).saturating_add(1).min(left);
             let growing = if target.rate > self.rate { RATE_DOUBLING_INTERVAL / 8 } else { left };
             let slice = if looks > MAX_RATE_CHANGES_PER_FRAME || is_waiting { left } else { needed.min(growing).min(left).max(1) };
-            player.frame(slice, self.rate);
+            player.advance_frame(slice, self.rate);
             left -= slice;
             self.dwell_left = (self.dwell_left - slice).max(0);
             self.idle_time = if self.reason == PaceReason::Quiet { self.idle_time + slice } else { 0 };
             self.since_fault = self.since_fault.map(|since| since + slice);
             if target.rate > self.rate && !is_waiting {
-                // 2^(slice / DOUBLING) to first order, which is enough for short slices.
+                // Multiply the rate by 2^(slice / RATE_DOUBLING_INTERVAL). A linear approximation is enough for short slices.
                 let grown = self.rate + scaled(self.rate as i64, slice * 7, 10 * RATE_DOUBLING_INTERVAL).max(1) as u64;
                 self.rate = grown.min(target.rate);
             }
@@ -201,7 +206,7 @@ impl Director {
         }
         for entry in lab.all_facts().range(self.facts_seen..happened) {
             if is_fault(&entry.fact) {
-                // A second fault doesn't delay the consequence of the first.
+                // Keep the timer of an earlier fault running, so that a second fault doesn't delay the first fault's consequence.
                 self.since_fault = self.since_fault.filter(|since| *since < MAX_CONSEQUENCE_DELAY).or(Some(0));
             } else if is_consequence(&entry.fact) {
                 self.since_fault = None;
@@ -216,14 +221,15 @@ impl Director {
         self.facts_seen = happened;
     }
 
-    /// The slowest rate that any message in flight or recent fact calls for, raised if the user would otherwise wait too long.
+    /// Chooses the target rate: the slowest rate that any message in flight or recent fact requires. The rate is raised if the user would
+    /// otherwise wait too long.
     fn target(&self, player: &Player) -> TargetPace {
         let (world, now) = (player.lab.world(), player.lab.now());
         // The rate that reaches the instant `at` in `left` microseconds of real time.
         let in_time = |at: Micros, left: Micros| {
             (scaled(at - now, REAL_TIME as i64, left.max(MIN_CATCH_UP_DURATION)) as PlaybackRate).max(MIN_IDLE_RATE)
         };
-        let ahead = |next: &Lookahead| next.found().filter(|at| *at > now);
+        let ahead = |next: &Lookahead| next.next_match_time().filter(|at| *at > now);
         if let Some((since, at)) = self.since_fault.filter(|since| *since > FAULT_WATCH_DURATION).zip(ahead(&self.next_consequence)) {
             return TargetPace { rate: in_time(at, MAX_CONSEQUENCE_DELAY - since), reason: PaceReason::FaultPending, until: Some(at) };
         }
@@ -233,7 +239,7 @@ impl Director {
             let rate = (hop * REAL_TIME / HOP_DURATION as u64).clamp(MIN_PLAYBACK_RATE, MAX_PLAYBACK_RATE);
             // Building a `FlightView` is costly, so do it only for messages that could lower the rate.
             if rate < best.0
-                && let Some(flight) = read(world, flight).filter(FlightView::is_interesting)
+                && let Some(flight) = read(world, flight).filter(FlightView::is_notable)
             {
                 best = (rate, reason_of(&flight, world));
             }
@@ -250,14 +256,14 @@ impl Director {
     }
 }
 
-/// Whether a step ends an idle period, by emitting a notable fact or sending a notable message.
+/// Whether a simulation step emitted a notable fact or sent a notable message. Such a step ends an idle period.
 fn is_notable_step(world: &World, facts: &[TraceEntry]) -> bool {
     let mut new = world.network.flights().filter(|flight| flight.sent_at == world.now && !flight.held);
     facts.iter().any(|entry| dwell_for(&entry.fact).is_some())
-        || new.any(|flight| read(world, flight).is_some_and(|flight| flight.is_interesting()))
+        || new.any(|flight| read(world, flight).is_some_and(|flight| flight.is_notable()))
 }
 
-/// Why and for how long playback dwells on a fact; `None` if the fact is not notable.
+/// Returns the reason for slowing playback down at a fact, and for how long. Returns `None` if the fact is not notable.
 fn dwell_for(fact: &Fact) -> Option<(PaceReason, Micros)> {
     Some(match fact {
         Fact::RecordAcknowledged { .. } | Fact::RecordFailed { .. } => (PaceReason::Acknowledgement, DWELL_DURATION),
@@ -284,7 +290,7 @@ fn is_fault(fact: &Fact) -> bool {
 fn is_consequence(fact: &Fact) -> bool {
     match fact {
         Fact::RebalanceStarted { .. } | Fact::RecordFailed { .. } => true,
-        // Recovery from a fault, and the intermediate steps of a controller election.
+        // These facts are part of recovering from a fault, or are intermediate steps of a controller election.
         Fact::BrokerUnfenced { .. }
         | Fact::QuorumElectionStarted { .. }
         | Fact::ControllerRenounced { .. }

@@ -16,28 +16,29 @@ pub struct RecordSpan {
     /// The offset of the first record; `None` in a produce request, since only the leader assigns offsets.
     pub offset: Option<i64>,
     pub records: i64,
-    /// Whether the sender knows that they are committed.
+    /// Whether the sender knows that the records are committed.
     pub committed: bool,
     /// Whether the user sent any of the records manually.
     pub has_manual_record: bool,
 }
 
-/// What a message carries. Each variant has a shape of its own on the canvas.
+/// The content of a message. Each variant is drawn with its own shape on the canvas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     /// Records from a producer.
     Produce(Vec<RecordSpan>),
-    /// `error` if at least one partition was refused.
+    /// A produce response. `error` is true if the broker rejected the write for at least one partition.
     ProduceResponse { error: bool },
-    /// Fetch, ListOffsets or OffsetForLeaderEpoch. `advances` if a follower's fetch offset is above the leader's high watermark.
+    /// A Fetch, ListOffsets or OffsetForLeaderEpoch message. `advances` is true if a follower's fetch offset is above the leader's high
+    /// watermark.
     Fetch { advances: bool },
-    /// The list is empty when no partition has records.
+    /// A fetch response with the records of each partition. The list is empty if no partition has records.
     FetchResponse(Vec<RecordSpan>),
-    /// Metadata, AlterPartition, registration and admin requests; `decides` if the message carries a change.
+    /// A Metadata, AlterPartition, registration or admin message. `decides` is true if the message carries a change.
     Control { decides: bool },
     /// A broker's heartbeat, or a ping to ZooKeeper.
     Heartbeat,
-    /// Requests to the group coordinator; `rebalances` if it is JoinGroup, SyncGroup or LeaveGroup.
+    /// A message to or from the group coordinator. `rebalances` is true for JoinGroup, SyncGroup and LeaveGroup.
     Group { rebalances: bool },
 }
 
@@ -48,13 +49,13 @@ pub struct FlightView {
     pub from: NodeId,
     pub to: NodeId,
     pub sent_at: Micros,
-    /// When it arrives, unless it is held.
+    /// The time at which the message will arrive, unless it is held back.
     pub arrives_at: Micros,
-    /// Whether it is held back because the link is cut or the receiver's machine has no power.
+    /// Whether the message is held back because the network link is cut or the receiver's machine has no power.
     pub held: bool,
-    /// Whether it will be discarded, because the receiver has closed the connection.
+    /// Whether the message will be discarded because the receiver has closed the connection.
     pub will_be_discarded: bool,
-    /// Whether it takes longer than its link's latency, because of loss or messages ahead of it.
+    /// Whether the message takes longer than the network link's latency, because of packet loss or earlier messages in the queue.
     pub late: bool,
     pub payload: Payload,
 }
@@ -67,7 +68,7 @@ impl FlightView {
     }
 
     /// Whether playback slows down for this message. True for records, acknowledgements, metadata changes and rebalances.
-    pub fn is_interesting(&self) -> bool {
+    pub fn is_notable(&self) -> bool {
         match &self.payload {
             Payload::Produce(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
             Payload::ProduceResponse { .. } => true,
@@ -81,7 +82,7 @@ impl FlightView {
 }
 
 /// The messages in flight, by id. Packets that only open or close a connection are left out.
-pub fn flights(world: &World) -> Vec<FlightView> {
+pub fn messages_in_flight(world: &World) -> Vec<FlightView> {
     let flying = world.network.flights();
     // Most flights are messages, so reserving for all of them avoids growing the vector.
     let mut found = Vec::with_capacity(flying.size_hint().0);
@@ -89,9 +90,9 @@ pub fn flights(world: &World) -> Vec<FlightView> {
     found
 }
 
-/// Reads one flight; `None` if it is not a message.
+/// Builds the view of one packet in flight. Returns `None` if the packet is not a message to draw.
 pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<FlightView> {
-    // In ZooKeeper mode the controller also sends requests to its own broker; they have no line to travel on.
+    // In ZooKeeper mode the controller also sends requests to its own broker. Skip them, because the scene has no route to draw them on.
     if flight.from == flight.to {
         return None;
     }
@@ -108,7 +109,7 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
         sent_at: flight.sent_at,
         arrives_at: flight.arrives_at,
         held: flight.held,
-        will_be_discarded: !world.network.is_awaited(flight),
+        will_be_discarded: !world.network.is_receiver_open(flight),
         late: flight.arrives_at - flight.sent_at > link.latency + link.jitter,
         payload,
     })
@@ -194,7 +195,7 @@ fn response_payload(world: &World, request: &Request, response: &Response) -> Pa
     }
 }
 
-/// Only requests that change replicas count; UpdateMetadata goes to every broker after any change.
+/// Whether a controller request changes replicas. UpdateMetadata does not count, because every broker receives it after any change.
 fn changes_replicas(request: &ControlRequest) -> bool {
     match &request.control {
         ControlRequestBody::LeaderAndIsr(states) => states.iter().any(|s| !is_internal(&s.partition.topic)),

@@ -1,5 +1,5 @@
-//! Determines how far a record has travelled from its producer towards its ack. It reads only the world, so running a copy of the world
-//! shows how long a step will last.
+//! Determines how far a record has travelled from its producer towards its acknowledgement. The result depends only on the world, so the
+//! caller can run a copy of the world to find out how long a stage of the journey will last.
 
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::protocol::{Request, Response};
@@ -9,20 +9,20 @@ use crate::world::World;
 use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
 use std::rc::Rc;
 
-/// A record that was sent by a command, and that the caption follows.
+/// The record whose progress the captions report. It was sent by a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FollowedRecord {
     pub id: RecordId,
     pub key: Option<Rc<str>>,
 }
 
-/// How a caption names records.
+/// Identifies the records that a caption is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JourneyRecords {
     Followed(FollowedRecord),
-    /// Other records that have no offset yet.
+    /// Records that have no offset yet, identified only by their count.
     Count(usize),
-    /// Another record, by its offset.
+    /// A record identified by its offset.
     At(i64),
 }
 
@@ -31,7 +31,8 @@ pub enum JourneyRecords {
 pub struct Journey {
     pub records: JourneyRecords,
     pub partition: TopicPartition,
-    /// The producer, or the consumer in [`JourneyStep::Reading`]. Empty while brokers replicate a record other than the followed one.
+    /// The name of the producer, or of the consumer in [`JourneyStep::Reading`]. It is empty during replication, unless the journey is that
+    /// of the [`FollowedRecord`].
     pub client: Rc<str>,
     pub step: JourneyStep,
 }
@@ -45,8 +46,8 @@ pub enum JourneyStep {
         leads: bool,
         retried: bool,
     },
-    /// A fetch response is in flight to a follower. `only` names the follower if no other follower has or is receiving the record. `waits`
-    /// if the ack depends on replication.
+    /// A fetch response is in flight to a follower. `only` names that follower if no other follower has the record or is receiving it.
+    /// `waits` is true if the acknowledgement depends on replication.
     Copying {
         leader: i32,
         only: Option<i32>,
@@ -65,7 +66,7 @@ pub enum JourneyStep {
     Reading {
         broker: i32,
     },
-    /// No message carries the record at this instant, and nothing blocks it. `retried` if an earlier attempt failed.
+    /// No message carries the record at this instant, and nothing blocks it. `retried` is true if an earlier attempt failed.
     Pending {
         retried: bool,
     },
@@ -79,13 +80,13 @@ pub enum JourneyStep {
     Failed(Exception),
 }
 
-/// Why a record can't get its ack.
+/// The reason why a record cannot be acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
     NoLeader,
     /// The leader is down or paused.
     Leader(i32),
-    /// The link between the producer and this leader is cut.
+    /// The network link between the producer and this leader is cut.
     Link(i32),
     /// This follower is in the ISR and lacks the record, but it is down, paused or cut off.
     Follower(i32),
@@ -108,11 +109,11 @@ impl JourneyStep {
         )
     }
 
-    pub fn is_last(&self) -> bool {
+    pub fn is_final(&self) -> bool {
         matches!(self, JourneyStep::Acknowledged { .. } | JourneyStep::Unasked | JourneyStep::Failed(_))
     }
 
-    /// Of several messages in flight, the caption is about the one with the lowest rank.
+    /// The order of precedence for captions. If several messages are in flight, the caption describes the one with the lowest rank.
     fn rank(&self) -> u8 {
         match self {
             JourneyStep::Answering { .. } => 0,
@@ -127,15 +128,16 @@ impl JourneyStep {
 impl Journey {
     /// The journey of the same records in a later world.
     pub fn refreshed(&self, world: &World) -> Option<Journey> {
-        if let JourneyRecords::Followed(followed) = &self.records { of_followed(world, followed) } else { of_any(world) }
+        if let JourneyRecords::Followed(followed) = &self.records { followed_journey(world, followed) } else { most_notable_journey(world) }
     }
 }
 
-/// Where the followed record is. `None` if its producer is gone, or if it was lost after its ack.
-pub fn of_followed(world: &World, followed: &FollowedRecord) -> Option<Journey> {
+/// Returns the current journey of the followed record. Returns `None` if its producer is gone, or if the record was lost after being
+/// acknowledged.
+pub fn followed_journey(world: &World, followed: &FollowedRecord) -> Option<Journey> {
     let node = NodeId(followed.id.producer);
     let producer = world.producer(node).filter(|producer| world.is_up(node) && producer.client.has_sent(followed.id))?;
-    let sent = world.ledger.sends(node).rfind(|sent| sent.record == followed.id)?;
+    let sent = world.ledger.recent_sends(node).rfind(|sent| sent.record == followed.id)?;
     let (retried, needs_all) = (producer.client.has_retried(followed.id), producer.client.config().acks == -1);
     let flying = in_flight(world, Some(sent)).map(|journey| match journey.step {
         JourneyStep::Sending { to, leads, .. } => JourneyStep::Sending { to, leads, retried },
@@ -164,8 +166,8 @@ pub fn of_followed(world: &World, followed: &FollowedRecord) -> Option<Journey> 
     })
 }
 
-/// The most notable message in flight that concerns any record.
-pub fn of_any(world: &World) -> Option<Journey> {
+/// Returns the journey for the most notable message in flight that concerns a record.
+pub fn most_notable_journey(world: &World) -> Option<Journey> {
     in_flight(world, None)
 }
 
@@ -185,7 +187,7 @@ fn obstacle(world: &World, sent: &LedgerSend, needs_all: bool) -> Option<Obstacl
         Some(Obstacle::MinIsr { isr: isr.len(), min })
     } else {
         let position = sent.appended.filter(|position| needs_all && !world.ledger.is_committed(&sent.partition, *position))?;
-        let state = world.brokers.get(&leader)?.replicas.get(&sent.partition)?.leader()?;
+        let state = world.brokers.get(&leader)?.replicas.get(&sent.partition)?.leader_state()?;
         let is_unconfirmed = |id: i32| state.followers.get(&id).is_some_and(|follower| follower.log_end_offset <= position.offset);
         let follower = isr.iter().copied().find(|id| *id != leader && (is_silent(*id) || is_cut(*id)) && is_unconfirmed(*id));
         follower.filter(|_| has_offset(world, leader, &sent.partition, position.offset)).map(Obstacle::Follower)
@@ -205,7 +207,7 @@ fn in_flight(world: &World, sent: Option<&LedgerSend>) -> Option<Journey> {
         world.is_up(broker) && world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.leader == broker.0)
     };
     let mut found: Vec<(Journey, NodeId)> = Vec::new();
-    for (flight, request, response) in world.messages().filter(|(flight, ..)| !flight.held && world.network.is_awaited(flight)) {
+    for (flight, request, response) in world.messages().filter(|(flight, ..)| !flight.held && world.network.is_receiver_open(flight)) {
         let (from, to) = (flight.from, flight.to);
         let mut add = |partition: &TopicPartition, records: JourneyRecords, client: Option<NodeId>, step: JourneyStep| {
             let client = client.map(|client| world.name(client)).unwrap_or_default();

@@ -61,13 +61,13 @@ pub enum LayoutMode {
     /// Producers on the left, consumers on the right.
     #[default]
     Wide,
-    /// Portrait: producers above, consumers below.
+    /// A portrait window: producers are above the brokers and consumers below.
     Middle,
     /// A phone: the broker's name and status move to a header above its replicas.
     Narrow,
-    /// One of two runs side by side: one line per client, and no buttons, only selection.
+    /// The layout for one of two runs shown side by side. Each client gets a single row, which can be selected but has no buttons.
     Half,
-    /// One of two stacked runs: a single partition, and one line per broker.
+    /// The layout for one of two vertically stacked runs. It shows a single partition, with one row per broker.
     Strip,
 }
 
@@ -102,12 +102,12 @@ pub enum Zoom {
 pub enum CardSize {
     #[default]
     Full,
-    /// The name, one control and the last outcome, or a consumer's partitions on one line.
+    /// A compact card. A producer shows its name, one control and its last outcome. A consumer shows its partitions on one line.
     Short,
     Line,
 }
 
-/// The numbers of nodes, partitions and card lines that a layout must fit.
+/// The counts that a layout must make room for: nodes, partitions, and lines of text on the cards.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SceneCounts {
     pub brokers: usize,
@@ -115,16 +115,17 @@ pub struct SceneCounts {
     pub partitions: Vec<usize>,
     pub controllers: usize,
     pub producers: usize,
-    /// The cards of external clients, which are placed with the producers.
+    /// The number of cards for external clients. They are placed with the producers.
     pub outside: usize,
-    /// For each member of each group, the number of lines on its card: one per partition, plus one for an external client's library.
+    /// For each member of each group, the number of text lines on its card. There is one line per partition, and an external client has
+    /// another for its library's name.
     pub groups: Vec<Vec<usize>>,
-    /// The number of lines on the card of each consumer without a group.
+    /// For each consumer without a group, the number of text lines on its card.
     pub ungrouped: Vec<usize>,
 }
 
 impl SceneCounts {
-    pub fn of(view: &ClusterView) -> SceneCounts {
+    pub fn from_view(view: &ClusterView) -> SceneCounts {
         let lines = |member: &ConsumerView| member.positions.len().max(1) + usize::from(member.is_outside);
         SceneCounts {
             brokers: view.brokers.len(),
@@ -142,35 +143,35 @@ impl SceneCounts {
 /// A partition's column.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Column {
-    /// Index of its topic.
+    /// The index of the column's topic.
     pub topic: usize,
-    /// Index within the topic.
+    /// The index of the partition within its topic.
     pub partition: usize,
-    /// From the header to below the last row.
+    /// The column's whole area, from the header to below the last row.
     pub lane: Rect,
-    /// The header.
+    /// The area of the column's header.
     pub head: Rect,
-    /// The left edge of the first slot.
-    pub cells: f64,
+    /// The x coordinate of the left edge of the first record slot.
+    pub cells_left: f64,
 }
 
 /// The heading above a topic's columns.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TopicHead {
-    /// Where its columns begin and end.
+    /// The x coordinate of the left edge of the topic's columns.
     pub left: f64,
     pub right: f64,
     /// The y coordinate of the bracket over the columns.
     pub bracket: Option<f64>,
-    /// Where its name begins; `None` if there is no room for it.
+    /// The position at which the topic's name starts, or `None` if there is no room for the name.
     pub text: Option<Point>,
 }
 
-/// The box of a group, or of the consumers without one.
+/// The box around the members of a consumer group, or around the consumers that have no group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupBox {
     pub rect: Rect,
-    /// The members' cards. They coincide where the box shows only their number.
+    /// The rectangle of each member's card. If the box shows only a member count, all the rectangles are the same.
     pub members: Vec<Rect>,
 }
 
@@ -182,7 +183,7 @@ pub enum Endpoint {
     Producer(usize),
     /// An external client, by the index of its producer card.
     Outside(usize),
-    /// Members of groups come first.
+    /// A consumer, by index. Group members are numbered before consumers without a group.
     Consumer(usize),
     /// The user at the console.
     Admin,
@@ -192,7 +193,7 @@ pub enum Endpoint {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LayoutInput {
     pub mode: LayoutMode,
-    /// The stage in CSS pixels. In portrait the height is ignored; it follows from the contents.
+    /// The stage's size in CSS pixels. In portrait layouts the height is ignored and computed from the contents instead.
     pub size: (f64, f64),
     pub counts: SceneCounts,
 }
@@ -204,27 +205,28 @@ pub struct Layout {
     pub input: LayoutInput,
     pub mode: LayoutMode,
     pub zoom: Zoom,
-    /// CSS pixels per unit.
+    /// The number of CSS pixels per scene unit.
     pub scale: f64,
-    /// The offset of the design's box within the stage.
+    /// The offset of the scene's coordinate origin within the stage.
     pub origin: Point,
-    /// The stage in units. In portrait its height is what the contents need.
+    /// The stage's size in scene units. In portrait layouts the height is computed from the contents.
     pub size: (f64, f64),
-    /// The rectangle around all broker rows, with ports on both sides.
+    /// The rectangle around all broker rows. Network lines attach to its left and right sides.
     pub rack: Rect,
     pub rows: Vec<Rect>,
     /// The positions of the parts within a broker row.
-    pub anatomy: RowGeometry,
+    pub row_geometry: RowGeometry,
     pub columns: Vec<Column>,
     pub topics: Vec<TopicHead>,
-    /// The number of slots per replica: its latest records and the next one to be written.
+    /// The number of record slots drawn per replica. They hold the latest records, plus the next record to be written.
     pub slots: usize,
     pub slot_width: f64,
-    /// The area below the rack that magnifies a part of it; empty unless the zoom level is `Pixels`.
+    /// The area of the lens, which magnifies a part of the broker grid and is drawn below it. It is empty unless the zoom level is
+    /// `Pixels`.
     pub lens: Rect,
-    /// The quorum's card.
+    /// The area of the controller quorum's card.
     pub quorum: Rect,
-    /// The line of each controller on that card.
+    /// The row of each controller on the quorum's card.
     pub controllers: Vec<Rect>,
     pub producers: Vec<Rect>,
     /// How producers are drawn.
@@ -258,15 +260,15 @@ impl Layout {
         let mut layout = match plan.mode {
             LayoutMode::Wide => wide(width, height, &plan.counts),
             LayoutMode::Middle | LayoutMode::Narrow => portrait(plan.mode, width, &plan.counts),
-            LayoutMode::Half => half::half(width, height, &plan.counts),
-            LayoutMode::Strip => half::strip(width, &plan.counts),
+            LayoutMode::Half => half::half_layout(width, height, &plan.counts),
+            LayoutMode::Strip => half::strip_layout(width, &plan.counts),
         };
         layout.input = plan;
         layout
     }
 
-    /// The layout of the magnifying lens: the page of rows and columns that contains the 1-based grid position `at`, at the `Glyphs` level.
-    /// Also returns the first row and column of that page. `None` if there is no lens.
+    /// Lays out the magnifying lens at the `Glyphs` zoom level. The lens shows the block of rows and columns that contains the 1-based grid
+    /// position `at`. Returns the layout and the block's first row and column, or `None` if there is no lens.
     pub fn lens_layout(&self, at: (usize, usize)) -> Option<(Layout, (usize, usize))> {
         const HEAD: f64 = 26.0;
         const ROW: f64 = 18.0;
@@ -287,7 +289,7 @@ impl Layout {
             size: self.size,
             rack: Rect::new(self.lens.x, top, self.lens.w, count as f64 * ROW),
             // The lens uses the row height of a wide window in every layout mode.
-            anatomy: anatomy(LayoutMode::Wide, Zoom::Glyphs, self.lens),
+            row_geometry: anatomy(LayoutMode::Wide, Zoom::Glyphs, self.lens),
             topics: self.topics.clone(),
             slots: 7,
             slot_width: COLUMN / 7.0,
@@ -297,12 +299,12 @@ impl Layout {
         for (i, column) in self.columns.iter().skip(first.1).take(columns).enumerate() {
             let x = self.lens.x + face + i as f64 * COLUMN;
             let lane = Rect::new(x, top, COLUMN, page.rack.h);
-            page.columns.push(Column { lane, head: Rect::new(x, top - 16.0, COLUMN, 16.0), cells: lane.x, ..*column });
+            page.columns.push(Column { lane, head: Rect::new(x, top - 16.0, COLUMN, 16.0), cells_left: lane.x, ..*column });
         }
         Some((page, first))
     }
 
-    /// The grid position (1-based) at a point of the rack.
+    /// Converts a point in the broker grid to a 1-based grid position.
     pub fn grid_position(&self, p: Point) -> (usize, usize) {
         let row = self.rows.iter().take_while(|r| r.y <= p.y).count();
         let column = self.columns.iter().take_while(|c| c.lane.x <= p.x).count();
@@ -327,28 +329,29 @@ impl Layout {
 
     /// The y coordinate at which network lines attach to a row.
     pub fn wire_y(&self, row: usize) -> f64 {
-        self.rows.get(row).map_or(0.0, |r| r.y + self.anatomy.wire)
+        self.rows.get(row).map_or(0.0, |r| r.y + self.row_geometry.wire)
     }
 
-    /// y of the middle of a row's cells.
+    /// The y coordinate of the centre of a row's record cells.
     pub fn cells_y(&self, row: usize) -> f64 {
-        self.rows.get(row).map_or(0.0, |r| r.y + self.anatomy.cells_middle())
+        self.rows.get(row).map_or(0.0, |r| r.y + self.row_geometry.cells_middle())
     }
 
-    /// The middle of an offset's slot. Offsets outside the window are drawn in its first or last slot.
+    /// The x coordinate of the centre of the slot for `offset`, where `base` is the offset in the first slot. An offset outside the visible
+    /// range maps to the first or last slot.
     pub fn offset_x(&self, column: usize, base: i64, offset: i64) -> f64 {
         let Some(column) = self.columns.get(column) else { return self.rack.middle_x() };
         let slot = (offset - base).clamp(0, self.slots.saturating_sub(1) as i64);
-        rounded(column.cells + slot as f64 * self.slot_width + (self.slot_width - 1.0) / 2.0)
+        rounded(column.cells_left + slot as f64 * self.slot_width + (self.slot_width - 1.0) / 2.0)
     }
 
-    /// A consumer's card; members of groups come first.
+    /// The card of the consumer with this index. Group members are numbered before consumers without a group.
     pub fn consumer(&self, index: usize) -> Option<Rect> {
         self.groups.iter().flat_map(|g| &g.members).nth(index).copied()
     }
 
     /// Whether a node is on the stage.
-    pub fn has(&self, end: Endpoint) -> bool {
+    pub fn contains_endpoint(&self, end: Endpoint) -> bool {
         match end {
             Endpoint::Controller(i) => i < self.controllers.len(),
             Endpoint::Broker(i) => i < self.rows.len(),
@@ -377,7 +380,7 @@ fn row_gap(zoom: Zoom, fold: LayoutMode) -> (f64, f64) {
 }
 
 /// The zoom level for columns of this width.
-pub fn zoom_of(column_width: f64) -> Zoom {
+pub fn zoom_for_column_width(column_width: f64) -> Zoom {
     match column_width {
         w if w >= 76.0 => Zoom::Cells,
         w if w >= 28.0 => Zoom::Bars,
@@ -396,7 +399,8 @@ fn face_width(zoom: Zoom) -> f64 {
     }
 }
 
-/// The width to the right of the columns, for the request lines and, at coarse zoom levels, each broker's leader count.
+/// The width reserved to the right of the columns. It holds the lines between brokers and, at coarse zoom levels, each broker's leader
+/// count.
 fn rail_width(zoom: Zoom) -> f64 {
     match zoom {
         Zoom::Cells | Zoom::Bars => RAIL_WIDTH,
@@ -404,7 +408,7 @@ fn rail_width(zoom: Zoom) -> f64 {
     }
 }
 
-/// The width of a column when all of them share `room`.
+/// The width of one column when the total width `room` is divided among all columns.
 fn column_width(room: f64, counts: &SceneCounts, most: f64) -> f64 {
     let columns: usize = counts.partitions.iter().sum();
     let gaps = counts.partitions.len().saturating_sub(1) as f64 * TOPIC_GAP;
@@ -420,7 +424,7 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     let row = |level: Zoom| anatomy(LayoutMode::Wide, level, Rect::default()).height;
     let needed = |level: Zoom| TOP + n * row(level) + (n - 1.0) * row_gap(level, LayoutMode::Wide).0 + 18.0;
     // To fit a few more brokers, shrink the scene a little before switching to a coarser zoom level.
-    let finest = zoom_of(column_width(COLUMNS + (width / scale - BOX.0).max(0.0), counts, 132.0));
+    let finest = zoom_for_column_width(column_width(COLUMNS + (width / scale - BOX.0).max(0.0), counts, 132.0));
     let levels = [Zoom::Cells, Zoom::Bars].into_iter().filter(|level| *level >= finest);
     let shrunk = levels.map(|level| height / needed(level)).find(|shrunk| *shrunk >= 0.8_f64.min(scale));
     scale = scale.min(shrunk.unwrap_or(scale));
@@ -428,11 +432,11 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     let extra = (w - BOX.0).max(0.0);
     let columns: usize = counts.partitions.iter().sum();
     let gaps = counts.partitions.len().saturating_sub(1) as f64 * TOPIC_GAP;
-    // Once the scene is at its largest, columns get more slots instead.
+    // Once the scene has reached its maximum scale, use any extra width for more record slots per column.
     let most = if scale >= 1.5 { 132.0 + 17.0 * ((extra / columns.max(1) as f64) / 17.0).floor().min(7.0) } else { 132.0 };
     let wanted = (columns as f64 * most + gaps).max(COLUMNS);
     let room = wanted.min(COLUMNS + extra);
-    let mut zoom = zoom_of(column_width(room, counts, most));
+    let mut zoom = zoom_for_column_width(column_width(room, counts, most));
     if let Some(level) = ZOOM_LEVELS.into_iter().find(|level| *level >= zoom && (needed(*level) <= h + 0.5 || *level == Zoom::Pixels)) {
         zoom = level;
     }
@@ -460,7 +464,7 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         size: (w, h),
         rack,
         rows,
-        anatomy,
+        row_geometry: anatomy,
         control_rail_x: 230.0,
         broker_rail_x: rack.right() - 12.0 - (rail - RAIL_WIDTH),
         ..Layout::default()
@@ -500,7 +504,7 @@ fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
     let room = if narrow { 328.0 } else { 564.0 };
     let column = column_width(room, counts, usual);
     // Phones show cells in somewhat narrower columns.
-    let mut zoom = zoom_of(if narrow && column >= 62.0 { column.max(76.0) } else { column });
+    let mut zoom = zoom_for_column_width(if narrow && column >= 62.0 { column.max(76.0) } else { column });
     if counts.brokers > 6 {
         zoom = zoom.max(if counts.brokers > 40 { Zoom::Pixels } else { Zoom::Glyphs });
     }
@@ -531,7 +535,7 @@ fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
         scale,
         rack,
         rows,
-        anatomy,
+        row_geometry: anatomy,
         control_rail_x: if narrow { rack_x - 4.5 } else { rack_x + 12.0 },
         broker_rail_x: if narrow { rack.right() + 4.5 } else { rack.right() - 8.0 },
         ..Layout::default()

@@ -43,7 +43,7 @@ pub struct SceneHistory {
 
 impl SceneHistory {
     /// Catches up to the end of `facts`, starting over if the run was rewound or replaced.
-    pub fn follow(&mut self, facts: Facts) {
+    pub fn catch_up(&mut self, facts: Facts) {
         if self.cursor.is_stale(facts) {
             *self = SceneHistory::default();
         }
@@ -52,7 +52,7 @@ impl SceneHistory {
         }
     }
 
-    /// Whether a broker's last role for a partition was leader; `None` if it had no replica of the partition.
+    /// Whether the broker was the partition's leader when it last had a role for it. `None` if it never had a replica of the partition.
     pub fn was_leader(&self, broker: i32, partition: &TopicPartition) -> Option<bool> {
         self.led.get(&(broker, partition.clone())).copied()
     }

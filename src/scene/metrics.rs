@@ -1,5 +1,5 @@
-//! Metrics under Kafka's JMX names, computed from a run's facts. A gauge's point is its value from then on; a meter's point is a count of
-//! events.
+//! Metrics with Kafka's JMX names, computed from a run's facts. Each metric is a series of points. For a gauge, a point's value holds until
+//! the next point. For a meter, it is a count of events.
 
 use super::cursor::FactCursor;
 use super::view::ClusterView;
@@ -10,7 +10,7 @@ use crate::sim::{Micros, SortedMap};
 use crate::world::FIRST_CONTROLLER;
 use crate::world::trace::TraceEntry;
 
-/// When a meter has more points than this, the older half is dropped.
+/// The maximum number of points kept for a meter. When it is exceeded, the older half of the points is dropped.
 const MAX_METER_POINTS: usize = 20_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,13 +24,13 @@ pub enum Metric {
     ActiveControllerCount,
     /// Fenced brokers that are still registered.
     FencedBrokerCount,
-    /// ISRs shrunk by leaders.
+    /// The number of times that leaders shrank an ISR.
     IsrShrinksPerSec,
-    /// ISRs expanded by leaders.
+    /// The number of times that leaders expanded an ISR.
     IsrExpandsPerSec,
-    /// Elections of a leader from outside ISR and ELR.
+    /// The number of elected leaders that were in neither the ISR nor the eligible leader replicas (ELR).
     UncleanLeaderElectionsPerSec,
-    /// Produce requests that a leader failed to serve, without the errors that clients are expected to handle.
+    /// The number of produce requests that failed on a leader. Errors that clients are expected to handle are not counted.
     FailedProduceRequestsPerSec,
     MessagesInPerSec,
 }
@@ -51,8 +51,8 @@ impl Metric {
     ];
     const GAUGE_COUNT: usize = 5;
 
-    /// Its JMX name and the MBean it belongs to.
-    pub const fn names(self) -> (&'static str, &'static str) {
+    /// Returns the metric's JMX name and the name of its MBean.
+    pub const fn jmx_names(self) -> (&'static str, &'static str) {
         const REPLICAS: &str = "kafka.server:type=ReplicaManager";
         const CONTROLLER: &str = "kafka.controller:type=KafkaController";
         const TOPICS: &str = "kafka.server:type=BrokerTopicMetrics";
@@ -70,12 +70,12 @@ impl Metric {
         }
     }
 
-    /// Whether it is a meter, which counts events, and not a gauge.
+    /// Whether the metric is a meter (a count of events) rather than a gauge.
     pub const fn is_meter(self) -> bool {
         self as usize >= Metric::GAUGE_COUNT
     }
 
-    /// Whether any value but zero is a problem.
+    /// Whether any nonzero value of this metric indicates a problem.
     pub const fn indicates_problem(self) -> bool {
         !matches!(self, Metric::ActiveControllerCount | Metric::IsrExpandsPerSec | Metric::MessagesInPerSec)
     }
@@ -89,7 +89,7 @@ struct GaugedPartition {
     min: usize,
     leader: i32,
     leader_epoch: i32,
-    /// The size of the ISR that its leader has proposed, until the controller answers.
+    /// The size of the ISR that the leader has proposed, or `None` if no proposal is waiting for the controller's response.
     proposed_isr_size: Option<usize>,
 }
 
@@ -101,7 +101,7 @@ pub struct Metrics {
     down: Vec<i32>,
     active: Vec<i32>,
     fenced: Vec<i32>,
-    /// When the gauges may have changed since their last points.
+    /// The time of the latest fact that may have changed a gauge, or `None` if the gauges have been sampled since.
     changed_at: Option<Micros>,
     points: [Vec<(Micros, i64)>; Metric::ALL.len()],
 }
@@ -119,15 +119,15 @@ impl Metrics {
         self.points.get(metric as usize).map_or(&[], Vec::as_slice)
     }
 
-    /// A metric's value at an instant: for a meter, its count so far.
-    pub fn at(&self, metric: Metric, at: Micros) -> i64 {
+    /// A metric's value at time `at`. For a meter, this is the total count up to that time.
+    pub fn value_at(&self, metric: Metric, at: Micros) -> i64 {
         let points = self.points(metric);
         let known = points.get(..points.partition_point(|(t, _)| *t <= at)).unwrap_or_default();
         if metric.is_meter() { known.iter().map(|(_, n)| n).sum() } else { known.last().map_or(0, |(_, value)| *value) }
     }
 
     /// Reads the new facts of a run. The view supplies each partition's replica set and `min.insync.replicas`.
-    pub fn follow(&mut self, facts: Facts, view: &ClusterView) {
+    pub fn catch_up(&mut self, facts: Facts, view: &ClusterView) {
         if self.cursor.is_stale(facts) {
             *self = Metrics::default();
         }

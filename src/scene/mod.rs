@@ -29,7 +29,7 @@ pub mod timeline;
 pub mod view;
 pub mod waiting;
 
-/// `value * by / of`, saturating, without overflow in between.
+/// Computes `value * by / of` without intermediate overflow. The result saturates.
 fn scaled(value: i64, by: i64, of: i64) -> i64 {
     let exact = i128::from(value) * i128::from(by) / i128::from(of);
     exact.clamp(i64::MIN.into(), i64::MAX.into()) as i64

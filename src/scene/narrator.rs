@@ -71,11 +71,11 @@ pub struct Narrator {
     explains: Option<Rc<TraceEntry>>,
     /// Whether playback waits until the caption is read. False for descriptions of the cluster's state.
     blocks_playback: bool,
-    /// The last instant at which the caption is known to hold, and how many commands the run had when that was found.
+    /// The last instant at which the caption is known to be true, and the run's number of commands when that instant was computed.
     last_true: Option<(Micros, usize)>,
-    /// Whether the caption is hovered or focused. It then stays for as long as it is true, unless the user issues a command.
+    /// Whether the caption is hovered or focused. Such a caption stays as long as it is true, unless the user issues a command.
     pub is_held: bool,
-    /// The fixed speed of the last frame; `None` if the director chose it.
+    /// The fixed playback speed of the last frame, or `None` if the director chose the speed.
     fixed: Option<PlaybackRate>,
     /// The latest manually sent record, and the steps of its journey whose captions have been read.
     followed: Option<(FollowedRecord, Vec<JourneyStep>)>,
@@ -87,15 +87,15 @@ pub struct Narrator {
 }
 
 impl Narrator {
-    /// Plays a frame of `real` microseconds, at the `fixed` speed if given, or else at the director's. Playback waits for captions only
-    /// under the director.
+    /// Plays a frame of `real` microseconds. If `fixed` gives a speed, playback uses that speed and never waits for captions. Otherwise the
+    /// director chooses the speed.
     pub fn play(&mut self, player: &mut Player, director: &mut Director, fixed: Option<PlaybackRate>, real: Micros) -> PlaybackPace {
         self.fixed = fixed;
         let pace = if player.is_live() {
             self.fixed = Some(REAL_TIME);
             PlaybackPace { rate: REAL_TIME, reason: PaceReason::Live }
         } else if let Some(rate) = fixed {
-            player.frame(real, rate);
+            player.advance_frame(real, rate);
             PlaybackPace { rate, reason: PaceReason::Fixed }
         } else {
             (player.limit, director.reading_time_left) = self.limit(&player.lab);
@@ -108,7 +108,7 @@ impl Narrator {
         pace
     }
 
-    /// The value for [`Player::limit`], and how much reading time is left.
+    /// Returns the instant at which playback must stop (for [`Player::limit`]), and the remaining reading time.
     fn limit(&mut self, lab: &Lab) -> (Option<Micros>, Micros) {
         if let Some(aside) = self.aside.caption() {
             return (self.aside.limit(aside.last_true_at), self.aside.reading_time_left());
@@ -120,7 +120,8 @@ impl Narrator {
         let known = self.last_true.filter(|(at, commands)| lab.now() <= *at && *commands == lab.commands().len());
         let at = known.map_or_else(|| self.find_last_true(lab), |(at, _)| at);
         self.last_true = Some((at, lab.commands().len()));
-        // Even after the reading time, end the frame where the record's next step begins, so that no step is skipped.
+        // Even once the caption has been read, end the frame where the next step of the record's journey begins, so that no step is
+        // skipped.
         self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.reading_time_left()))
     }
 
@@ -142,10 +143,10 @@ impl Narrator {
         })
     }
 
-    /// The journey that the caption follows.
+    /// The record journey that is currently being captioned.
     fn journey(&self, world: &World) -> Option<Journey> {
         match &self.followed {
-            Some((followed, _)) => journey::of_followed(world, followed),
+            Some((followed, _)) => journey::followed_journey(world, followed),
             None => self.pacer.caption()?.journey()?.refreshed(world),
         }
     }
@@ -153,7 +154,7 @@ impl Narrator {
     /// Whether [`Narrator::refresh`] must be called before the next frame is shown. This is cheap enough to call on every frame.
     pub fn is_outdated(&self, lab: &Lab) -> bool {
         let (world, facts) = (lab.world(), lab.facts());
-        let Some(next) = self.cursor.next(facts) else { return true };
+        let Some(next) = self.cursor.next_unread(facts) else { return true };
         let has_moved_on = match self.pacer.caption() {
             Some(Caption::Record(shown)) => shown.refreshed(world).as_ref() != Some(shown),
             Some(Caption::Injected { .. }) => false,
@@ -184,7 +185,7 @@ impl Narrator {
         self.dismiss_caption();
         let (time, is_known) = (reading(&caption), self.read_kinds.contains(&kind(&caption)));
         self.pacer.show(caption.clone(), if is_known { time.headline } else { time.whole });
-        // A steady stream of records is refused repeatedly, so don't wait for that caption again.
+        // A steady stream of records is refused over and over, so playback waits for the `Refused` caption only the first time.
         let is_passing = is_known && matches!(caption, Caption::Refused { .. }) || is_unfinished(&caption);
         (self.explains, self.blocks_playback) = (explains, is_awaited && !is_passing);
         caption
@@ -194,12 +195,12 @@ impl Narrator {
     /// still holds.
     fn choose(&mut self, player: &Player, view: &ClusterView, present: Option<Caption>) -> (Caption, Option<Rc<TraceEntry>>, bool) {
         let world = player.lab.world();
-        let journey = self.followed.as_ref().and_then(|(followed, _)| journey::of_followed(world, followed));
+        let journey = self.followed.as_ref().and_then(|(followed, _)| journey::followed_journey(world, followed));
         let is_read = |journey: &Journey| self.followed.as_ref().is_some_and(|(_, read)| read.contains(&journey.step));
         let is_unread =
             journey.as_ref().is_some_and(|journey| !is_read(journey) && journey.step != JourneyStep::Pending { retried: false });
         let is_in_flight = journey.as_ref().is_some_and(|journey| journey.step.is_in_flight());
-        let journey = journey.filter(|journey| is_unread || !journey.step.is_last());
+        let journey = journey.filter(|journey| is_unread || !journey.step.is_final());
         if journey.is_none() {
             self.followed = None;
         }
@@ -207,7 +208,7 @@ impl Narrator {
         let is_act = |entry: &Rc<TraceEntry>| entry.cause == TraceCause::Command;
         let stays = self.is_held || !self.pacer.is_read() && (self.explains.is_some() || self.blocks_playback);
         let present = present.filter(|_| stays && !news.as_ref().is_some_and(|(entry, _)| is_act(entry)));
-        // The record has priority, except over a fault that the user has just injected into a message.
+        // The followed record's caption has priority, unless the user has just injected a fault into a message.
         let is_injected = |caption: &Caption| matches!(caption, Caption::Injected { .. });
         let is_about_message = present.as_ref().is_some_and(is_injected) && !self.pacer.is_read()
             || news.as_ref().is_some_and(|(entry, caption)| is_act(entry) && is_injected(caption));
@@ -222,10 +223,11 @@ impl Narrator {
             (.., Some((entry, caption))) => (caption, Some(entry), true),
             (Some(journey), ..) => (Caption::Record(journey), None, is_unread),
             (None, ..) => {
-                // Other records pass too quickly to caption every message, so playback waits for each kind of step only once.
+                // Records other than the followed one pass too quickly to caption every message, so playback waits only once for each kind
+                // of journey step.
                 let is_slow = !player.playing || self.fixed.is_some_and(|rate| rate <= MAX_SLOW_MOTION_RATE);
                 let caption =
-                    caption::of_instant(world, view, &|hop| is_slow || self.fixed.is_none() && !self.read_kinds.contains(&kind(hop)));
+                    caption::fallback_caption(world, view, &|hop| is_slow || self.fixed.is_none() && !self.read_kinds.contains(&kind(hop)));
                 let is_awaited = caption.journey().is_some();
                 (caption, None, is_awaited)
             }
@@ -244,7 +246,7 @@ impl Narrator {
         self.aside.is_read()
     }
 
-    /// Marks the caption as read, for when it was explained elsewhere while playback was paused.
+    /// Marks the caption as read. Call this if its content was explained elsewhere while playback was paused.
     pub fn skip(&mut self) {
         self.pacer.skip();
     }
@@ -300,7 +302,7 @@ impl Narrator {
     /// Reads the facts since the last call. After a seek, only recent facts count.
     fn read_facts(&mut self, player: &Player) {
         let (lab, facts) = (&player.lab, player.lab.facts());
-        let next = self.cursor.next(facts).filter(|_| self.pacer.caption().is_some());
+        let next = self.cursor.next_unread(facts).filter(|_| self.pacer.caption().is_some());
         let is_recent = |entry: &Rc<TraceEntry>| lab.now() - entry.at <= MAX_PENDING_FACT_AGE;
         self.pending_facts.retain(|entry| next.is_some() && is_recent(entry));
         self.followed.take_if(|_| next.is_none());
@@ -309,7 +311,7 @@ impl Narrator {
         let is_after_setup = |entry: &TraceEntry| {
             last_of_setup.is_none_or(|last| entry.step > last.step || entry.step == last.step && entry.cause == TraceCause::Command)
         };
-        let first = next.unwrap_or(0).max(facts.end().saturating_sub(MAX_FACTS_READ));
+        let first = next.unwrap_or(0).max(facts.next_number().saturating_sub(MAX_FACTS_READ));
         for (_, entry) in facts.since(first).filter(|(_, entry)| is_after_setup(entry)) {
             let is_seen = next.is_some() || is_recent(entry);
             if let Some(followed) = record_to_follow(lab.world(), entry) {
@@ -328,25 +330,24 @@ impl Narrator {
         self.cursor = FactCursor::after(facts);
     }
 
-    /// The next pending fact to explain, with its caption: the one with the highest priority, preferring the followed record's partition on
-    /// a tie.
+    /// Returns the pending fact with the highest priority, and its caption. On a tie, a fact about the followed record's partition wins.
     fn next_explanation(&self, world: &World, view: &ClusterView, journey: Option<&Journey>) -> Option<(Rc<TraceEntry>, Caption)> {
         let explained = |entry: &Rc<TraceEntry>| {
-            Some((entry.clone(), caption::of_fact(world, view, &self.pending_facts, entry)?.refreshed(world, view)?))
+            Some((entry.clone(), caption::caption_for_fact(world, view, &self.pending_facts, entry)?.refreshed(world, view)?))
         };
         let concerns = |entry: &TraceEntry| journey.is_some_and(|journey| entry.fact.partition() == Some(&journey.partition));
-        // The record's own caption says that it is refused.
+        // Skip refusals in the followed record's partition: the record's own caption already reports them.
         let all = self.pending_facts.iter().rev().filter(|entry| !(concerns(entry) && matches!(entry.fact, Fact::ProduceRefused { .. })));
         all.filter_map(explained).max_by_key(|(entry, caption)| (caption.priority(), concerns(entry)))
     }
 
-    /// Drops the pending facts that `caption` covers: those of the same step, and those with the same kind of caption. Facts caused
-    /// directly by another command keep their own caption.
+    /// Drops the pending facts that `caption` already explains: facts from the same simulation step, and facts with the same kind of
+    /// caption. Facts caused directly by another command are kept.
     fn drop_covered_facts(&mut self, world: &World, view: &ClusterView, entry: &Rc<TraceEntry>, caption: &Caption) {
         let all = std::mem::take(&mut self.pending_facts);
         let is_told = |news: &Rc<TraceEntry>| {
             let is_same = |other: Caption| kind(&other) == kind(caption);
-            let comes_with = || news.step == entry.step || caption::of_fact(world, view, &all, news).is_some_and(is_same);
+            let comes_with = || news.step == entry.step || caption::caption_for_fact(world, view, &all, news).is_some_and(is_same);
             Rc::ptr_eq(news, entry) || news.cause != TraceCause::Command && comes_with()
         };
         self.pending_facts = all.iter().filter(|news| !is_told(news)).cloned().collect();

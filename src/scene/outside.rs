@@ -33,16 +33,16 @@ pub(super) struct OutsideClients {
 }
 
 pub(super) fn read(world: &World) -> OutsideClients {
-    let connected: BTreeSet<NodeId> = world.connected().collect();
+    let connected: BTreeSet<NodeId> = world.connected_clients().collect();
     let is_there = |(node, client): &(NodeId, &OutsideNode)| {
         connected.contains(node) || world.is_up(*node) && world.now - client.last_request_at < INACTIVITY_TIMEOUT
     };
     let has_card = |(_, client): &(NodeId, &OutsideNode)| writes(client) || reads(client) || world.now - client.since >= IDLE_CARD_DELAY;
-    let all = world.outside().map(|(node, client)| (*node, client)).filter(has_card);
+    let all = world.outside_clients().map(|(node, client)| (*node, client)).filter(has_card);
     let (there, mut ended): (Vec<_>, Vec<_>) = all.partition(is_there);
     ended.retain(|(_, client)| writes(client) || reads(client));
     ended.sort_by_cached_key(|(_, client)| -client.last_request_at);
-    // A group waits for a member until its session ends.
+    // An exited client keeps its card until its group session expires, because the group is still waiting for it.
     let is_missed = |client: &OutsideNode| client.members.keys().any(|member| session_ends_at(world, client, member).is_some());
     let ended =
         ended.into_iter().enumerate().filter(|(at, (_, client))| *at < MAX_ENDED_CARDS || is_missed(client)).map(|(_, ended)| ended);
@@ -70,11 +70,11 @@ fn reads(client: &OutsideNode) -> bool {
     client.group.is_some() || !client.reads.is_empty()
 }
 
-/// When the session of the client's group member `member` expires; `None` if the group doesn't know the member.
+/// The time at which the session of the client's group member `member` expires, or `None` if the group doesn't know the member.
 pub(super) fn session_ends_at(world: &World, client: &OutsideNode, member: &str) -> Option<Micros> {
     let group = client.group.as_ref()?;
     let known = world.brokers.get(&world.coordinator(group)?)?.groups.group(group)?;
-    known.session_ends_at(known.client_of(member)?)
+    known.session_ends_at(known.client_id_of(member)?)
 }
 
 fn writer(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> OutsideView {
@@ -100,7 +100,7 @@ fn ack(now: Micros, client: &OutsideNode) -> AckView {
         let step = if span < 10 * SECOND { 100 * MILLISECOND } else { SECOND };
         span / step * step
     };
-    match (client.waits_since().map(stepped), client.last_ack) {
+    match (client.waiting_since().map(stepped), client.last_ack) {
         (Some(waits @ SECOND..), _) => AckView::Missing(waits),
         (_, Some(last)) => AckView::Last(stepped(last)),
         _ => AckView::None,
@@ -109,7 +109,7 @@ fn ack(now: Micros, client: &OutsideNode) -> AckView {
 
 /// The outcome of the client's latest write to a partition.
 fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPartition) -> WriteView {
-    let stored = world.ledger.latest_of(partition, node);
+    let stored = world.ledger.latest_record_of(partition, node);
     let (of, offset) = (partition.clone(), stored.map(|position| position.offset));
     let Some(write) = client.writes.get(partition) else {
         return WriteView { position: None, outcome: OutcomeView::Sent { partition: of, retried: false } };
@@ -144,7 +144,7 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
     WriteView { position, outcome }
 }
 
-/// The failure under the name that the client's own log uses.
+/// Converts a failure to the error name that the client's own log would show.
 fn failure(client: &OutsideNode, trouble: OutsideFailure) -> RequestFailure {
     match trouble {
         OutsideFailure::Refused(error) => RequestFailure::Error(error.name().into()),
@@ -160,7 +160,7 @@ fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Consum
     let group = client.group.as_ref().filter(|group| world.share_group(group).is_some());
     let read = |partition: &TopicPartition| {
         let read = client.reads.get(partition);
-        // A share group tracks the position; its members don't.
+        // In a share group, the read position belongs to the group, not to its members.
         let next = match group {
             Some(group) => {
                 find_share_partition(world, group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset)

@@ -7,7 +7,7 @@ use crate::sim::Micros;
 #[derive(Clone, Debug)]
 pub struct Pacer<C> {
     caption: Option<C>,
-    /// In real microseconds.
+    /// The remaining reading time, in real microseconds.
     reading_time_left: Micros,
 }
 
@@ -53,7 +53,8 @@ impl<C: PartialEq> Pacer<C> {
         self.reading_time_left == 0
     }
 
-    /// The value for [`Player::limit`](crate::lab::player::Player::limit), given the last instant at which the caption describes the picture.
+    /// Returns the instant at which playback must stop (for [`Player::limit`](crate::lab::player::Player::limit)), or `None` once the
+    /// caption has been read. `last_true_at` is the last instant at which the caption is true.
     pub fn limit(&self, last_true_at: Micros) -> Option<Micros> {
         (!self.is_read()).then_some(last_true_at)
     }

@@ -31,17 +31,17 @@ impl fmt::Display for Point {
 }
 
 /// Formats a coordinate for SVG, rounded to hundredths.
-pub fn n(value: f64) -> String {
+pub fn svg_number(value: f64) -> String {
     rounded(value).to_string()
 }
 
-/// A line of straight and curved pieces, with its length.
+/// An SVG path of straight and curved segments, with its length.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Path {
     /// The `d` attribute of the SVG path.
     pub d: String,
     points: Vec<Point>,
-    /// The distance covered at each point.
+    /// The distance from the start of the path to each of its points.
     lengths: Vec<f64>,
 }
 
@@ -50,7 +50,7 @@ const CURVE_PIECES: usize = 24;
 const CORNER_PIECES: usize = 4;
 
 impl Path {
-    /// Starts a line.
+    /// Starts a path at (x, y).
     pub fn from(x: f64, y: f64) -> Path {
         let start = Point { x, y };
         let mut path = Path { d: format!("M{start}"), ..Path::default() };
@@ -58,7 +58,7 @@ impl Path {
         path
     }
 
-    /// Adds a straight piece.
+    /// Adds a straight segment to (x, y).
     pub fn line(mut self, x: f64, y: f64) -> Path {
         let end = Point { x, y };
         self.d += &format!("L{end}");
@@ -99,7 +99,7 @@ impl Path {
         self
     }
 
-    /// Adds another line, which begins where this one ends.
+    /// Appends another path, which must begin where this one ends.
     pub fn then(mut self, other: &Path) -> Path {
         self.d.push_str(&other.d.replacen('M', "L", 1));
         for point in &other.points {
@@ -108,7 +108,7 @@ impl Path {
         self
     }
 
-    /// The same line in reverse. It is only sampled, never drawn, so `d` stays empty.
+    /// Returns the path in reverse. Reversed paths are only sampled, never drawn, so `d` stays empty.
     pub fn reversed(&self) -> Path {
         let mut path = Path::default();
         for point in self.points.iter().rev() {
@@ -126,23 +126,23 @@ impl Path {
     }
 
     /// The point at a fraction of the length, from 0 to 1.
-    pub fn at(&self, share: f64) -> Point {
-        self.at_length(share.clamp(0.0, 1.0) * self.length())
+    pub fn at(&self, fraction: f64) -> Point {
+        self.at_length(fraction.clamp(0.0, 1.0) * self.length())
     }
 
     /// The point at a distance from the beginning.
-    pub fn at_length(&self, way: f64) -> Point {
-        let next = self.lengths.partition_point(|l| *l < way);
+    pub fn at_length(&self, distance: f64) -> Point {
+        let next = self.lengths.partition_point(|l| *l < distance);
         let (Some(to), Some(to_length)) = (self.points.get(next), self.lengths.get(next)) else { return self.end() };
         let Some(before) = next.checked_sub(1) else { return *to };
         let (Some(from), Some(from_length)) = (self.points.get(before), self.lengths.get(before)) else { return *to };
         let span = to_length - from_length;
-        if span <= 0.0 { *to } else { from.toward(*to, (way - from_length) / span) }
+        if span <= 0.0 { *to } else { from.toward(*to, (distance - from_length) / span) }
     }
 
     /// The direction at a fraction of the length, as a unit vector.
-    pub fn heading(&self, share: f64) -> Point {
-        let way = share.clamp(0.0, 1.0) * self.length();
+    pub fn heading(&self, fraction: f64) -> Point {
+        let way = fraction.clamp(0.0, 1.0) * self.length();
         let (before, after) = (self.at_length((way - 1.0).max(0.0)), self.at_length((way + 1.0).min(self.length())));
         let length = before.distance(after).max(1e-9);
         Point::new((after.x - before.x) / length, (after.y - before.y) / length)

@@ -1,4 +1,4 @@
-//! Which views and panels of the lab are open. Links and the browser's storage hold this as JSON.
+//! Which views and panels of the lab are open. This state is stored as JSON in URLs and in the browser's storage.
 
 use super::view::Counter;
 use crate::lab::change::Change;
@@ -22,11 +22,11 @@ pub enum MainView {
 /// The panel shown in the upper part of the rail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RailPage {
-    /// How to read the scene.
+    /// The panel that explains how to read the scene.
     Reading,
     Selection,
     Add,
-    /// How an application connects.
+    /// The panel that explains how to connect an application.
     Connect,
     /// The form for a new cluster.
     NewCluster,
@@ -34,9 +34,9 @@ pub enum RailPage {
     WhatIf,
     /// How the run would have gone with one change.
     Alternatives,
-    /// "Can this lose my data?"
+    /// The "Can this lose my data?" panel.
     Search,
-    /// "How likely is it?"
+    /// The "How likely is it?" panel.
     Odds,
     /// How the run affected each client.
     Summary,
@@ -71,7 +71,7 @@ impl RailPage {
     }
 }
 
-/// The open view, panel and selection, as saved in browser storage and in links.
+/// The open view, panel and selection, as saved in browser storage and in URLs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ViewState {
@@ -80,10 +80,10 @@ pub struct ViewState {
     pub page: RailPage,
     #[serde(skip_serializing_if = "is_default")]
     pub selected: Option<String>,
-    /// The change of the side-by-side twin, in console syntax.
+    /// The change, in console syntax, that distinguishes the twin run shown beside this run.
     #[serde(skip_serializing_if = "is_default")]
     pub twin: Option<String>,
-    /// The folder of the open question, if it is undecided.
+    /// The folder name of the open question, if its outcome is not known yet.
     #[serde(skip_serializing_if = "is_default")]
     pub question: Option<String>,
 }
@@ -93,7 +93,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl ViewState {
-    /// The JSON for a link that shows a run beside its twin with this change.
+    /// Returns the view state, as JSON for a URL, that shows a run beside a twin run with `change` applied.
     pub fn with_twin(change: &Change) -> String {
         let place = ViewState { page: RailPage::Alternatives, twin: Some(change.to_string()), ..ViewState::default() };
         serde_json::to_string(&place).unwrap_or_default()

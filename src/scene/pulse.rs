@@ -21,12 +21,12 @@ pub struct Pulse {
     pub age: f64,
 }
 
-/// The real microseconds that have passed between the simulated instants `at` and `now`, at a playback rate in millionths.
+/// Converts the simulated time between `at` and `now` to real microseconds. `rate` is the playback rate in millionths.
 pub fn screen_age(at: Micros, now: Micros, rate: u64) -> i64 {
     scaled(now - at, SCREEN_SECOND, rate.max(1) as i64)
 }
 
-/// The rings of the latest facts. `facts` come latest first.
+/// Builds the rings for the latest facts. `facts` must be ordered latest first.
 pub fn pulses<'a>(
     facts: impl Iterator<Item = &'a Rc<TraceEntry>>,
     now: Micros,
@@ -58,18 +58,18 @@ fn place(entry: &TraceEntry, layout: &Layout, view: &ClusterView, node_index: &N
     let replica = |partition, broker: i32, offset: i64| {
         let column = node_index.column(partition)?;
         let row = node_index.row(broker)?;
-        let base = view.partition(partition)?.base_on(broker);
+        let base = view.partition(partition)?.base_offset_on(broker);
         Some(Point::new(layout.offset_x(column, base, offset), layout.cells_y(row)))
     };
     match &entry.fact {
-        Fact::RecordsRead { partition, .. } if node_index.column(partition).is_some() => match node_index.end(entry.node)? {
+        Fact::RecordsRead { partition, .. } if node_index.column(partition).is_some() => match node_index.endpoint(entry.node)? {
             Endpoint::Consumer(index) => {
                 let leader = node_index.row(view.partition(partition)?.leader?)?;
                 Some((layout.client_line(Endpoint::Consumer(index), leader).end(), Ink::Consumer))
             }
             _ => None,
         },
-        Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. } => match node_index.writer(entry.node)? {
+        Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. } => match node_index.producer_endpoint(entry.node)? {
             writer @ (Endpoint::Producer(_) | Endpoint::Outside(_)) => Some((layout.client_line(writer, 0).at(0.0), Ink::Record)),
             _ => None,
         },
@@ -79,7 +79,7 @@ fn place(entry: &TraceEntry, layout: &Layout, view: &ClusterView, node_index: &N
         Fact::LeaderElected { partition, to, .. } if *to >= 0 => {
             let column = layout.columns.get(node_index.column(partition)?)?;
             let row = layout.rows.get(node_index.row(*to)?)?;
-            Some((Point::new(column.cells + 4.0, row.y + role_y(layout)), Ink::Control))
+            Some((Point::new(column.cells_left + 4.0, row.y + role_y(layout)), Ink::Control))
         }
         Fact::IsrChanged { partition, .. } => {
             let column = layout.columns.get(node_index.column(partition)?)?;
@@ -89,9 +89,9 @@ fn place(entry: &TraceEntry, layout: &Layout, view: &ClusterView, node_index: &N
     }
 }
 
-/// The y offset of a replica's role label within its row. In rows too small for the label, the cells are there instead.
+/// The y offset of a replica's role label within its row. Rows too small for the label have their cells at this offset.
 fn role_y(layout: &Layout) -> f64 {
-    layout.anatomy.strip.0 + 11.0
+    layout.row_geometry.strip.0 + 11.0
 }
 
 /// The arrow from the old leader's row to the new leader's, and its opacity; `None` if the change is too old or the partition had no leader
@@ -111,7 +111,7 @@ pub fn leader_change_arrow(moved: &LeaderChange, now: Micros, rate: u64, layout:
         .curve((far, a + 6.0 * down), (far, a + 30.0 * down), (far, a + 50.0 * down))
         .line(far, b - 50.0 * down)
         .curve((far, b - 20.0 * down), (far, b), (x - 1.0, b));
-    // It fades in the last quarter of its life.
+    // The arrow fades out during the last quarter of its lifetime.
     let alpha = ((LEADER_ARROW_DURATION - age) as f64 / (LEADER_ARROW_DURATION as f64 / 4.0)).min(1.0);
     Some((path, alpha))
 }

@@ -22,7 +22,7 @@ use std::rc::Rc;
 const TRUNCATION_DISPLAY_DURATION: i64 = SECOND;
 /// With more partitions than this, records are too small to see and are left out.
 const MAX_PARTITIONS_WITH_CELLS: usize = 24;
-/// If the cluster could need more lines than this, only changed links are drawn.
+/// If drawing all network links could take more lines than this, only links with non-default settings are drawn.
 const MAX_LINK_LINES: usize = 200;
 /// How many of its last records a replica shows when it lags behind the whole visible offset range. Otherwise a dead broker's row would
 /// look empty once the other logs have grown, as if its disk had been wiped.
@@ -34,7 +34,7 @@ const MAX_LISTED_OUTCOMES: usize = 3;
 /// What the view depends on besides the world.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ViewOptions {
-    /// Slots of a replica, including the next one to be written ([`super::layout::Layout::slots`]).
+    /// The number of record slots drawn per replica, including the slot to be written next ([`super::layout::Layout::slots`]).
     pub slots: usize,
     /// The highlighted record.
     pub record: Option<(TopicPartition, OffsetAndEpoch)>,
@@ -75,8 +75,9 @@ pub fn view(world: &World, memory: &SceneHistory, options: &ViewOptions) -> Clus
         topics.iter_mut().for_each(|topic| topic.partitions.retain(|partition| partition.partition == *only));
         topics.retain(|topic| !topic.partitions.is_empty());
     }
-    let is_shown =
-        |broker: &&Broker| options.only_partition.is_none() || topics.iter().any(|topic| topic.partitions[0].log_on(broker.id).is_some());
+    let is_shown = |broker: &&Broker| {
+        options.only_partition.is_none() || topics.iter().any(|topic| topic.partitions[0].replica_on(broker.id).is_some())
+    };
     let outside::OutsideClients { writers, others, readers } = outside::read(world);
     let (members, free): (Vec<_>, Vec<_>) = readers.into_iter().partition(|(group, _)| group.is_some());
     let members = members.into_iter().filter_map(|(group, member)| Some((group?, member))).collect();
@@ -199,7 +200,7 @@ fn partition(
     options: &ViewOptions,
     with_cells: bool,
 ) -> PartitionView {
-    // Sort the ISR in assignment order: the first live replica would be the next leader.
+    // Sort the ISR in assignment order, because the first live replica in that order would be the next leader.
     let mut isr = registration.isr.clone();
     isr.sort_by_cached_key(|id| registration.replicas.iter().position(|replica| replica == id));
     let brokers: Vec<&Broker> =
@@ -275,7 +276,7 @@ fn replica(
         }
         if let Some(cut) = memory.last_truncation(broker.id, partition).filter(|cut| world.now - cut.at <= TRUNCATION_DISPLAY_DURATION) {
             let gone = cut.to.max(log.end_offset()).max(base)..cut.from.min(base + options.slots as i64);
-            let lost = |offset| world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
+            let lost = |offset| world.ledger.lost_after_ack().find(|(of, position)| *of == partition && position.offset == offset);
             cells.extend(gone.map(|offset| CellView {
                 offset,
                 leader_epoch: lost(offset).map_or(-1, |(_, position)| position.epoch),
@@ -348,8 +349,12 @@ pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
 
 fn producers(world: &World) -> Vec<Rc<ProducerView>> {
     let of = |(node, p): (&NodeId, &crate::world::ProducerNode)| {
-        let sends =
-            world.ledger.sends(*node).rev().filter(|sent| sent.is_complete() || p.client.has_sent(sent.record)).take(MAX_LISTED_OUTCOMES);
+        let sends = world
+            .ledger
+            .recent_sends(*node)
+            .rev()
+            .filter(|sent| sent.is_complete() || p.client.has_sent(sent.record))
+            .take(MAX_LISTED_OUTCOMES);
         let mut outcomes: Vec<_> = sends.map(|sent| (sent.record, outcome(world, sent))).collect();
         outcomes.reverse();
         let acks = match p.client.config().acks {
@@ -362,7 +367,7 @@ fn producers(world: &World) -> Vec<Rc<ProducerView>> {
             acks: acks.into(),
             key_hash: p.client.config().key_hash,
             is_round_robin: p.client.config().partitioner == Partitioner::RoundRobin,
-            transaction: p.client.transactions().map(|transactions| transactions.status),
+            transaction: p.client.transaction_manager().map(|transactions| transactions.status),
             up: world.is_up(*node),
             paused: world.is_paused(*node),
             outcomes,
@@ -389,12 +394,12 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
     }
     let read = |(name, (members, outside)): (Rc<str>, (Members, Vec<ConsumerView>))| Rc::new(group(world, &name, &members, outside));
     let mut all: Vec<Rc<GroupView>> = groups.into_iter().map(read).chain(share::groups(world, sharing)).collect();
-    // Ordered by first member, so that a new group never moves the others.
+    // Order the groups by their first member, so that a new group never moves the others.
     all.sort_by_cached_key(|group| group.members.first().map(|member| member.node));
     all
 }
 
-/// The state of a group that its coordinator doesn't know: `Dead` if the coordinator is up and no member is, otherwise `None`.
+/// The state of a group that its coordinator doesn't know: `Dead` if the coordinator is up and all members are down, otherwise `None`.
 pub(super) fn unknown_group_state(
     world: &World,
     coordinator: Option<i32>,
@@ -409,16 +414,16 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     let known = coordinator.and_then(|id| world.brokers.get(&id)).and_then(|b| b.groups.group(name));
     let nodes = members.iter().map(|(node, _)| *node).chain(outside.iter().map(|member| member.node));
     let state = known.map(|g| g.state()).or_else(|| unknown_group_state(world, coordinator, nodes));
-    let waits_for: Vec<Rc<str>> = known.and_then(|g| g.rebalance()).map(|r| r.missing).unwrap_or_default();
-    let client_of = |member: &Rc<str>| match world.outside().find(|(_, client)| client.members.contains_key(member)) {
+    let waits_for: Vec<Rc<str>> = known.and_then(|g| g.rebalance_progress()).map(|r| r.missing).unwrap_or_default();
+    let client_of = |member: &Rc<str>| match world.outside_clients().find(|(_, client)| client.members.contains_key(member)) {
         Some((_, client)) => Some(client.name.clone()),
-        None => known?.client_of(member).cloned(),
+        None => known?.client_id_of(member).cloned(),
     };
     let missing: Vec<Rc<str>> = waits_for.iter().filter_map(client_of).collect();
     let member = |(node, c): &(NodeId, &ConsumerNode)| {
         let view = consumer(world, *node, c, &missing);
-        // A member, even a dead one, keeps its partitions until the group removes it. After that they belong to other members, whatever its
-        // own assignment says.
+        // A member, even a dead one, keeps its partitions until the group removes it. A removed member has no partitions, even if its own
+        // copy of the assignment still lists some.
         let is_gone = known.is_some_and(|group| group.session_ends_at(&c.name).is_none());
         if is_gone { ConsumerView { positions: Vec::new(), ..view } } else { view }
     };
@@ -457,7 +462,7 @@ fn consumer(world: &World, node: NodeId, consumer: &ConsumerNode, missing: &[Rc<
         polling: consumer.client.is_polling(),
         missing: missing.contains(&consumer.name),
         positions,
-        received: consumer.client.received().total(),
+        received: consumer.client.received().total_count(),
         unanswered: 0,
     }
 }
@@ -475,19 +480,19 @@ fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
 }
 
 fn health(topics: &[TopicColumnsView], ledger: &RecordLedger) -> Health {
-    let count = |counter: Counter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.counts(p)).count();
+    let count = |counter: Counter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.includes(p)).count();
     Health {
         under_replicated: count(Counter::UnderReplicated),
         offline: count(Counter::Offline),
         under_min_isr: count(Counter::UnderMinIsr),
-        lost_after_ack: ledger.lost().count(),
+        lost_after_ack: ledger.lost_after_ack().count(),
     }
 }
 
-/// The links to draw: from producers to every broker, from consumers to the leaders they read from, between brokers, and every link that
-/// was changed.
+/// The network links to draw: from producers to every broker, from consumers to the leaders they read from, between brokers, and every link
+/// with non-default settings.
 fn links(world: &World, view: &ClusterView) -> Vec<LinkView> {
-    // Whether each pair's link was changed.
+    // The node pairs to draw, each with whether its network link has non-default settings.
     let mut pairs: SortedMap<(NodeId, NodeId), bool> = SortedMap::new();
     // The limit depends only on node counts, so that a leader change doesn't make all lines appear or disappear.
     let (brokers, clients) = (view.brokers.len(), view.producers.len() + view.outside.len() + view.consumers().count());
@@ -524,7 +529,7 @@ fn links(world: &World, view: &ClusterView) -> Vec<LinkView> {
     pairs.into_iter().map(line).collect()
 }
 
-/// Orders a pair of nodes as [`LinkView`] has them.
+/// Orders two nodes as the `from` and `to` of a [`LinkView`].
 fn in_order(world: &World, a: NodeId, b: NodeId) -> (NodeId, NodeId) {
     let rank = |n: NodeId| {
         if world.brokers.contains_key(&n.0) {

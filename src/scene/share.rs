@@ -49,8 +49,8 @@ pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> Consumer
         missing: false,
         polling: share.client.is_polling(),
         positions: share.client.assignment().iter().map(position).collect(),
-        received: share.client.received().total(),
-        unanswered: share.client.unacknowledged(),
+        received: share.client.received().total_count(),
+        unanswered: share.client.unacknowledged_count(),
     }
 }
 

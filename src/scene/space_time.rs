@@ -48,29 +48,29 @@ pub struct Leadership {
 #[derive(Clone, Debug, PartialEq)]
 pub struct MessageLine {
     pub id: u64,
-    /// The lanes where it begins and ends.
+    /// The indices of the sender's lane and the receiver's lane.
     pub lanes: (usize, usize),
     pub sent_at: Micros,
-    /// When it arrives, or would have arrived.
+    /// The time at which the message arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// When it was last seen in flight, or when it arrived or was lost.
+    /// The time at which the message arrived or was lost, or else the time at which it was last seen in flight.
     pub seen_at: Micros,
     pub way: DeliveryStatus,
     pub kind: MessageKind,
-    /// The name of its request.
+    /// The name of the message's API.
     pub api: &'static str,
     pub is_response: bool,
     pub records: Vec<RecordSpan>,
     /// Why the receiver ignored the message's records, if it did.
     pub ignored: Option<IgnoreReason>,
-    /// Whether it belongs to the causal chain.
+    /// Whether the message belongs to the causal chain.
     pub is_cause: bool,
 }
 
 /// Why a follower ignores fetched records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IgnoreReason {
-    /// It has become the partition's leader in the meantime.
+    /// The follower has become the partition's leader since it sent the fetch.
     Leads,
     /// The fetch is stale: the follower now has another leader or another fetch offset.
     Outdated,
@@ -84,7 +84,7 @@ impl MessageLine {
         from + (to - from) * share.clamp(0.0, 1.0)
     }
 
-    /// When the message leaves or reaches `lane`; `None` if the lane is neither of its ends.
+    /// The time at which the message leaves or reaches `lane`, or `None` if the lane is neither the sender's nor the receiver's.
     fn time_on_lane(&self, lane: usize) -> Option<Micros> {
         match self.lanes {
             (from, _) if from == lane => Some(self.sent_at),
@@ -108,7 +108,7 @@ pub struct StepPosition {
 pub struct LateRecord {
     pub partition: TopicPartition,
     pub offset: i64,
-    /// When the record arrived.
+    /// The time at which the record arrived.
     pub at: Micros,
     pub leader: NodeId,
     /// How long the replica had already been the leader.
@@ -135,7 +135,7 @@ pub struct DiagramInput<'a> {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SpaceTime {
     pub lanes: Vec<NodeLane>,
-    /// In the order in which they were sent.
+    /// The messages, in the order in which they were sent.
     pub lines: Vec<MessageLine>,
     /// The position of each step of the causal chain; `None` for a step without a node.
     pub moments: Vec<Option<StepPosition>>,
@@ -153,7 +153,7 @@ pub enum NavigationDirection {
 }
 
 /// The time ranges to show: each instant with a small margin. Instants that are close together share a range.
-pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
+pub fn time_ranges_around(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
     instants.sort();
     let mut stretches: Vec<(Micros, Micros)> = Vec::new();
     for at in instants {
@@ -167,7 +167,7 @@ pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
 
 /// The record to show when nothing is selected: the last one lost, or else the last one appended.
 pub fn default_subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
-    let lost = lab.world().ledger.lost().last().map(|(partition, position)| (partition.clone(), position));
+    let lost = lab.world().ledger.lost_after_ack().last().map(|(partition, position)| (partition.clone(), position));
     let stored = |entry: &Rc<TraceEntry>| match &entry.fact {
         Fact::Appended { partition, last_offset, leader_epoch, .. } => {
             Some((partition.clone(), OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }))
@@ -177,12 +177,12 @@ pub fn default_subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
     lost.or_else(|| lab.facts().newest_first().find_map(stored))
 }
 
-/// The subject that the diagram switches to when this caption appears: the user's record once it is appended, or a failure and its
-/// election.
+/// The subject that the diagram switches to when this caption appears. That is either the user's record, once it is appended, or the
+/// failure or election that the caption reports.
 pub fn subject_for_caption(world: &World, caption: &Caption) -> Option<WhyTarget> {
     match caption {
         Caption::Record(Journey { records: JourneyRecords::Followed(followed), partition, .. }) => {
-            let sent = world.ledger.sends(NodeId(followed.id.producer)).rfind(|sent| sent.record == followed.id)?;
+            let sent = world.ledger.recent_sends(NodeId(followed.id.producer)).rfind(|sent| sent.record == followed.id)?;
             sent.appended.map(|position| WhyTarget::Record(partition.clone(), position)).or_else(|| caption.why_target())
         }
         Caption::Unnoticed { .. } | Caption::Elected { .. } | Caption::Offline { .. } | Caption::Lost { .. } => caption.why_target(),
@@ -190,8 +190,8 @@ pub fn subject_for_caption(world: &World, caption: &Caption) -> Option<WhyTarget
     }
 }
 
-/// The partition that a chain is about.
-pub fn partition<'a>(chain: &[&'a CauseStep]) -> Option<&'a TopicPartition> {
+/// The partition that a causal chain is about.
+pub fn partition_of_chain<'a>(chain: &[&'a CauseStep]) -> Option<&'a TopicPartition> {
     chain.iter().rev().find_map(|moment| fact(moment)?.fact.partition())
 }
 
@@ -231,7 +231,7 @@ impl ReplayObserver {
         let mut messages = MessageTracker::default();
         // The leaders during the preceding collapsed period were not observed.
         self.leading.clear();
-        asked.lab.watch(from, to.min(asked.end_at), |world, facts| {
+        asked.lab.replay_interval(from, to.min(asked.end_at), |world, facts| {
             let read = |flight: &Flight<Request, Response>, request: &Request, response: Option<&Response>| {
                 let payload = flight::read(world, flight)?.payload;
                 Some(MessageDetails { api: request.api().name(), is_response: response.is_some(), payload })
@@ -246,7 +246,7 @@ impl ReplayObserver {
         // Follow the messages still in flight at the end of the range until they arrive, and ignore new ones.
         let last = messages.in_flight().map(|message| message.arrives_at).max().unwrap_or(to).min(asked.end_at);
         if last > to {
-            asked.lab.watch(to + 1, last, |world, _| self.messages.extend(messages.observe(world, |_, _, _| None)));
+            asked.lab.replay_interval(to + 1, last, |world, _| self.messages.extend(messages.observe(world, |_, _, _| None)));
         }
         self.messages.extend(messages.into_in_flight());
         self.extend_leaderships(to.min(asked.end_at));
@@ -257,7 +257,7 @@ impl ReplayObserver {
         self.leading.clear();
         for (id, broker) in &world.brokers {
             let node = NodeId(*id);
-            let replica = broker.replicas.get(partition).filter(|replica| replica.leader().is_some() && world.is_up(node));
+            let replica = broker.replicas.get(partition).filter(|replica| replica.leader_state().is_some() && world.is_up(node));
             let Some(epoch) = replica.map(|replica| replica.leader_epoch) else { continue };
             self.leading.insert(node);
             let terms = self.leaders.entry(node).or_default();
@@ -280,7 +280,7 @@ impl ReplayObserver {
         }
     }
 
-    /// Extends the leaderships of the last observation until `now`.
+    /// Extends the leadership periods of the last observed leaders until `now`.
     fn extend_leaderships(&mut self, now: Micros) {
         for node in &self.leading {
             if let Some(last) = self.leaders.get_mut(node).and_then(|terms| terms.last_mut()) {
@@ -301,10 +301,10 @@ impl ReplayObserver {
 }
 
 impl SpaceTime {
-    pub fn read(asked: &DiagramInput) -> SpaceTime {
+    pub fn build(asked: &DiagramInput) -> SpaceTime {
         let (lab, chain) = (asked.lab, asked.chain);
         let mut seen = ReplayObserver::default();
-        // After a command in the past, later ranges lie beyond the end of the run.
+        // A command issued in the past shortens the run, so skip the time ranges that begin after its end.
         let begun = || asked.stretches.iter().filter(|(from, _)| *from <= asked.end_at);
         for stretch in begun() {
             seen.watch(asked, *stretch);
@@ -389,7 +389,7 @@ fn line(message: &TrackedMessage<MessageDetails>, lanes: (usize, usize), ignored
         arrives_at: *arrives_at,
         seen_at: *seen_at,
         way: *way,
-        kind: MessageKind::of(&what.payload),
+        kind: MessageKind::from_payload(&what.payload),
         api: what.api,
         is_response: what.is_response,
         records: loads,
@@ -398,8 +398,8 @@ fn line(message: &TrackedMessage<MessageDetails>, lanes: (usize, usize), ignored
     }
 }
 
-/// The nodes that get lanes: the `needed` ones and the partition's replicas or, if there are neither, the brokers, the active controller
-/// and the producers. Clients come before servers.
+/// The nodes that get lanes, clients before servers. These are the `needed` nodes and the partition's replicas. If that gives no nodes, the
+/// brokers, the active controller and the producers are used.
 fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartition>) -> Vec<NodeId> {
     let replicas =
         partition.and_then(|partition| world.metadata()?.partition(partition)).into_iter().flat_map(|registration| &registration.replicas);

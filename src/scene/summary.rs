@@ -20,13 +20,13 @@ pub struct ImpactTracker {
 
 impl ImpactTracker {
     /// Reports the impact on clients from just before the command with this index until the playhead.
-    pub fn follow(&mut self, lab: &Lab, command: usize) -> Option<AccountReport> {
-        self.account(lab, command).map(|account| account.report(lab.world()))
+    pub fn updated_report(&mut self, lab: &Lab, command: usize) -> Option<AccountReport> {
+        self.updated_account(lab, command).map(|account| account.report(lab.world()))
     }
 
     /// Updates and returns the statistics from just before the command with this index until the playhead.
-    pub fn account(&mut self, lab: &Lab, command: usize) -> Option<&Account> {
-        let since = &lab.commands().get(command).filter(|_| command < lab.applied())?.command;
+    pub fn updated_account(&mut self, lab: &Lab, command: usize) -> Option<&Account> {
+        let since = &lab.commands().get(command).filter(|_| command < lab.applied_count())?.command;
         let facts = lab.facts();
         let is_same = self.since.as_ref().is_some_and(|known| Rc::ptr_eq(known, since));
         if !is_same || self.cursor.is_stale(facts) {
@@ -43,7 +43,7 @@ impl ImpactTracker {
 
 /// The index of the command that started the latest outage before the playhead.
 pub fn latest_outage_start(lab: &Lab) -> Option<usize> {
-    let faults = lab.user_actions(lab.setup_len()).rev().skip_while(|(index, _)| *index >= lab.applied());
+    let faults = lab.user_actions(lab.setup_len()).rev().skip_while(|(index, _)| *index >= lab.applied_count());
     let mut began: Option<(usize, Micros)> = None;
     for (index, recorded) in faults.filter(|(_, recorded)| is_fault(&recorded.command)) {
         if began.is_some_and(|(_, at)| at - recorded.when.at > MAX_FAULT_INTERVAL) {
@@ -54,9 +54,9 @@ pub fn latest_outage_start(lab: &Lab) -> Option<usize> {
     began.map(|(index, _)| index)
 }
 
-/// The fault commands that were issued at the same instant as command `first`, joined into one line.
-pub fn faults_at(lab: &Lab, first: usize) -> String {
-    let commands = lab.commands().get(first..lab.applied()).unwrap_or_default();
+/// Formats the fault commands that were issued at the same instant as command `first` as one line of text.
+pub fn describe_faults_at(lab: &Lab, first: usize) -> String {
+    let commands = lab.commands().get(first..lab.applied_count()).unwrap_or_default();
     let at = commands.first().map(|recorded| recorded.when.at);
     let together = commands.iter().take_while(|recorded| Some(recorded.when.at) == at).map(|recorded| &recorded.command);
     let faults = together.filter(|command| is_fault(command) && !matches!(***command, Command::After { .. }));

@@ -35,7 +35,7 @@ impl Ink {
         Ink::Fault,
     ];
 
-    /// The CSS custom property that holds it.
+    /// The name of the CSS custom property that holds this colour.
     pub const fn property(self) -> &'static str {
         match self {
             Ink::Surface => "--surface",

@@ -1,4 +1,4 @@
-//! The timeline: a run's notable moments on a non-linear axis that spreads them out and collapses the idle periods between them.
+//! The timeline: a run's notable events on a non-linear axis that spreads them out and collapses the idle periods between them.
 
 use super::cursor::FactCursor;
 use super::scaled;
@@ -27,8 +27,8 @@ const MAX_REPLAY_AGE: Micros = 30_000 * MILLISECOND;
 const RECORD_TRIP_DURATION: Micros = 100 * MILLISECOND;
 /// With more marks than this, marks that are too close are merged.
 const MAX_UNMERGED_MARKS: usize = 400;
-/// Batches that external clients send within this time share a mark. The window grows to a thousandth of the run, because some clients send
-/// hundreds of batches per second for hours.
+/// Batches that external clients send within this interval share a mark. In long runs the interval grows to a thousandth of the run's
+/// duration, because some clients send hundreds of batches per second for hours.
 const BATCH_MERGE_INTERVAL: Micros = 100 * MILLISECOND;
 const BATCH_MERGE_RUN_DIVISOR: Micros = 1_000;
 /// How many marks are kept; beyond that the oldest is dropped.
@@ -47,7 +47,7 @@ pub enum TimelineMark {
     /// A broker was unfenced, or a replica rejoined the ISR.
     Recovered,
     Record {
-        /// `None` for the batches of an external client.
+        /// The record's id, or `None` if the mark represents batches of an external client.
         record: Option<RecordId>,
         acknowledged: bool,
         failed: bool,
@@ -80,19 +80,19 @@ pub struct TimelineLayout {
     pub ticks: Vec<(u32, Micros)>,
     /// The collapsed idle periods.
     pub gaps: Vec<TimelineSpan>,
-    /// Oldest first.
+    /// The marks, oldest first.
     pub marks: Vec<PlacedMark>,
     /// Rebalances, with the names of their groups.
     pub rebalances: Vec<(Rc<str>, TimelineSpan)>,
     /// Brokers by id, with their downtimes.
     pub brokers: Vec<(i32, Vec<TimelineSpan>)>,
-    /// Where the run ends.
+    /// The x coordinate at which the run ends.
     pub end: u32,
 }
 
 impl TimelineLayout {
-    /// The instant before `now` from which to replay: the latest recent command or cluster event, or else the latest record that has had
-    /// time to complete its trip.
+    /// The instant before `now` at which a replay should start. This is the time of the latest command or cluster event, if there is a
+    /// recent one. Otherwise it is the time of the latest record that has had time to reach its consumers.
     pub fn replay_start(&self, now: Micros) -> Micros {
         let last = |is_it: &dyn Fn(&PlacedMark) -> bool| self.marks.iter().rfind(|mark| is_it(mark)).map(|mark| mark.at);
         let event =
@@ -101,7 +101,7 @@ impl TimelineLayout {
         event.or_else(record).unwrap_or(now - RECORD_TRIP_DURATION).max(EPOCH)
     }
 
-    /// The nearest mark after an instant, or before it.
+    /// The time of the nearest mark after `at` if `forward` is true, otherwise of the nearest mark before `at`.
     pub fn adjacent_mark(&self, at: Micros, forward: bool) -> Option<Micros> {
         let mut instants = self.marks.iter().map(|m| m.at);
         if forward { instants.find(|m| *m > at) } else { instants.rfind(|m| *m < at) }
@@ -120,7 +120,7 @@ impl TimeAxis {
         TimeAxis { knots }
     }
 
-    pub fn x(&self, at: Micros) -> u32 {
+    pub fn x_at(&self, at: Micros) -> u32 {
         let next = self.knots.partition_point(|(t, _)| *t < at);
         match (next.checked_sub(1).and_then(|i| self.knots.get(i)), self.knots.get(next)) {
             (Some((t0, x0)), Some((t1, x1))) => x0 + scaled(at - t0, i64::from(x1 - x0), (t1 - t0).max(1)) as u32,
@@ -129,7 +129,7 @@ impl TimeAxis {
         }
     }
 
-    pub fn at(&self, x: u32) -> Micros {
+    pub fn time_at(&self, x: u32) -> Micros {
         let next = self.knots.partition_point(|(_, k)| *k < x);
         match (next.checked_sub(1).and_then(|i| self.knots.get(i)), self.knots.get(next)) {
             (Some((t0, x0)), Some((t1, x1))) => t0 + scaled(i64::from(x - x0), t1 - t0, i64::from((x1 - x0).max(1))),
@@ -165,7 +165,7 @@ impl CloseUp {
         }
         knots.extend(after.map(|(_, end_at)| (end_at, self.width)));
         let axis = TimeAxis { knots };
-        let gaps = folds.into_iter().map(|(from, to)| TimelineSpan { x: (axis.x(from), axis.x(to)), at: (from, to) }).collect();
+        let gaps = folds.into_iter().map(|(from, to)| TimelineSpan { x: (axis.x_at(from), axis.x_at(to)), at: (from, to) }).collect();
         (axis, gaps)
     }
 
@@ -184,7 +184,7 @@ pub struct TimelineInput<'a> {
     /// How many of the lab's commands are shown.
     pub commands: usize,
     pub brokers: &'a [i32],
-    /// When the run ends.
+    /// The time at which the run ends.
     pub end_at: Micros,
     /// The time ranges to magnify; `None` shows the whole run.
     pub close_up: Option<&'a CloseUp>,
@@ -194,7 +194,7 @@ pub struct TimelineInput<'a> {
 struct StoredMark {
     at: Micros,
     mark: TimelineMark,
-    /// Where a leader appended the record.
+    /// The log position at which a leader appended the record.
     position: Option<(TopicPartition, OffsetAndEpoch)>,
     /// For an external client's mark, the number of batches without an ack.
     unacked_batches: usize,
@@ -210,7 +210,7 @@ impl StoredMark {
     }
 }
 
-/// Collects the notable moments of a run as it grows, and resets when the run is rewound or replaced.
+/// Collects the notable events of a run as it grows, and resets when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
 pub struct TimelineBuilder {
     cursor: FactCursor,
@@ -225,7 +225,7 @@ pub struct TimelineBuilder {
 
 impl TimelineBuilder {
     /// Reads the facts that are new since the last call.
-    pub fn follow(&mut self, facts: Facts) {
+    pub fn catch_up(&mut self, facts: Facts) {
         if self.cursor.is_stale(facts) {
             *self = TimelineBuilder::default();
         }
@@ -359,7 +359,7 @@ impl TimelineBuilder {
         merged
     }
 
-    pub fn timeline(&self, run: &TimelineInput) -> TimelineLayout {
+    pub fn layout(&self, run: &TimelineInput) -> TimelineLayout {
         let TimelineInput { lab, commands, brokers, end_at, close_up } = *run;
         let ledger = &lab.world().ledger;
         let given = lab.user_actions(lab.setup_len()).take_while(|(index, _)| *index < commands).map(|(_, act)| {
@@ -396,10 +396,10 @@ impl TimelineBuilder {
         let begins_at = axis.knots.first().map_or(EPOCH, |(at, _)| *at);
         let interval = |from: Micros, to: Option<Micros>| {
             let to = to.unwrap_or(end_at);
-            TimelineSpan { x: (axis.x(from), axis.x(to)), at: (from, to) }
+            TimelineSpan { x: (axis.x_at(from), axis.x_at(to)), at: (from, to) }
         };
         let shown = marks.into_iter().filter(|(at, _)| *at >= begins_at);
-        let placed = shown.map(|(at, mark)| PlacedMark { at, x: axis.x(at), mark }).collect();
+        let placed = shown.map(|(at, mark)| PlacedMark { at, x: axis.x_at(at), mark }).collect();
         TimelineLayout {
             ticks: ticks(&axis, &instants),
             marks: merge_close_marks(placed),
@@ -413,14 +413,15 @@ impl TimelineBuilder {
                 .iter()
                 .map(|b| (*b, self.downtimes.get(b).into_iter().flatten().map(|(from, to)| interval(*from, *to)).collect()))
                 .collect(),
-            end: axis.x(end_at),
+            end: axis.x_at(end_at),
             gaps,
             axis,
         }
     }
 }
 
-/// The width between neighbouring moments. It grows with the logarithm, so that a hop of 2 ms and a wait of 200 ms are both visible.
+/// The width between two neighbouring instants that are `span` apart. It grows logarithmically, so that a 2 ms hop and a 200 ms wait are
+/// both visible.
 fn gap_width(span: Micros) -> u32 {
     if span >= MIN_COLLAPSED_DURATION {
         return COLLAPSED_WIDTH;
@@ -456,13 +457,13 @@ fn folded_axis(instants: &[Micros]) -> (TimeAxis, Vec<TimelineSpan>) {
     (TimeAxis { knots }, gaps)
 }
 
-/// Labels every moment that has room for one.
+/// Chooses the ruler's labels: one for each of `instants` that has room for it.
 fn ticks(axis: &TimeAxis, instants: &[Micros]) -> Vec<(u32, Micros)> {
     const LABEL_WIDTH: u32 = 1_150;
     let mut ticks: Vec<(u32, Micros)> = Vec::new();
-    let last = instants.last().map_or(0, |at| axis.x(*at));
+    let last = instants.last().map_or(0, |at| axis.x_at(*at));
     for at in instants {
-        let x = axis.x(*at);
+        let x = axis.x_at(*at);
         if ticks.last().is_none_or(|(before, _)| x >= before + LABEL_WIDTH) && (x + LABEL_WIDTH / 2 <= last || ticks.is_empty()) {
             ticks.push((x, *at));
         }

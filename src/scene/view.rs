@@ -20,17 +20,17 @@ pub struct ControllerView {
     /// active.
     pub active: bool,
     pub role: QuorumRole,
-    /// The latest quorum epoch it knows.
+    /// The latest quorum epoch that this controller knows.
     pub epoch: i32,
-    /// The leader of that epoch, if it knows one.
+    /// The quorum leader in `epoch`, if this controller knows it.
     pub leader: Option<i32>,
-    /// The candidate it voted for in that epoch.
+    /// The candidate that this controller voted for in `epoch`.
     pub voted: Option<i32>,
     /// The last offset of its metadata log.
     pub metadata_offset: i64,
-    /// The high watermark of the metadata log as it knows it.
+    /// This controller's high watermark for the metadata log.
     pub high_watermark: i64,
-    /// For ZooKeeper: the broker that is the controller, or -1.
+    /// The id of the broker that ZooKeeper lists as the controller, or -1 if there is none. `None` for a KRaft controller.
     pub zookeeper: Option<i32>,
 }
 
@@ -64,14 +64,14 @@ pub struct BrokerView {
     /// The listener port; `None` if external clients used a port that is no longer known.
     pub port: Option<u16>,
     pub state: BrokerStatus,
-    /// Whether the controller has fenced it, whatever its state.
+    /// Whether the controller has fenced the broker, regardless of whether the broker is running.
     pub fenced: bool,
     /// Whether it is the controller of a ZooKeeper cluster.
     pub controller: bool,
     pub rack: Option<Rc<str>>,
     /// The partitions it leads; internal topics are left out.
     pub leads: Vec<TopicPartition>,
-    /// How much of its session has passed since its last heartbeat, in 40ths; `None` without a session.
+    /// The time since the broker's last heartbeat, in 40ths of the session timeout, or `None` if the broker has no session.
     pub session: Option<u8>,
     /// Latency added to every write to its disk.
     pub disk_latency: Micros,
@@ -94,13 +94,13 @@ pub struct PartitionView {
     pub leader: Option<i32>,
     pub leader_epoch: i32,
     pub partition_epoch: i32,
-    /// In the order of `replicas`.
+    /// The in-sync replicas, in the order of `replicas`.
     pub isr: Vec<i32>,
-    /// In the assigned order: the preferred leader comes first.
+    /// The replicas in assignment order, so the preferred leader comes first.
     pub replicas: Vec<i32>,
     /// The eligible leader replicas (KIP-966).
     pub elr: Vec<i32>,
-    /// The last leader, kept once ISR and ELR are empty.
+    /// The last known leader, which is recorded once the ISR and the ELR are both empty.
     pub last_known_elr: Vec<i32>,
     /// Replicas added by a reassignment.
     pub adding: Vec<i32>,
@@ -116,20 +116,20 @@ impl PartitionView {
         self.isr.len() < self.replicas.len()
     }
 
-    /// The replicas that may lead in a clean election or, once there is none, the last leader.
-    pub fn eligible(&self) -> Vec<i32> {
+    /// The replicas that may win a clean election (ISR and ELR). If there are none, returns the last known leader.
+    pub fn eligible_leaders(&self) -> Vec<i32> {
         let elr = self.elr.iter().filter(|id| !self.isr.contains(id));
         let eligible: Vec<i32> = self.isr.iter().chain(elr).copied().collect();
         if eligible.is_empty() { self.last_known_elr.clone() } else { eligible }
     }
 
-    pub fn log_on(&self, broker: i32) -> Option<&Rc<ReplicaView>> {
+    pub fn replica_on(&self, broker: i32) -> Option<&Rc<ReplicaView>> {
         self.logs.iter().find(|l| l.broker == broker)
     }
 
     /// The offset in the first slot of a broker's replica.
-    pub fn base_on(&self, broker: i32) -> i64 {
-        self.log_on(broker).map_or(0, |log| log.base)
+    pub fn base_offset_on(&self, broker: i32) -> i64 {
+        self.replica_on(broker).map_or(0, |log| log.base)
     }
 }
 
@@ -138,9 +138,9 @@ impl PartitionView {
 pub enum DisplayedRole {
     Leader,
     Follower,
-    /// Was the leader when its process ended.
+    /// The replica was the leader when its broker stopped.
     WasLeader,
-    /// Was a follower when its process ended.
+    /// The replica was a follower when its broker stopped.
     WasFollower,
     /// The broker is running but has not received its role yet.
     Unknown,
@@ -151,7 +151,7 @@ pub enum DisplayedRole {
 pub enum ReplicaListing {
     InIsr,
     InElr,
-    /// The last known leader, with ISR and ELR empty.
+    /// The replica is the last known leader, and the ISR and the ELR are empty.
     LastKnown,
     /// Being added by a reassignment.
     Adding,
@@ -161,7 +161,7 @@ pub enum ReplicaListing {
 /// Why a record is highlighted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CellMark {
-    /// Acknowledged, and the subject of the caption or the selection.
+    /// The record is acknowledged, and is either selected or the subject of the caption.
     Safe,
     /// Just truncated.
     Truncated,
@@ -171,15 +171,15 @@ pub enum CellMark {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CellView {
     pub offset: i64,
-    /// -1 for a truncated record that was never acknowledged.
+    /// The record's leader epoch, or -1 for a truncated record that was never acknowledged.
     pub leader_epoch: i32,
-    /// Which record a producer sent, for following it through the cluster.
+    /// The id under which a producer sent the record, used to trace it through the cluster.
     pub record: Option<RecordId>,
     pub key: Option<Rc<str>>,
     pub value: Option<Rc<str>>,
     /// Distinguishes data records from COMMIT and ABORT markers.
     pub kind: BatchKind,
-    /// Not committed yet.
+    /// Whether the record is not committed yet.
     pub pending: bool,
     /// Whether the user sent it manually.
     pub is_manual: bool,
@@ -205,7 +205,7 @@ pub struct ReplicaView {
     pub epochs: Vec<(i32, i64)>,
     /// The offset in the first slot. It is the same for all replicas, except for those that lag behind the whole visible range.
     pub base: i64,
-    /// How far the log is behind the leader's, if it lags behind the whole visible range; otherwise 0.
+    /// The number of offsets by which the log is behind the leader's. This is 0 unless the log ends before the visible offset range.
     pub behind: i64,
     /// The records from `base` on, ascending; compaction leaves gaps.
     pub cells: Vec<CellView>,
@@ -214,7 +214,7 @@ pub struct ReplicaView {
 }
 
 impl ReplicaView {
-    /// Whether its process is gone, so that only the contents of its disk are shown.
+    /// Whether the replica's broker is down, so that only the contents of its disk are shown.
     pub fn is_frozen(&self) -> bool {
         matches!(self.role, DisplayedRole::WasLeader | DisplayedRole::WasFollower)
     }
@@ -223,7 +223,7 @@ impl ReplicaView {
 /// The outcome of a record that a producer sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OutcomeView {
-    /// In flight to the leader; `retried` after a failed attempt.
+    /// The record is in flight to the leader. `retried` is true if an earlier attempt failed.
     Sent {
         partition: TopicPartition,
         retried: bool,
@@ -237,8 +237,8 @@ pub enum OutcomeView {
         partition: TopicPartition,
         offset: Option<i64>,
     },
-    /// Sent with acks=0, so no ack is expected. `offset` is set if a leader appended it; `gone` if it is neither in a leader's log nor in
-    /// flight.
+    /// The record was sent with acks=0, so no ack is expected. `offset` is set if a leader appended the record. `gone` is true if the
+    /// record is neither in a leader's log nor in flight.
     Unasked {
         partition: TopicPartition,
         offset: Option<i64>,
@@ -295,17 +295,17 @@ pub struct ProducerView {
     pub name: Rc<str>,
     /// `acks` as configured: `all`, `1` or `0`.
     pub acks: Rc<str>,
-    /// How it hashes keys.
+    /// The hash function that the producer applies to keys.
     pub key_hash: KeyHash,
     /// Whether it uses the round-robin partitioner, which ignores keys.
     pub is_round_robin: bool,
-    /// `None` unless the producer has a `transactional.id`.
+    /// The status of the producer's transaction, or `None` if it has no `transactional.id`.
     pub transaction: Option<TransactionStatus>,
     pub up: bool,
     pub paused: bool,
     /// The last three records it sent, newest last.
     pub outcomes: Vec<(RecordId, OutcomeView)>,
-    /// Records without an outcome yet.
+    /// The number of records that have no outcome yet.
     pub pending: usize,
     pub rate: Option<RateView>,
 }
@@ -335,7 +335,7 @@ pub enum AckView {
     Missing(Micros),
 }
 
-/// An external client that produces, or that neither produces nor consumes, drawn as a card on the left.
+/// An external client that is drawn as a card on the left: a producer, or a client that neither produces nor consumes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutsideView {
     pub node: NodeId,
@@ -362,9 +362,9 @@ pub enum RequestFailure {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PositionView {
     pub partition: TopicPartition,
-    /// The next offset it will read, once it has a position.
+    /// The next offset that the consumer will read, or `None` if it has no position yet.
     pub next: Option<i64>,
-    /// Records between `next` and the partition's high watermark.
+    /// The number of records between `next` and the partition's high watermark.
     pub lag: i64,
     /// Why the last fetch failed, if it did. Known only for external clients.
     pub failed: Option<RequestFailure>,
@@ -385,7 +385,7 @@ pub struct ConsumerView {
     pub paused: bool,
     /// Whether its application calls `poll()`.
     pub polling: bool,
-    /// Whether a rebalance is waiting for it to join.
+    /// Whether a rebalance is waiting for this consumer to join.
     pub missing: bool,
     pub positions: Vec<PositionView>,
     pub received: u64,
@@ -397,14 +397,14 @@ pub struct ConsumerView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupView {
     pub name: Rc<str>,
-    /// `None` while no coordinator has loaded it.
+    /// The group's state, or `None` if no coordinator has loaded the group.
     pub state: Option<GroupState>,
     pub generation: i32,
     pub coordinator: Option<i32>,
     pub members: Vec<ConsumerView>,
     /// The members a rebalance is waiting for.
     pub missing: Vec<Rc<str>>,
-    /// For an empty group, the number of records beyond the highest offset that it has read; otherwise 0.
+    /// The number of records beyond the highest offset that the group has read. This is 0 unless the group has no members.
     pub unread: i64,
 }
 
@@ -414,24 +414,24 @@ impl GroupView {
     }
 }
 
-/// One direction of a link.
+/// One direction of a network link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkDirection {
     pub cut: bool,
     pub latency: Micros,
-    /// Loses `loss.0` of `loss.1` packets.
+    /// The packet loss rate: `loss.0` out of every `loss.1` packets are lost.
     pub loss: (u32, u32),
 }
 
-/// A line between two nodes.
+/// A network link, drawn as a line between two nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkView {
-    /// A client comes before a broker and a broker before a controller; of two brokers, the smaller id comes first.
+    /// The first node of the pair. Clients are ordered before brokers, brokers before controllers, and brokers among themselves by id.
     pub from: NodeId,
     pub to: NodeId,
     pub forward: LinkDirection,
     pub backward: LinkDirection,
-    /// Whether its settings differ from the defaults.
+    /// Whether the link's settings differ from the defaults.
     pub changed: bool,
     /// Whether either node is down.
     pub is_down: bool,
@@ -448,7 +448,7 @@ pub enum Counter {
 }
 
 impl Counter {
-    pub fn counts(self, partition: &PartitionView) -> bool {
+    pub fn includes(self, partition: &PartitionView) -> bool {
         match self {
             Counter::UnderReplicated => partition.is_under_replicated(),
             Counter::Offline => partition.leader.is_none(),
@@ -473,14 +473,14 @@ pub struct Health {
 pub struct ClusterView {
     pub controllers: Vec<ControllerView>,
     pub brokers: Vec<BrokerView>,
-    /// Without internal topics.
+    /// The topics, except internal ones.
     pub topics: Vec<TopicColumnsView>,
     pub producers: Vec<Rc<ProducerView>>,
     /// External clients that produce, or that do nothing yet.
     pub outside: Vec<Rc<OutsideView>>,
     /// The number of further external clients that didn't fit into `outside`.
     pub more_outside: usize,
-    /// In the order their first members were created.
+    /// The groups, in the order in which their first members were created.
     pub groups: Vec<Rc<GroupView>>,
     /// Consumers without a group.
     pub ungrouped: Vec<ConsumerView>,
@@ -523,22 +523,24 @@ impl ClusterView {
     }
 
     /// Looks up an external client among those with a card on the left.
-    pub fn outside(&self, node: NodeId) -> Option<&Rc<OutsideView>> {
+    pub fn outside_client(&self, node: NodeId) -> Option<&Rc<OutsideView>> {
         self.outside.iter().find(|outside| outside.node == node)
     }
 
     /// The name of a client that has a card.
     pub fn client_name(&self, node: NodeId) -> Option<&Rc<str>> {
         let producer = self.producer(node).map(|producer| &producer.name);
-        producer.or_else(|| self.outside(node).map(|outside| &outside.name)).or_else(|| self.consumer(node).map(|consumer| &consumer.name))
+        producer
+            .or_else(|| self.outside_client(node).map(|outside| &outside.name))
+            .or_else(|| self.consumer(node).map(|consumer| &consumer.name))
     }
 
     /// Whether any external client is shown.
-    pub fn has_outside(&self) -> bool {
+    pub fn has_outside_clients(&self) -> bool {
         !self.outside.is_empty() || self.consumers().any(|consumer| consumer.is_outside)
     }
 
-    /// Whether a client on the scene writes.
+    /// Whether any client on the scene produces records.
     pub fn has_writer(&self) -> bool {
         !self.producers.is_empty() || self.outside.iter().any(|outside| outside.up && !outside.writes.is_empty())
     }

@@ -13,10 +13,11 @@ use std::rc::Rc;
 /// The reason why a partition, producer or consumer is not making progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WaitReason {
-    /// The high watermark is waiting for `followers` to fetch beyond `offset`, or to be removed from the ISR, which may happen at `until`.
+    /// The high watermark is waiting for `followers` to fetch beyond `offset`. At `until` they may be removed from the ISR, which also ends
+    /// the wait.
     Followers { partition: TopicPartition, followers: Vec<i32>, offset: i64, until: Option<Micros> },
     /// The high watermark is waiting for the leader to learn that the controller has removed `gone` from the ISR.
-    IsrNews { partition: TopicPartition, leader: i32, gone: Vec<i32> },
+    IsrUpdate { partition: TopicPartition, leader: i32, gone: Vec<i32> },
     /// The high watermark can't advance because the ISR is smaller than `min.insync.replicas`.
     MinIsr { partition: TopicPartition, isr: usize, min: i32 },
     /// A leaderless partition is waiting for one of `eligible` to be unfenced. If ISR and ELR are empty, only the last known leader is
@@ -25,18 +26,18 @@ pub enum WaitReason {
     /// The partition's leader is down or paused, and the partition is waiting for the leader's session to expire.
     Session { partition: TopicPartition, leader: i32, until: Option<Micros> },
     /// A reassignment is waiting for the replicas in `adding` to join the ISR.
-    Copies { partition: TopicPartition, adding: Vec<i32> },
+    Reassignment { partition: TopicPartition, adding: Vec<i32> },
     /// A write with acks=all is refused until the ISR has enough replicas.
     Refused { partition: TopicPartition, isr: usize, min: i32 },
     /// A write is blocked because the link between its producer and the leader is cut.
     Link { partition: TopicPartition, producer: Rc<str>, leader: i32 },
     /// A write is waiting for TCP to retransmit a packet lost between its producer and the leader. The packet arrives at `until`.
-    Resent { partition: TopicPartition, producer: Rc<str>, leader: i32, until: Micros },
+    Retransmission { partition: TopicPartition, producer: Rc<str>, leader: i32, until: Micros },
     /// A write is waiting for its producer to learn that `former` is no longer the leader.
     Metadata { partition: TopicPartition, producer: Rc<str>, former: i32 },
     /// A producer is waiting for a response, for at most `timeout` (`delivery.timeout.ms`).
-    Answer { partition: TopicPartition, timeout: Micros },
-    /// A consumer is waiting for its application to call `poll()`. Otherwise it leaves its group at `until`.
+    Response { partition: TopicPartition, timeout: Micros },
+    /// A consumer is waiting for its application to call `poll()`. Without that call, the consumer leaves its group at `until`.
     Poll { until: Option<Micros> },
     /// A consumer's application is processing records until `until`.
     Work { until: Micros },
@@ -48,11 +49,11 @@ pub enum WaitReason {
     Rebalance { group: Rc<str>, missing: Vec<Rc<str>> },
     /// A consumer is waiting for partitions that `holders` have not revoked yet (KIP-848).
     Release { group: Rc<str>, holders: Vec<Rc<str>> },
-    /// The group rejects the consumer because their types differ; `is_share` if the group is a share group.
+    /// The group rejects the consumer because they are of different group types. `is_share` is true if the group is a share group.
     GroupType { group: Rc<str>, is_share: bool },
     /// A consumer is waiting for its group's coordinator.
     Coordinator { group: Rc<str> },
-    /// A consumer without partitions, because other members have them all.
+    /// A consumer has no partitions because all of them are assigned to other members.
     Assignment { group: Rc<str> },
     /// A consumer without partitions is waiting for its group to discover new partitions. `every` is the members' metadata refresh
     /// interval.
@@ -61,13 +62,13 @@ pub enum WaitReason {
     Topic,
     /// A `read_committed` consumer is waiting for an open transaction to end. The transaction times out at `until`.
     Transaction { partition: TopicPartition, id: Option<Rc<str>>, until: Option<Micros> },
-    /// A consumer that has read every committed record.
+    /// A consumer has read every committed record and is waiting for new ones.
     Records,
 }
 
 impl WaitReason {
-    /// Whether a write waits for this broker, as its leader or as a follower in the ISR.
-    pub(super) fn is_for(&self, broker: i32) -> bool {
+    /// Whether this wait is caused by `broker`, either as the partition's leader or as a follower in the ISR.
+    pub(super) fn is_caused_by(&self, broker: i32) -> bool {
         match self {
             WaitReason::Session { leader, .. } => *leader == broker,
             WaitReason::Followers { followers, .. } => followers.contains(&broker),
@@ -77,13 +78,13 @@ impl WaitReason {
 }
 
 /// What a partition is waiting for.
-pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) -> Vec<WaitReason> {
+pub fn partition_wait_reasons(world: &World, view: &ClusterView, partition: &TopicPartition) -> Vec<WaitReason> {
     let Some(column) = view.partition(partition) else { return Vec::new() };
     let mut waits = Vec::new();
     let name = || partition.clone();
     match column.leader {
         None => {
-            let mut eligible = column.eligible();
+            let mut eligible = column.eligible_leaders();
             eligible.sort();
             let logs = eligible.iter().filter_map(|id| world.brokers.get(id)?.log(partition));
             let at_stake = world.ledger.missing_in(partition, logs).len().saturating_sub(world.ledger.lost_count(partition));
@@ -97,7 +98,7 @@ pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) 
     }
     if !column.adding.is_empty() {
         let adding = column.adding.iter().filter(|id| !column.isr.contains(id)).copied().collect();
-        waits.push(WaitReason::Copies { partition: name(), adding });
+        waits.push(WaitReason::Reassignment { partition: name(), adding });
     }
     waits
 }
@@ -105,13 +106,13 @@ pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) 
 fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<WaitReason> {
     let (broker, partition) = (world.brokers.get(&leader)?, &column.partition);
     let replica = broker.replicas.get(partition)?;
-    let state = replica.leader()?;
+    let state = replica.leader_state()?;
     let offset = replica.high_watermark;
     if replica.log.end_offset() <= offset {
         return None;
     }
     let behind = state.followers.iter().filter(|(id, follower)| state.isr.contains(id) && follower.log_end_offset <= offset);
-    // The leader removes a follower that lags for too long; the controller fences a silent one.
+    // A follower can leave the ISR in two ways: the leader removes it for lagging, or the controller fences it for missing heartbeats.
     let leaves_at = behind.clone().filter_map(|(id, follower)| {
         let lags_until = follower.last_caught_up_at + broker.settings.replica_lag_time_max;
         let session = world.session_ends_at(*id).filter(|_| !world.is_up(NodeId(*id)));
@@ -123,31 +124,31 @@ fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<
         return Some(WaitReason::Followers { partition: partition.clone(), followers, offset, until });
     }
     if !gone.is_empty() {
-        return Some(WaitReason::IsrNews { partition: partition.clone(), leader, gone });
+        return Some(WaitReason::IsrUpdate { partition: partition.clone(), leader, gone });
     }
     let min = world.min_insync_replicas(&partition.topic);
     (state.isr.len() < min as usize).then(|| WaitReason::MinIsr { partition: partition.clone(), isr: state.isr.len(), min })
 }
 
 /// What a producer is waiting for.
-pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
+pub fn producer_wait_reasons(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
-    let open = world.ledger.sends(node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record));
+    let open = world.ledger.recent_sends(node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record));
     let partitions: BTreeSet<&TopicPartition> = open.map(|sent| &sent.partition).collect();
     partitions.into_iter().flat_map(|partition| write(world, view, node, partition)).collect()
 }
 
 /// What a sent record is waiting for.
-pub fn record(world: &World, view: &ClusterView, id: RecordId) -> Vec<WaitReason> {
+pub fn record_wait_reasons(world: &World, view: &ClusterView, id: RecordId) -> Vec<WaitReason> {
     let node = NodeId(id.producer);
-    let sent = world.ledger.sends(node).find(|sent| sent.record == id && !sent.is_complete());
+    let sent = world.ledger.recent_sends(node).find(|sent| sent.record == id && !sent.is_complete());
     sent.map(|sent| write(world, view, node, &sent.partition)).unwrap_or_default()
 }
 
 /// What a write to a partition waits for.
 fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -> Vec<WaitReason> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
-    let mut waits = partition(world, view, of);
+    let mut waits = partition_wait_reasons(world, view, of);
     let column = view.partition(of);
     let leader = column.and_then(|column| column.leader).map(NodeId).filter(|leader| world.is_up(*leader) && !world.is_paused(*leader));
     if let (Some(leader), Some(column)) = (leader, column) {
@@ -157,7 +158,7 @@ fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -
         if is_cut {
             waits.push(WaitReason::Link { partition, producer: name, leader: leader.0 });
         } else if let Some(until) = world.network.next_retransmission_arrival(node, leader) {
-            waits.push(WaitReason::Resent { partition, producer: name, leader: leader.0, until });
+            waits.push(WaitReason::Retransmission { partition, producer: name, leader: leader.0, until });
         } else if let Some(former) = former {
             waits.push(WaitReason::Metadata { partition, producer: name, former: former.0 });
         } else if column.under_min_isr && producer.client.config().acks == -1 {
@@ -165,21 +166,21 @@ fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -
             waits.push(WaitReason::Refused { partition, isr, min });
         }
     }
-    waits.push(WaitReason::Answer { partition: of.clone(), timeout: producer.client.config().delivery_timeout });
+    waits.push(WaitReason::Response { partition: of.clone(), timeout: producer.client.config().delivery_timeout });
     waits
 }
 
 /// What an external client is waiting for, as far as the cluster knows.
-pub fn outside(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
-    writes(world, view, node).into_iter().chain(consumer(world, view, node)).collect()
+pub fn outside_client_wait_reasons(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
+    outside_write_wait_reasons(world, view, node).into_iter().chain(consumer_wait_reasons(world, view, node)).collect()
 }
 
 /// What delays an external client's acks.
-pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
+pub(super) fn outside_write_wait_reasons(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(client) = world.outside_client(node) else { return Vec::new() };
     let waits = client.writes.iter().filter(|(_, write)| write.waits_since.is_some());
     let of_partition = |(of, write): (&TopicPartition, &OutsideWrite)| {
-        let mut waits = partition(world, view, of);
+        let mut waits = partition_wait_reasons(world, view, of);
         let column = view.partition(of);
         let leader = column.and_then(|column| column.leader).filter(|leader| world.is_up(NodeId(*leader)));
         let is_cut = |leader: &i32| world.network.link(node, NodeId(*leader)).cut || world.network.link(NodeId(*leader), node).cut;
@@ -188,7 +189,7 @@ pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<Wai
         } else if let Some((leader, until)) =
             leader.and_then(|leader| Some((leader, world.network.next_retransmission_arrival(node, NodeId(leader))?)))
         {
-            waits.push(WaitReason::Resent { partition: of.clone(), producer: client.name.clone(), leader, until });
+            waits.push(WaitReason::Retransmission { partition: of.clone(), producer: client.name.clone(), leader, until });
         } else if let Some(column) = column.filter(|column| column.under_min_isr && write.acks == -1) {
             waits.push(WaitReason::Refused { partition: of.clone(), isr: column.isr.len(), min: world.min_insync_replicas(&of.topic) });
         }
@@ -204,7 +205,7 @@ fn coordinator_group<'a>(world: &'a World, group: &GroupView) -> Option<&'a Grou
 
 /// Whether a member's target assignment has partitions that still belong to others.
 fn awaits_release(world: &World, group: &GroupView, client: &Rc<str>) -> bool {
-    let Some(known) = coordinator_group(world, group).and_then(Group::consumer) else { return false };
+    let Some(known) = coordinator_group(world, group).and_then(Group::as_consumer_group) else { return false };
     known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_on_unreleased_partition(id))
 }
 
@@ -228,14 +229,14 @@ fn awaits_assignment(world: &World, member: &ConsumerView) -> bool {
 }
 
 /// What an idle consumer is waiting for.
-pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
+pub fn consumer_wait_reasons(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReason> {
     let Some(consumer) = view.consumer(node) else { return Vec::new() };
     if !consumer.up || consumer.paused {
         return member_session(world, consumer).into_iter().collect();
     }
     let client = world.consumer(node).map(|consumer| &consumer.client);
     if client.is_some_and(|client| !client.is_polling()) {
-        return vec![WaitReason::Poll { until: client.and_then(Consumer::leaves_at) }];
+        return vec![WaitReason::Poll { until: client.and_then(Consumer::max_poll_deadline) }];
     }
     if let Some(until) = client.and_then(Consumer::busy_until) {
         return vec![WaitReason::Work { until }];
@@ -259,7 +260,7 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReas
     if consumer.positions.is_empty() {
         let idle = |view: &Rc<GroupView>| {
             let (group, known) = (view.name.clone(), coordinator_group(world, view));
-            // Share groups have members of another kind.
+            // `client` is `None` for share consumers and external clients, which count as having joined.
             let has_joined = client.is_none() || known.is_some_and(|known| known.session_ends_at(&consumer.name).is_some());
             if view.state.is_none() || !has_joined {
                 return WaitReason::Coordinator { group };
@@ -274,7 +275,7 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReas
             }
             partitions.retain(|partition| !read().any(|other| other == partition));
             // With the protocol of KIP-848 and in share groups, the coordinator looks for new partitions itself.
-            let classic = client.filter(|_| known.is_some_and(|known| known.consumer().is_none()));
+            let classic = client.filter(|_| known.is_some_and(|known| known.as_consumer_group().is_none()));
             // Every member of a share group gets a partition.
             let is_share = client.is_none() && !consumer.is_outside;
             match classic.map(|client| client.config().client.metadata_max_age) {
@@ -288,7 +289,7 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReas
     if let Some((broker, until)) = world.network.unresponsive_server(node) {
         return vec![WaitReason::Timeout { broker: broker.0, until }];
     }
-    if client.is_some_and(Consumer::reads_committed) {
+    if client.is_some_and(Consumer::is_read_committed) {
         let undecided: Vec<WaitReason> =
             consumer.positions.iter().filter_map(|position| transaction(world, view, &position.partition, position.next?)).collect();
         if !undecided.is_empty() {
@@ -298,8 +299,9 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<WaitReas
     if consumer.positions.iter().any(|position| position.lag > 0) {
         return Vec::new();
     }
-    // Uncommitted records can't be read, so the consumer waits for the same as the partition.
-    let stuck: Vec<WaitReason> = consumer.positions.iter().flat_map(|position| partition(world, view, &position.partition)).collect();
+    // Uncommitted records can't be read, so the consumer has the same wait reasons as its partitions.
+    let stuck: Vec<WaitReason> =
+        consumer.positions.iter().flat_map(|position| partition_wait_reasons(world, view, &position.partition)).collect();
     if stuck.is_empty() { vec![WaitReason::Records] } else { stuck }
 }
 
@@ -309,7 +311,7 @@ fn member_session(world: &World, consumer: &ConsumerView) -> Option<WaitReason> 
     let group = client.group()?.clone();
     let known = world.brokers.get(&world.coordinator(&group)?)?.groups.group(&group)?;
     let until = match client {
-        ClientNode::Outside(client) => client.members.keys().filter_map(|member| known.session_ends_at(known.client_of(member)?)).max(),
+        ClientNode::Outside(client) => client.members.keys().filter_map(|member| known.session_ends_at(known.client_id_of(member)?)).max(),
         _ => known.session_ends_at(&consumer.name),
     };
     let until = until.filter(|until| *until > world.now)?;

@@ -7,7 +7,7 @@ use crate::text::Lang;
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, MetadataBlockKind, Options, Parser, Tag, TagEnd, html};
 use std::rc::Rc;
 
-/// The roles whose colour a bold term can take, as the front matter names them.
+/// The role names that the front matter can assign to a bold term. The role determines the term's colour.
 const ROLES: [&str; 5] = ["record", "leader", "follower", "consumer", "controller"];
 /// The valid targets of `lab:` links.
 const LAB_LINK_TARGETS: [&str; 4] = ["questions", "search", "application", ""];
@@ -19,19 +19,19 @@ pub struct Article {
     /// The title for the browser's tab and for link previews.
     pub title: String,
     pub description: String,
-    /// The text of the link from the first screen to the rest.
+    /// The label of the hyperlink that leads from the first screen to the rest of the article.
     pub onward: String,
     /// The sentence above the first figure, as plain text.
     pub headline: String,
     /// The figure of the first screen.
     pub opening: LocalizedFigure,
-    /// The first one has no heading.
+    /// The chapters. The first chapter has no heading.
     pub chapters: Vec<Chapter>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Chapter {
-    /// As plain text.
+    /// The heading, as plain text.
     pub heading: String,
     pub blocks: Vec<ArticleBlock>,
 }
@@ -56,7 +56,7 @@ pub struct LocalizedFigure {
 /// A link into the lab, drawn as a card.
 #[derive(Clone, Debug)]
 pub struct LabLink {
-    /// The part of the link after `lab:`.
+    /// The link's target: the part of its URL after `lab:`.
     pub opens: String,
     pub title: String,
     pub text: String,
@@ -174,7 +174,8 @@ impl ArticleParser<'_> {
         Ok(ArticleBlock::Html(text))
     }
 
-    /// The opening tag of a bold term that the front matter gives a colour. The first term of a role also gets the role's symbol.
+    /// The opening HTML tag for a bold term, if the front matter assigns the term a role. The first term of each role also gets the role's
+    /// symbol.
     fn term_tag(&self, term: &str) -> Option<String> {
         self.front_matter.iter().filter(|(role, _)| ROLES.contains(&role.as_str())).find_map(|(role, terms)| {
             let place = terms.split(',').position(|listed| listed.trim() == term)?;
@@ -192,7 +193,7 @@ impl ArticleParser<'_> {
         self.names.push(name.to_owned());
         let missing = || self.error(line, format!("found no file `{name}.txt`, expected the figure's scenario in it"));
         let figure = Rc::new(Figure::parse(name, &(self.read)(&format!("{name}.txt")).ok_or_else(missing)?)?);
-        // Blank lines in front keep the line numbers of the Markdown file.
+        // Prepend blank lines so that errors report the line numbers of the Markdown file.
         let words = Rc::new(Wording::parse("", &("\n".repeat(line) + &source)).map_err(StoryError::in_file(&self.file))?);
         figure.check(&words, self.lang, &self.file, line)?;
         Ok(LocalizedFigure { figure, words, source })

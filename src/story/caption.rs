@@ -10,7 +10,7 @@ use strum::{EnumIter, IntoStaticStr};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum CaptionTrigger {
-    // ---- the steps of the user's record; each is captioned while the record travels towards it
+    // ---- the stages of the user's record; a stage's caption is shown while the record is on its way to that stage
     /// The producer has chosen the record's partition.
     Sent,
     /// The leader appends the record.
@@ -24,7 +24,7 @@ pub enum CaptionTrigger {
     /// The producer gives up on the record.
     Failed,
 
-    // ---- where the records of one press were stored, if there were several
+    // ---- how the records were partitioned, if one button press sent several
     /// All records are in one partition.
     Together,
     /// Each record is in a different partition.
@@ -89,7 +89,7 @@ pub struct CaptionSubject {
     pub key: Option<Rc<str>>,
     pub partition: Option<i32>,
     pub offset: Option<i64>,
-    /// For a record in flight, its partition's leader.
+    /// The broker that the caption names. For a record in flight, this is the leader of the record's partition.
     pub broker: Option<i32>,
 }
 
@@ -97,8 +97,8 @@ pub struct CaptionSubject {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FigureCaption {
     /// The text under this key: `start`, `why`, or a key given by `say` in the scenario.
-    Said(String),
-    /// The question of an `ask`.
+    Text(String),
+    /// The question posed by an `ask` line in the scenario.
     Ask,
     Moment(CaptionTrigger, CaptionSubject),
     /// The story has no text for the current state.
@@ -113,12 +113,12 @@ impl FigureCaption {
     /// Looks up the caption's text, preferring `KEY.CHOICE` to `KEY`, and fills in its placeholders. Empty if there is no text.
     pub fn sentences(&self, words: &Wording, choice: &str) -> Sentences {
         let key = match self {
-            FigureCaption::Said(key) => key,
+            FigureCaption::Text(key) => key,
             FigureCaption::Ask => "ask",
             FigureCaption::Moment(moment, _) => moment.key(),
             FigureCaption::Blank => return Sentences::default(),
         };
-        let mut text = lookup(words, key, choice).unwrap_or_default().markdown();
+        let mut text = lookup(words, key, choice).unwrap_or_default().to_markdown();
         if let FigureCaption::Moment(_, CaptionSubject { key, partition, offset, broker, .. }) = self {
             let numbers = [("{partition}", partition.map(i64::from)), ("{offset}", *offset), ("{broker}", broker.map(i64::from))];
             for (placeholder, number) in numbers {
@@ -151,6 +151,6 @@ impl Sentences {
 
     /// Both parts as one text.
     pub fn joined(&self) -> Rich {
-        Rich::sentences([self.0.clone(), self.1.clone()])
+        Rich::join_sentences([self.0.clone(), self.1.clone()])
     }
 }

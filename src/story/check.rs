@@ -15,16 +15,16 @@ use crate::world::script::answer_matches;
 use std::rc::Rc;
 use strum::IntoEnumIterator;
 
-/// This and the following limits are what fits into a figure on a phone.
+/// The maximum number of brokers in a figure. Like the limits below, it ensures that the figure fits on a phone.
 const MAX_BROKERS: usize = 5;
 const MAX_PARTITIONS: usize = 4;
 const MAX_CONSUMERS: usize = 3;
 const MAX_KEYS: usize = 4;
 
-/// The captions of a figure's first `check`, which readers without JavaScript get in place of its controls.
+/// Returns the captions shown during a figure's first `check`. Readers without JavaScript see them instead of the figure's controls.
 ///
 /// # Errors
-/// Returns the line of a `check` with a press that fails.
+/// Returns the line number of the `check` if one of its button presses fails.
 pub fn transcript(start: &Playback) -> Result<Vec<Sentences>, StoryError> {
     let Some(check) = start.figure().checks.first() else { return Ok(Vec::new()) };
     let mut captions = play(start, check)?.1;
@@ -69,7 +69,7 @@ impl Figure {
     }
 
     fn check_size(&self, playback: &Playback) -> Result<(), StoryError> {
-        let cluster = playback.picture().cluster;
+        let cluster = playback.figure_view().cluster;
         let counts = [
             ("brokers", cluster.brokers.len(), 1..=MAX_BROKERS),
             ("topics", cluster.topics.len(), 1..=1),

@@ -29,12 +29,12 @@ pub enum FigureDetail {
 pub struct FigureAction {
     /// The key of its label.
     pub key: String,
-    /// Whether it is a step. Steps are offered once each, in order; other buttons are always available.
+    /// Whether the action is a step. Steps are offered once each, in order. Other buttons are always available.
     pub is_step: bool,
     pub(super) scenario: Scenario,
 }
 
-/// A figure's setup and actions with one choice substituted for `{…}`.
+/// A figure's setup and actions, with the `{…}` placeholder replaced by one of its choices.
 #[derive(Clone, Debug)]
 pub(super) struct FigureVariant {
     pub(super) setup: Script,
@@ -57,18 +57,18 @@ pub struct Figure {
     /// The text from which the figure was parsed.
     pub source: String,
     pub details: Vec<FigureDetail>,
-    /// Whether each caption waits for "Next".
+    /// Whether each caption stays until the user presses "Next".
     pub waits_for_next: bool,
     /// The brokers that have a power switch.
     pub switches: Vec<i32>,
     pub(super) switch_line: usize,
-    /// The names of the values in `{…}`; empty if there is no choice.
+    /// The names of the alternatives listed in `{…}`, from which the user can choose. Empty if the figure offers no choice.
     pub choices: Vec<String>,
     /// The index of the initially selected value.
     pub first_choice: usize,
-    /// Whether the choice is part of the setup, so that changing it restarts the figure. Otherwise it selects the key to send.
+    /// Whether the choice is part of the setup, so that changing it restarts the figure. If false, the choice selects the key to send.
     pub choice_restarts: bool,
-    /// One variant per choice, and at least one.
+    /// One variant per choice, or a single variant if the figure offers no choice.
     pub(super) variants: Vec<FigureVariant>,
     pub(super) checks: Vec<FigureCheck>,
 }
@@ -77,7 +77,7 @@ pub struct Figure {
 #[derive(Default)]
 struct Sections {
     setup: String,
-    /// Each action's line number, key, whether it is a step, and commands.
+    /// The actions, as `(line number, key, is_step, commands)`.
     actions: Vec<(usize, String, bool, String)>,
 }
 
@@ -88,7 +88,7 @@ impl Figure {
     /// Returns the first line that can't be parsed. No commands are run.
     pub fn parse(name: &str, source: &str) -> Result<Figure, StoryError> {
         let file = format!("{name}.txt");
-        let axes = scenario::axes(source).map_err(StoryError::in_file(&file))?;
+        let axes = scenario::parse_axes(source).map_err(StoryError::in_file(&file))?;
         let mut figure = Figure {
             name: name.to_owned(),
             source: source.to_owned(),
@@ -130,7 +130,7 @@ impl Figure {
         Ok(figure)
     }
 
-    pub fn draws(&self, detail: FigureDetail) -> bool {
+    pub fn has_detail(&self, detail: FigureDetail) -> bool {
         self.details.contains(&detail)
     }
 
@@ -140,7 +140,7 @@ impl Figure {
     }
 
     /// The index of the button that is drawn on the producer: the first non-step button that sends records.
-    pub fn send_button(&self) -> Option<usize> {
+    pub fn send_button_index(&self) -> Option<usize> {
         let sends = |action: &FigureAction| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
         self.actions().iter().position(|action| !action.is_step && sends(action))
     }
@@ -211,7 +211,7 @@ impl FigureAction {
     }
 }
 
-/// The records that a command sends, if any.
+/// Returns the `Send` in a command, if the command sends records.
 pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::Send> {
     match command {
         Command::Send { send, .. } | Command::Produce { send, .. } => Some(send),

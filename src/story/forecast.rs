@@ -19,25 +19,26 @@ const IDLE_TIMEOUT: Micros = 15 * SECOND;
 /// The user's latest actions, which determine what the captions are about.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CaptionFocus {
-    /// The records of the last press that sent any.
+    /// The records sent by the latest button press that sent records.
     pub(super) records: Vec<RecordId>,
-    /// The key of the last of those records.
+    /// The key of the last record in `records`.
     pub(super) key: Option<Rc<str>>,
-    /// The broker that was switched last.
+    /// The broker that the user last switched on or off.
     pub(super) broker: Option<i32>,
-    /// Whether the last press sent no records. The older record then gets captions again only after the cluster has reacted to that press.
+    /// Whether `records` come from an earlier button press than the latest. If so, their captions are suppressed until the cluster has
+    /// reacted to the latest press.
     pub(super) is_record_older: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ForecastEvent {
-    /// The record has reached this step.
+    /// The record has reached this stage of its journey.
     Arrival(CaptionTrigger, CaptionSubject),
-    /// Something has happened, and stays true.
+    /// A lasting change, such as an election, has happened in the cluster.
     Change(CaptionTrigger, CaptionSubject),
-    /// A broker was fenced or unfenced, so the picture has other followers than before.
+    /// A broker was fenced or unfenced, so the set of followers in the picture has changed.
     NewFollowers,
-    /// The states that hold from here on, most important first. This event is repeated after every other event.
+    /// The states that hold from this instant on, most important first. Any event of another kind is followed by a `State` event.
     State(Vec<(CaptionTrigger, CaptionSubject)>),
 }
 
@@ -45,9 +46,9 @@ pub(super) enum ForecastEvent {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Forecast {
     pub(super) events: Vec<(Micros, ForecastEvent)>,
-    /// The flight times of the messages that advance any record.
+    /// The periods in which a message is in flight that brings any record closer to delivery.
     pub(super) flights: Vec<Range<Micros>>,
-    /// When the controller will fence a broker that is off.
+    /// The times at which the controller will fence brokers that are off, each with the broker's id.
     pub(super) fencings: Vec<(Micros, i32)>,
 }
 
@@ -75,8 +76,8 @@ fn is_synced(world: &World, broker: i32) -> bool {
 }
 
 /// The ledger's entry for a record; `None` while the record has no partition.
-pub(super) fn sent(world: &World, record: RecordId) -> Option<&LedgerSend> {
-    world.ledger.sends(NodeId(record.producer)).rfind(|sent| sent.record == record)
+pub(super) fn ledger_entry(world: &World, record: RecordId) -> Option<&LedgerSend> {
+    world.ledger.recent_sends(NodeId(record.producer)).rfind(|sent| sent.record == record)
 }
 
 /// Whether every consumer of a partition has read up to `end`.
@@ -110,7 +111,7 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> F
     let mut observer = Observer::new(&lab, focus);
     let mut forecast = Forecast::default();
     let mut last_news = script_end.max(lab.now());
-    let mut next_fact = lab.facts().end();
+    let mut next_fact = lab.facts().next_number();
     let mut has_refusal = false;
     let mut now = lab.now();
     loop {
@@ -118,10 +119,10 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> F
         let departure = arriving.map(|flight| flight.sent_at).min();
         lab.advance_to(now, usize::MAX);
         let facts: Vec<&TraceEntry> = lab.facts().since(next_fact).map(|(_, entry)| &**entry).collect();
-        next_fact = lab.facts().end();
+        next_fact = lab.facts().next_number();
         let world = lab.world();
 
-        // One refusal is worth seeing; the retries are not.
+        // Show only the first refusal, not those of the retries.
         let is_first_refusal = !has_refusal && facts.iter().any(|entry| matches!(entry.fact, Fact::ProduceRefused { .. }));
         has_refusal |= is_first_refusal;
         if is_first_refusal || facts.iter().any(|entry| is_progress(&entry.fact)) {
@@ -161,9 +162,9 @@ struct Observer<'a> {
     /// Whether captions about the record are suppressed for now.
     is_muted: bool,
     has_failed: bool,
-    /// How far the record has come, and where it was appended.
+    /// The furthest stage that the record has reached, and the log position at which it was appended.
     reached: Option<(CaptionTrigger, Option<OffsetAndEpoch>)>,
-    /// Whether the partitions of a multi-record press have been reported.
+    /// Whether the partitioning of the records has been reported, if one button press sent several.
     is_spread_reported: bool,
     /// The brokers that have not been in sync since they were last off.
     unsynced: Vec<i32>,
@@ -191,7 +192,7 @@ impl<'a> Observer<'a> {
         observer
     }
 
-    /// The events of an instant, given the world at its end and its facts.
+    /// Returns the events of one instant, given its facts and the world after them.
     fn observe(&mut self, world: &World, facts: &[&TraceEntry]) -> Vec<ForecastEvent> {
         let mut events = self.changes(world, facts);
         self.is_muted &= events.is_empty();
@@ -214,7 +215,8 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// The record whose journey is captioned. `None` if the press sent several records: only their partitions are captioned then.
+    /// The record whose journey is captioned, or `None` if the button press sent several records. For several records, only their
+    /// partitioning is captioned.
     fn record(&self) -> Option<RecordId> {
         if let [record] = self.focus.records[..] { Some(record) } else { None }
     }
@@ -231,7 +233,7 @@ impl<'a> Observer<'a> {
             Fact::LeaderElected { partition, from, to, .. } if from != to && !entry.fact.is_internal() => Some((partition, *from, *to)),
             _ => None,
         });
-        let own = self.focus.records.last().and_then(|record| sent(world, *record)).map(|sent| &sent.partition);
+        let own = self.focus.records.last().and_then(|record| ledger_entry(world, *record)).map(|sent| &sent.partition);
         // The controller may elect a broker that is off, because it has not noticed yet.
         let takeovers = elections.clone().filter(|(_, _, to)| is_running(world, *to) || was_unfenced(facts, *to));
         let mut events = Vec::new();
@@ -258,9 +260,9 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// The record's current step, its ledger entry, and its leader, unless that broker is off or lacks the record.
+    /// The record's current stage, its ledger entry, and its leader. The leader is `None` if that broker is off or lacks the record.
     fn stage<'w>(&self, world: &'w World) -> Option<(CaptionTrigger, &'w LedgerSend, Option<i32>)> {
-        let sent = sent(world, self.record().filter(|_| !self.has_failed)?)?;
+        let sent = ledger_entry(world, self.record().filter(|_| !self.has_failed)?)?;
         let state = world.metadata()?.partition(&sent.partition)?;
         let has_it = |broker: &i32| {
             let log = world.brokers.get(broker).and_then(|broker| broker.log(&sent.partition));
@@ -283,7 +285,7 @@ impl<'a> Observer<'a> {
         Some((moment, sent, Some(state.leader).filter(|leader| has_it(leader) && is_running(world, *leader))))
     }
 
-    /// An event for the record's furthest step, if that step is new.
+    /// Returns an event for the furthest stage that the record has reached, unless that stage was already reported.
     fn arrival(&mut self, world: &World, facts: &[&TraceEntry]) -> Option<ForecastEvent> {
         // If no leader has the record, the producer will retry it.
         let (moment, sent, leader) = self.stage(world).filter(|(moment, _, leader)| *moment == CaptionTrigger::Sent || leader.is_some())?;
@@ -292,11 +294,11 @@ impl<'a> Observer<'a> {
             return None;
         }
         self.reached = Some((moment, sent.appended));
-        // When the only follower without the record is fenced, all remaining followers have it although none fetched it.
+        // Fencing the only follower that lacks the record also leaves all followers with a copy. Don't report that as replication.
         if moment == CaptionTrigger::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
             return None;
         }
-        // A single replica commits a record by appending it.
+        // With a single replica, a record is committed as soon as it is appended, so report the append.
         let moment = if before.is_none() && moment == CaptionTrigger::Committed { CaptionTrigger::Appended } else { moment };
         let (partition, offset) = (Some(sent.partition.partition), sent.appended.map(|at| at.offset));
         Some(ForecastEvent::Arrival(moment, CaptionSubject { partition, offset, broker: leader, ..self.subject() }))
@@ -308,7 +310,7 @@ impl<'a> Observer<'a> {
         if self.is_spread_reported || records.len() < 2 {
             return None;
         }
-        let stored = |record: &RecordId| sent(world, *record).filter(|sent| matches!(sent.status, SendStatus::Acknowledged(_)));
+        let stored = |record: &RecordId| ledger_entry(world, *record).filter(|sent| matches!(sent.status, SendStatus::Acknowledged(_)));
         let mut partitions: Vec<i32> = records.iter().map(|record| Some(stored(record)?.partition.partition)).collect::<Option<_>>()?;
         partitions.sort();
         partitions.dedup();
@@ -333,7 +335,7 @@ impl<'a> Observer<'a> {
         let is_booting = |broker| !is_off(world, broker) && !is_running(world, broker);
         let is_switched = |broker| self.is_muted && Some(broker) == self.focus.broker;
         let obstacle = self.obstacle(world).filter(|_| !self.is_muted);
-        let own = self.record().and_then(|record| sent(world, record)).map(|sent| &sent.partition);
+        let own = self.record().and_then(|record| ledger_entry(world, record)).map(|sent| &sent.partition);
         let offline = partitions(world).filter(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
         let offline = offline.min_by_key(|(partition, _)| Some(partition) != own);
         // With several brokers, an offline partition is more informative than a waiting record.
@@ -356,19 +358,19 @@ impl<'a> Observer<'a> {
     }
 
     fn is_searching(&self, world: &World) -> bool {
-        let is_unsent = |record| sent(world, record).is_none_or(|sent| matches!(sent.status, SendStatus::Sent { .. }));
+        let is_unsent = |record| ledger_entry(world, record).is_none_or(|sent| matches!(sent.status, SendStatus::Sent { .. }));
         !self.is_muted && !self.has_failed && self.record().is_some_and(is_unsent)
     }
 
-    /// Why the record has no ack, if that is because of a broker.
+    /// The broker problem that keeps the record from being acknowledged, if there is one.
     fn obstacle(&self, world: &World) -> Option<(CaptionTrigger, CaptionSubject)> {
-        let sent = sent(world, self.record().filter(|_| !self.has_failed)?);
+        let sent = ledger_entry(world, self.record().filter(|_| !self.has_failed)?);
         if sent.is_some_and(LedgerSend::is_complete) {
             return None;
         }
         let subject = CaptionSubject { partition: sent.map(|sent| sent.partition.partition), ..self.subject() };
         let (moment, needed) = match sent.and_then(|sent| Some((&sent.partition, world.metadata()?.partition(&sent.partition)?))) {
-            // The producer needs any broker, to ask it for the partitions.
+            // Any running broker can give the producer the topic's metadata.
             None if world.brokers.keys().any(|broker| is_running(world, *broker)) => return None,
             None => (CaptionTrigger::Waiting, world.brokers.keys().copied().collect()),
             Some((_, state)) if state.leader < 0 => (CaptionTrigger::Waiting, state.replicas.clone()),
@@ -389,7 +391,7 @@ impl<'a> Observer<'a> {
     }
 }
 
-/// Whether the controller has just unfenced a broker, which learns of that a moment later.
+/// Whether the controller has just unfenced broker `id`. The broker itself learns this slightly later.
 fn was_unfenced(facts: &[&TraceEntry], id: i32) -> bool {
     facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerUnfenced { broker } if broker == id))
 }

@@ -2,12 +2,12 @@
 
 use super::caption::{CaptionTrigger, FigureCaption};
 use super::figure::FigureDetail;
-use super::forecast::sent;
+use super::forecast::ledger_entry;
 use super::plan::Motion;
 use super::playback::Playback;
 use crate::kafka::protocol::Request;
 use crate::kafka::record::is_internal;
-use crate::scene::flight::{FlightView, Payload, flights};
+use crate::scene::flight::{FlightView, Payload, messages_in_flight};
 use crate::scene::read::{ViewOptions, view};
 use crate::scene::view::{CellMark, CellView, ClusterView, PartitionView};
 use crate::sim::{Micros, NodeId, SECOND};
@@ -26,7 +26,7 @@ pub type RecordKey = Option<Rc<str>>;
 /// The state of the user's last record, as the producer sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastRecordStatus {
-    /// It has no ack yet.
+    /// The record has not been acknowledged yet.
     Waiting,
     Stored,
     Failed,
@@ -35,7 +35,7 @@ pub enum LastRecordStatus {
 /// Everything that a figure draws except the messages in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FigureView {
-    /// A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
+    /// The view of the cluster. A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
     pub cluster: ClusterView,
     /// The partition that the caption is about.
     pub lane: Option<i32>,
@@ -79,7 +79,7 @@ pub struct Token {
 }
 
 impl Playback {
-    pub fn picture(&self) -> FigureView {
+    pub fn figure_view(&self) -> FigureView {
         let world = self.lab().world();
         let mut cluster = view(world, &self.memory, &ViewOptions { slots: LOG_SLOTS, ..ViewOptions::default() });
         self.mark_lost_record(&mut cluster);
@@ -90,7 +90,7 @@ impl Playback {
         let election =
             self.memory.leader_changes().rfind(|moved| !is_internal(&moved.partition.topic) && Some(moved.partition.partition) == lane);
         let seconds = |at: Micros| (at - world.now + SECOND - 1) / SECOND;
-        let draws = |detail| self.figure().draws(detail);
+        let draws = |detail| self.figure().has_detail(detail);
         FigureView {
             lane,
             last_record: self.last_record(),
@@ -110,13 +110,13 @@ impl Playback {
     }
 
     /// The messages that carry or confirm records. Empty while time runs too fast to see them.
-    pub fn tokens(&self, picture: &FigureView) -> Vec<Token> {
+    pub fn messages_in_flight(&self, picture: &FigureView) -> Vec<Token> {
         let world = self.lab().world();
         if self.motion() != Some(Motion::Flights) {
             return Vec::new();
         }
         let mut tokens = Vec::new();
-        for flight in flights(world).iter().filter(|flight| !flight.held && flight.sent_at < world.now) {
+        for flight in messages_in_flight(world).iter().filter(|flight| !flight.held && flight.sent_at < world.now) {
             let (from, to, progress) = (flight.from, flight.to, flight.progress(world.now));
             tokens.extend(loads(world, &picture.cluster, flight).into_iter().map(|load| Token { from, to, load, progress }));
         }
@@ -127,22 +127,22 @@ impl Playback {
         let world = self.lab().world();
         let [record] = self.focus.records[..] else { return None };
         let producer = &world.producer(NodeId(record.producer))?.client;
-        let status = match sent(world, record).map(|sent| &sent.status) {
-            _ if producer.next_record() <= record => return None,
+        let status = match ledger_entry(world, record).map(|sent| &sent.status) {
+            _ if producer.next_record_id() <= record => return None,
             Some(SendStatus::Acknowledged(_)) => LastRecordStatus::Stored,
             Some(SendStatus::NoAckRequested) => return None,
             Some(SendStatus::Failed { .. }) => LastRecordStatus::Failed,
             // A record fails without a partition if no broker answers.
-            None if producer.waits_for_metadata_since().is_none() => LastRecordStatus::Failed,
+            None if producer.blocked_since().is_none() => LastRecordStatus::Failed,
             _ => LastRecordStatus::Waiting,
         };
         Some((self.focus.key.clone(), status))
     }
 
-    /// Permanently marks the user's own lost record as truncated, replacing the lab's one-second marks for any truncation.
+    /// Marks the user's lost record as truncated, permanently. This replaces the lab's marks, which show every truncation for one second.
     fn mark_lost_record(&self, cluster: &mut ClusterView) {
         let world = self.lab().world();
-        let last = self.focus.records.last().and_then(|record| sent(world, *record));
+        let last = self.focus.records.last().and_then(|record| ledger_entry(world, *record));
         let lost = last.and_then(|sent| match sent.status {
             SendStatus::Acknowledged(Some(at)) if world.ledger.fate(&sent.partition, at).lost => Some((sent, at)),
             _ => None,
@@ -190,7 +190,7 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Token
         }
         Payload::FetchResponse(spans) => {
             let loads = spans.iter().filter_map(|span| {
-                let log = cluster.partition(&span.partition)?.log_on(flight.from.0)?;
+                let log = cluster.partition(&span.partition)?.replica_on(flight.from.0)?;
                 let first = span.offset?;
                 let cells = log.cells.iter().filter(|cell| (first..first + span.records).contains(&cell.offset));
                 let (offset, keys) = (cells.clone().next().map(|cell| cell.offset), cells.map(|cell| cell.key.clone()).collect());
@@ -205,8 +205,10 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Token
         }
         Payload::Fetch { advances: true } => {
             let is_confirmed = |partition: &&PartitionView| {
-                let logs =
-                    partition.log_on(flight.from.0).zip(partition.log_on(flight.to.0)).filter(|_| partition.leader == Some(flight.to.0));
+                let logs = partition
+                    .replica_on(flight.from.0)
+                    .zip(partition.replica_on(flight.to.0))
+                    .filter(|_| partition.leader == Some(flight.to.0));
                 logs.is_some_and(|(follower, leader)| follower.end_offset > leader.high_watermark)
             };
             cluster

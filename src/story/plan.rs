@@ -5,15 +5,15 @@ use super::forecast::{Forecast, ForecastEvent};
 use crate::lab::player::{PlaybackRate, REAL_TIME};
 use crate::sim::{MILLISECOND, Micros, SECOND};
 
-/// A record's caption appears at most this long before its arrival. That covers the producer's `linger.ms` and a new connection.
+/// A record's caption appears at most this long before the record arrives. This is enough for the producer's `linger.ms` and for opening a
+/// connection.
 const LEAD_IN_DURATION: Micros = 50 * MILLISECOND;
 /// How long a message is shown in flight, in real microseconds.
 const FLIGHT_DURATION: Micros = 900_000;
-/// The real time per caption that all messages share when there are many. Each still gets at least `MIN_FLIGHT_DURATION`.
+/// The real time that is divided among a caption's messages if there are many. Each message still gets at least `MIN_FLIGHT_DURATION`.
 const CAPTION_FLIGHTS_DURATION: Micros = 5 * SECOND;
 const MIN_FLIGHT_DURATION: Micros = 350_000;
-/// The real microseconds that a period without messages takes on screen, if it is no longer than [`LEAD_IN_DURATION`]. Longer periods take
-/// `LONG_IDLE_DURATION`.
+/// The real microseconds that a short period without messages takes on screen. A period is short if it lasts at most [`LEAD_IN_DURATION`].
 const SHORT_IDLE_DURATION: Micros = 150_000;
 const LONG_IDLE_DURATION: Micros = SECOND;
 
@@ -65,12 +65,12 @@ pub(super) struct PlaybackPlan {
     pub(super) end: Micros,
 }
 
-/// The captions and the end time that a pressed button's scenario adds to a forecast.
+/// The captions and the end time from a pressed button's scenario, which are combined with the forecast.
 #[derive(Clone, Debug)]
 pub(super) struct ActionScript {
     /// The captions of `say` and `ask`, in order.
     pub(super) captions: Vec<(Micros, FigureCaption)>,
-    /// When the scenario's last command completes.
+    /// The time at which the scenario's last command completes.
     pub(super) end: Micros,
     /// Whether playback stops at `end`, even if more is still happening.
     pub(super) stops: bool,
@@ -79,11 +79,12 @@ pub(super) struct ActionScript {
 impl PlaybackPlan {
     /// The plan of a figure before the first press.
     pub(super) fn start(now: Micros) -> PlaybackPlan {
-        let beat = TimedCaption { caption: FigureCaption::Said("start".into()), from: now, until: now, kind: CaptionValidity::Lasting };
+        let beat = TimedCaption { caption: FigureCaption::Text("start".into()), from: now, until: now, kind: CaptionValidity::Lasting };
         PlaybackPlan { beats: vec![beat], segments: Vec::new(), fencings: Vec::new(), end: now }
     }
 
-    /// Builds a plan. `has_words` returns whether the story has a text for a trigger, and `counts_down` is whether the controller is drawn.
+    /// Builds a plan. `has_words` returns whether the story has a text for a trigger. `counts_down` is true if the figure draws the
+    /// controller.
     pub(super) fn new(
         now: Micros,
         script: ActionScript,
@@ -114,7 +115,7 @@ impl PlaybackPlan {
         let end = flights.iter().map(|flight| flight.end).chain(last).fold(script.end, Micros::max);
         let mut next_from = None;
         for beat in beats.iter_mut().rev() {
-            // End just before the next caption, whose first instant may contradict this one, but not before this caption's record arrives.
+            // End this caption just before the next one begins, because it may be false by then. Never end it before its record arrives.
             let least = if let CaptionValidity::Travel(arrival) = beat.kind { arrival } else { beat.from };
             beat.until = next_from.map_or(end, |next: Micros| least.max(next - 1));
             next_from = Some(beat.from);
@@ -130,7 +131,7 @@ impl PlaybackPlan {
         self.segments.iter().copied().find(|stretch| stretch.until > now)
     }
 
-    /// When the controller will next fence a broker that is off, and which broker.
+    /// The time at which the controller will next fence a broker that is off, and that broker's id.
     pub(super) fn next_fencing(&self, now: Micros) -> Option<(Micros, i32)> {
         self.fencings.iter().copied().find(|(at, _)| *at > now)
     }
@@ -164,7 +165,7 @@ impl PlaybackPlan {
 }
 
 impl TimedCaption {
-    /// When the caption's record arrives, if the caption describes a record in flight.
+    /// The time at which the caption's record arrives, or `None` if the caption doesn't describe a record in flight.
     pub(super) fn arrival(&self) -> Option<Micros> {
         if let CaptionValidity::Travel(arrival) = self.kind { Some(arrival) } else { None }
     }
@@ -173,7 +174,8 @@ impl TimedCaption {
 /// Collects the captions of a plan.
 struct CaptionListBuilder {
     all: Vec<TimedCaption>,
-    /// The earliest start for a caption that leads up to an arrival: the record's previous arrival, or the last event that had to be shown.
+    /// The earliest time at which the next caption about a record in flight may start. This is the time of the record's previous arrival,
+    /// or of the last event that had to be shown.
     settled_until: Micros,
 }
 
@@ -199,7 +201,7 @@ impl CaptionListBuilder {
         }
     }
 
-    /// Whether a state is worth replacing a caption that is still true.
+    /// Whether a state is important enough to replace a caption that is still true.
     fn may_interrupt(&self, moment: CaptionTrigger, subject: &CaptionSubject) -> bool {
         let was_told =
             || self.all.iter().any(|beat| matches!(&beat.caption, FigureCaption::Moment(told, of) if *told == moment && of == subject));

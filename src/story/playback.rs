@@ -20,9 +20,9 @@ use crate::world::command::Command;
 use crate::world::error::ScenarioError;
 use std::rc::Rc;
 
-/// The step limit for the setup or for one button.
+/// The maximum number of simulation steps for the setup or for one button press.
 pub(super) const MAX_STEPS: u64 = 200_000;
-/// With reduced motion, a message is shown this long before it arrives, which is about halfway.
+/// In reduced-motion mode, a message is drawn where it is this long before its arrival, which is about halfway along its route.
 const HALF_FLIGHT_DURATION: Micros = 1_200;
 
 /// A user's input to a figure. Presses that don't apply in the current state are ignored.
@@ -73,7 +73,7 @@ pub struct Playback {
     words: Rc<Wording>,
     lang: Lang,
     longest_caption: Sentences,
-    /// Whether the user prefers reduced motion: every caption then waits for "Next", and the picture jumps.
+    /// Whether the user prefers reduced motion. If so, each caption waits for "Next" and the picture changes without animation.
     pub reduced_motion: bool,
     choice: usize,
     player: Player,
@@ -82,14 +82,14 @@ pub struct Playback {
     /// How often each action was pressed.
     presses: Vec<usize>,
     pub(super) plan: PlaybackPlan,
-    /// When the commands of the last press complete.
+    /// The time at which the commands of the last button press complete.
     script_end: Micros,
     /// The index of the current caption in the plan.
     beat: usize,
     pacer: Pacer<usize>,
-    /// The current question, including its correct option before that is revealed.
+    /// The current question. Its correct option is set here even before it is revealed to the user.
     quiz: Option<Quiz>,
-    /// Whether a broker has been off.
+    /// Whether any broker has been off at some point in the run.
     pub(super) has_had_failure: bool,
 }
 
@@ -115,7 +115,7 @@ impl Playback {
             presses: vec![0; figure.actions().len()],
             longest_caption: words
                 .iter()
-                .map(|(.., text)| text.markdown())
+                .map(|(.., text)| text.to_markdown())
                 .max_by_key(String::len)
                 .map(|text| Sentences::split(&text))
                 .unwrap_or_default(),
@@ -134,7 +134,7 @@ impl Playback {
             quiz: None,
             has_had_failure: false,
         };
-        playback.follow();
+        playback.catch_up();
         Ok(playback)
     }
 
@@ -144,7 +144,7 @@ impl Playback {
         &self.figure
     }
 
-    pub fn words(&self) -> &Rc<Wording> {
+    pub fn wording(&self) -> &Rc<Wording> {
         &self.words
     }
 
@@ -156,7 +156,7 @@ impl Playback {
         &self.player.lab
     }
 
-    /// An index of [`Figure::choices`].
+    /// The index of the selected entry of [`Figure::choices`].
     pub fn choice(&self) -> usize {
         self.choice
     }
@@ -165,11 +165,11 @@ impl Playback {
         &self.current_beat().caption
     }
 
-    pub fn sentences(&self) -> Sentences {
+    pub fn caption_sentences(&self) -> Sentences {
         self.caption().sentences(&self.words, self.choice_name())
     }
 
-    /// The figure's longest text, with its placeholders.
+    /// The figure's longest caption text, with its placeholders not filled in.
     pub fn longest_caption(&self) -> &Sentences {
         &self.longest_caption
     }
@@ -180,7 +180,7 @@ impl Playback {
     }
 
     /// Whether the user has changed the run.
-    pub fn is_touched(&self) -> bool {
+    pub fn is_modified(&self) -> bool {
         self.lab().commands().len() > self.lab().setup_len()
     }
 
@@ -189,7 +189,7 @@ impl Playback {
         self.beat + 1 == self.plan.beats.len() && self.lab().now() >= self.plan.end
     }
 
-    /// Whether [`Playback::frame`] would change anything.
+    /// Whether [`Playback::advance`] would change anything.
     pub fn needs_frames(&self) -> bool {
         let is_waiting =
             self.waits_for_press() && self.pacer.limit(self.current_beat().until).is_some_and(|limit| self.lab().now() >= limit);
@@ -225,11 +225,11 @@ impl Playback {
         Some(Quiz { correct_option: quiz.correct_option.filter(|_| self.is_finished()), ..quiz.clone() })
     }
 
-    /// The fragment of a link that opens the run up to this instant in the lab.
-    pub fn link(&self, title: &str) -> String {
+    /// The URL fragment that opens the run, up to the current instant, in the lab.
+    pub fn url_fragment(&self, title: &str) -> String {
         let mut lab = self.lab().clone();
         lab.branch();
-        link::link(&lab, title, "")
+        link::encode_link(&lab, title, "")
     }
 
     pub(super) fn motion(&self) -> Option<Motion> {
@@ -255,7 +255,7 @@ impl Playback {
     // ---- time
 
     /// Advances playback by `real` microseconds of real time.
-    pub fn frame(&mut self, real: Micros) {
+    pub fn advance(&mut self, real: Micros) {
         if !self.needs_frames() {
             return;
         }
@@ -266,18 +266,19 @@ impl Playback {
         if let Some(stretch) = self.plan.segment_at(self.lab().now()) {
             let limit = self.pacer.limit(self.current_beat().until).or(next_from).unwrap_or(self.plan.end);
             self.player.limit = Some(limit.min(stretch.until));
-            self.player.frame(real, stretch.rate);
+            self.player.advance_frame(real, stretch.rate);
         }
         if self.pacer.is_read() && next_from.is_some_and(|from| self.lab().now() >= from) {
             self.show(self.beat + 1);
         }
-        self.follow();
+        self.catch_up();
     }
 
     /// Shows the caption with this index in the plan, and moves the playhead to it.
     fn show(&mut self, beat: usize) {
         self.beat = beat;
-        let reading_time = if *self.caption() == FigureCaption::Blank { 1 } else { reading_time(self.lang, &self.sentences().joined()) };
+        let reading_time =
+            if *self.caption() == FigureCaption::Blank { 1 } else { reading_time(self.lang, &self.caption_sentences().joined()) };
         self.pacer.show(beat, reading_time);
         let at = if self.reduced_motion { self.still_instant() } else { self.current_beat().from };
         self.player.lab.seek(at);
@@ -296,10 +297,10 @@ impl Playback {
         }
     }
 
-    /// Updates the state that is derived from the run to the playhead.
-    fn follow(&mut self) {
+    /// Updates the scene history and `has_had_failure` to match the playhead.
+    fn catch_up(&mut self) {
         let lab = &self.player.lab;
-        self.memory.follow(lab.facts());
+        self.memory.catch_up(lab.facts());
         self.has_had_failure |= lab.world().brokers.keys().any(|broker| !lab.world().is_up(NodeId(*broker)));
     }
 
@@ -331,7 +332,7 @@ impl Playback {
             Press::Restart => self.restart(self.choice)?,
             _ => {}
         }
-        self.follow();
+        self.catch_up();
         Ok(())
     }
 
@@ -353,7 +354,7 @@ impl Playback {
 
     fn skip(&mut self) {
         let Some((at, _)) = self.plan.next_fencing(self.lab().now()) else { return };
-        // The captions of that instant are still to be read.
+        // If captions begin at exactly `at`, show the first of them, so that none is skipped.
         match self.plan.beats.iter().position(|beat| beat.from >= at).filter(|beat| self.plan.beats[*beat].from == at) {
             Some(beat) => self.show(beat),
             None => {
@@ -363,8 +364,8 @@ impl Playback {
         }
     }
 
-    /// A copy of the run that ends where the next press takes effect. The last press's commands are completed first, because a button's
-    /// captions assume that its scenario doesn't overlap with another.
+    /// Returns a copy of the run that ends at the instant at which the next button press takes effect. The previous press's commands are
+    /// completed first, because a button's captions assume that scenarios don't overlap.
     fn run_for_press(&self) -> Lab {
         let mut lab = self.lab().clone();
         lab.advance_to(self.script_end.max(lab.now()), usize::MAX);
@@ -392,7 +393,7 @@ impl Playback {
         let figure = self.figure.clone();
         let action = &figure.variants[self.choice].actions[index];
         let lab = self.run_for_press();
-        let (start, first_command, first_record) = (lab.now(), lab.commands().len(), next_record(lab.world()));
+        let (start, first_command, first_record) = (lab.now(), lab.commands().len(), next_record_id(lab.world()));
         let mut runner = Runner::new(lab, MAX_STEPS);
         let (mut captions, mut right, mut key) = (Vec::new(), None, None);
         let mut marks = action.scenario.directives.iter().peekable();
@@ -400,7 +401,7 @@ impl Playback {
             let lab = &runner.target;
             while let Some((_, mark)) = marks.next_if(|(line, _)| step.is_none_or(|step| *line < step.line_no)) {
                 match mark {
-                    Directive::Say(key) => captions.push((lab.now(), FigureCaption::Said(key.clone()))),
+                    Directive::Say(key) => captions.push((lab.now(), FigureCaption::Text(key.clone()))),
                     Directive::Ask => captions.push((lab.now(), FigureCaption::Ask)),
                     Directive::Goal(goal) if right.is_none() && goal.holds(lab.world()) => right = Some(goal.option),
                     _ => {}
@@ -415,13 +416,13 @@ impl Playback {
         let end = lab.now();
         if line > 0 {
             right.ok_or_else(|| figure.error(line, format!("found no goal that holds, expected one{}", answers(action, lab.world()))))?;
-            captions.push((end, FigureCaption::Said("why".into())));
+            captions.push((end, FigureCaption::Text("why".into())));
         }
         self.quiz = right.map(|_| Quiz { options: action.options().to_vec(), guess: None, correct_option: right });
         self.presses[index] += 1;
 
         let sent = first_record
-            .zip(next_record(lab.world()))
+            .zip(next_record_id(lab.world()))
             .map(|(first, end)| (first.number..end.number).map(move |number| RecordId { number, ..first }));
         let records: Vec<RecordId> = sent.into_iter().flatten().collect();
         self.focus = match records.is_empty() {
@@ -435,12 +436,12 @@ impl Playback {
         Ok(())
     }
 
-    /// Plans what follows from the playhead of `lab`, and shows the first caption.
+    /// Builds the playback plan from the playhead of `lab` onwards, and shows its first caption.
     fn play(&mut self, lab: Lab, script: ActionScript) {
         self.script_end = script.end;
         let forecast = forecast(&lab, &self.focus, script.end);
         let has_words = |moment: CaptionTrigger| lookup(&self.words, moment.key(), self.choice_name()).is_some();
-        let counts_down = self.figure.draws(FigureDetail::Controller) || self.figure.draws(FigureDetail::Heartbeats);
+        let counts_down = self.figure.has_detail(FigureDetail::Controller) || self.figure.has_detail(FigureDetail::Heartbeats);
         self.plan = PlaybackPlan::new(lab.now(), script, forecast, has_words, counts_down);
         self.player = Player::from_lab(lab);
         self.player.playing = true;
@@ -450,8 +451,8 @@ impl Playback {
 }
 
 /// The id that the figure's producer will give to its next record.
-fn next_record(world: &World) -> Option<RecordId> {
-    world.producers().next().map(|(_, producer)| producer.client.next_record())
+fn next_record_id(world: &World) -> Option<RecordId> {
+    world.producers().next().map(|(_, producer)| producer.client.next_record_id())
 }
 
 /// Replaces `key=a,b,c` with one of those keys, cycling through them with each press.
@@ -463,7 +464,7 @@ fn with_rotated_key(command: &Command, presses: usize) -> Command {
     command
 }
 
-/// The actual answers to an action's goal commands, for an error message.
+/// Formats the actual output of an action's goal commands, for an error message.
 fn answers(action: &FigureAction, world: &World) -> String {
     let answer = |(line, goal): (usize, &crate::question::scenario::Goal)| {
         format!("\nline {line}, at the end: {}\n{}", goal.command, goal.answer(world).unwrap_or_default().join("\n"))

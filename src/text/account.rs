@@ -17,7 +17,7 @@ pub struct ReportLine {
 }
 
 /// The label "since …" for an outage that began at the formatted time `clock`.
-pub fn since(lang: Lang, clock: &str) -> String {
+pub fn since_label(lang: Lang, clock: &str) -> String {
     say(lang, "since %0", "%0부터", &[Arg::Text(&clock)]).text()
 }
 
@@ -89,7 +89,7 @@ fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich
     }
 }
 
-/// The partition of a wait: ` (orders-1)`.
+/// Formats the partition that a client waited for as a suffix: ` (orders-1)`.
 fn partition_suffix(wait: &ClientWait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
 }
@@ -150,9 +150,9 @@ pub fn wait_explanations(lang: Lang, report: &AccountReport) -> Vec<Rich> {
 }
 
 /// The line that says whether acknowledged records were lost.
-pub fn losses(lang: Lang, report: &AccountReport) -> ReportLine {
+pub fn loss_line(lang: Lang, report: &AccountReport) -> ReportLine {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
-    match report.lost() {
+    match report.lost_count() {
         0 if !report.offline.is_empty() => {
             let args = [Arg::Code(&list(&report.offline))];
             let said = say(lang, "%0: no leader, so the records can't be read.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);

@@ -1,7 +1,7 @@
 //! The sentences under the scene: a headline and its reason for each [`Caption`], and why time runs at its current speed.
 
 use super::say::{explain, say};
-use super::{Arg, Lang, Rich, Word, broker_names, ids, list, record, span};
+use super::{Arg, Lang, Rich, Word, broker_names, format_position, ids, list, span};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::scene::caption::Caption;
@@ -12,7 +12,7 @@ use crate::scene::waiting::WaitReason;
 use crate::sim::Micros;
 
 /// The label that explains the current playback speed.
-pub fn reason(reason: PaceReason) -> Word {
+pub fn pace_reason_label(reason: PaceReason) -> Word {
     match reason {
         PaceReason::Record => Word::SlowRecord,
         PaceReason::Acknowledgement => Word::SlowAck,
@@ -32,8 +32,8 @@ pub fn reason(reason: PaceReason) -> Word {
 }
 
 /// The time needed to read a caption.
-pub fn caption_time(lang: Lang, told: &Caption) -> ReadingTime {
-    let (headline, because) = caption(lang, told, true);
+pub fn caption_reading_time(lang: Lang, shown_caption: &Caption) -> ReadingTime {
+    let (headline, because) = describe_caption(lang, shown_caption, true);
     let headline = reading_time(lang, &headline);
     ReadingTime { headline, whole: headline + letters_time(lang, &because) }
 }
@@ -55,11 +55,12 @@ fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
     sentence.text().chars().count() as Micros * letter
 }
 
-/// The headline and its reason, which may be empty. `with_hint` appends a suggestion for what to do next, which questions leave out.
-pub fn caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
+/// Returns a caption's headline and its reason, which may be empty. `with_hint` appends a suggestion for what to do next. Questions don't
+/// use the hint.
+pub fn describe_caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
     let (headline, because) = statement(lang, caption);
     let hint = hint(caption).filter(|_| with_hint).map(|(en, ko)| say(lang, en, ko, &[]));
-    (headline, Rich::sentences([because].into_iter().chain(hint)))
+    (headline, Rich::join_sentences([because].into_iter().chain(hint)))
 }
 
 fn hint(caption: &Caption) -> Option<(&'static str, &'static str)> {
@@ -87,7 +88,7 @@ fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -
             None => lang.pick("the record", "레코드").to_owned(),
         },
         JourneyRecords::Count(count) => say(lang, "%0 record|s", "레코드 %0개", &[Text(count)]).text(),
-        JourneyRecords::At(offset) => record(partition, *offset),
+        JourneyRecords::At(offset) => format_position(partition, *offset),
     };
     let name = match records {
         JourneyRecords::Followed(followed) if followed.key.is_some() => Name(&name),
@@ -215,7 +216,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 _ => ["%1 acknowledged records are gone, from %0 on.", "%2 leads now, and its log lacks them."],
             },
             ["ack를 받은 레코드 %1개가 %0부터 유실됐습니다.", "새 리더 %2의 로그에 없는 레코드입니다."],
-            &[Code(&record(partition, position.offset)), Text(&failover.lost), Broker(*leader)],
+            &[Code(&format_position(partition, position.offset)), Text(&failover.lost), Broker(*leader)],
         ),
         Caption::Elected { partition, from, to, replicas, unclean, is_preferred, silent, failover, gone, .. } => {
             let (outcome, ko_outcome) = match failover {
@@ -251,7 +252,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 false => ("The controller (not ZooKeeper) chose %0 to lead %1.", "컨트롤러(주키퍼가 아님)가 %0|을 %1의 리더로 뽑았습니다."),
             };
             let (headline, because) = told([en, why], [ko, ko_why], &args);
-            (Rich::sentences([headline, say(lang, outcome, ko_outcome, &args)]), because)
+            (Rich::join_sentences([headline, say(lang, outcome, ko_outcome, &args)]), because)
         }
         Caption::Offline { partition, barred } => {
             let (why, ko_why) = match barred.len() {
@@ -412,10 +413,10 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         }
         Caption::Record(on_its_way) => journey(lang, on_its_way),
         Caption::NoAck { client, waiting, .. } => {
-            (say(lang, "%0 gets no ack.", "%0|이 ack를 받지 못하고 있습니다.", &[Name(client)]), super::waiting(lang, waiting))
+            (say(lang, "%0 gets no ack.", "%0|이 ack를 받지 못하고 있습니다.", &[Name(client)]), super::describe_wait_reason(lang, waiting))
         }
         Caption::Rebalancing { group, missing } => {
-            (super::waiting(lang, &WaitReason::Rebalance { group: group.clone(), missing: missing.clone() }), Rich::default())
+            (super::describe_wait_reason(lang, &WaitReason::Rebalance { group: group.clone(), missing: missing.clone() }), Rich::default())
         }
         Caption::Unnoticed { broker, left, client: Some((_, client)), .. } => {
             let (why, ko_why) = match left {
@@ -508,7 +509,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             told(
                 [en, "The leader's log doesn't have it."],
                 [ko, "리더의 로그에 없습니다."],
-                &[Text(count), Code(&record(partition, position.offset))],
+                &[Text(count), Code(&format_position(partition, position.offset))],
             )
         }
         Caption::Waits { consumer, waiting, .. } => {
@@ -519,7 +520,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 WaitReason::MemberSession { .. } => ("%0 is silent.", "%0|이 응답하지 않습니다."),
                 _ => ("%0 can't read any further.", "%0|은 더 읽지 못합니다."),
             };
-            (say(lang, en, ko, &[Name(consumer)]), super::waiting(lang, waiting))
+            (say(lang, en, ko, &[Name(consumer)]), super::describe_wait_reason(lang, waiting))
         }
         Caption::Unread { group, records, busy } => {
             let (why, ko_why) = match busy {

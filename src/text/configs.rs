@@ -15,7 +15,7 @@ pub enum ConfigEffect {
     Reopens,
 }
 
-pub fn config_effect(lang: Lang, effect: ConfigEffect) -> String {
+pub fn describe_config_effect(lang: Lang, effect: ConfigEffect) -> String {
     match effect {
         ConfigEffect::Live => lang.pick("takes effect at once", "바로 적용").to_owned(),
         ConfigEffect::Restarts(id) => say(lang, "restarts only %0", "%0만 재시작", &[Arg::Broker(id)]).text(),

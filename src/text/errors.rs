@@ -9,8 +9,8 @@ use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{Expected, ParseError};
 use crate::world::store::LoadWorldError;
 
-/// Explains why a line failed.
-pub fn line_error(lang: Lang, error: &LineError) -> Rich {
+/// Explains why a line of a scenario failed.
+pub fn describe_line_error(lang: Lang, error: &LineError) -> Rich {
     match error {
         LineError::Unreadable(error) => parse_error(lang, error),
         LineError::Refused(refusal) => refused(lang, refusal),
@@ -21,8 +21,8 @@ pub fn line_error(lang: Lang, error: &LineError) -> Rich {
     }
 }
 
-/// Why a link can't be opened.
-pub fn link_error(lang: Lang, error: &LinkError) -> Rich {
+/// Explains why a shared URL can't be opened.
+pub fn describe_link_error(lang: Lang, error: &LinkError) -> Rich {
     match error {
         LinkError::Version { found } => {
             let found = [Arg::Code(found)];
@@ -44,7 +44,7 @@ pub fn link_error(lang: Lang, error: &LinkError) -> Rich {
         LinkError::Changed => say(lang, "It was changed after it was created.", "만든 뒤에 내용이 바뀌었습니다.", &[]),
         LinkError::TooLong => say(lang, "It holds more than a megabyte of text.", "1MB가 넘는 텍스트가 들어 있습니다.", &[]),
         LinkError::Scenario(ScenarioError { line, cause }) => {
-            say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, cause))
+            say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).append(describe_line_error(lang, cause))
         }
     }
 }
@@ -54,7 +54,7 @@ fn found_and_expected(lang: Lang, found: Arg, expected: Rich) -> Rich {
         Lang::En => ".".to_owned(),
         Lang::Ko => format!("{} 와야 합니다.", particle(&expected.text(), Particle::Subject)),
     };
-    say(lang, "Found %0, expected ", "%0 자리에는 ", &[found]).and(expected).and(Rich::plain(&end))
+    say(lang, "Found %0, expected ", "%0 자리에는 ", &[found]).append(expected).append(Rich::plain(&end))
 }
 
 fn parse_error(lang: Lang, error: &ParseError) -> Rich {

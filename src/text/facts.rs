@@ -33,23 +33,23 @@ pub enum SubjectRole {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sentence {
     pub voice: SubjectRole,
-    /// The subject: a node, the two ends of a link, or the partition whose ISR changed.
+    /// The sentence's subject: a node, the two ends of a network link, or the partition whose ISR changed.
     pub who: String,
     pub said: Rich,
 }
 
 /// Formats a record's position, as in `orders-0@3`.
-pub(super) fn record(partition: &TopicPartition, offset: i64) -> String {
+pub(super) fn format_position(partition: &TopicPartition, offset: i64) -> String {
     format!("{partition}@{offset}")
 }
 
 /// Formats a range of offsets, as in `orders-0@3` or `orders-0@3–7`.
-pub(super) fn records(partition: &TopicPartition, first: i64, last: i64) -> String {
-    if last > first { format!("{partition}@{first}–{last}") } else { record(partition, first) }
+pub(super) fn format_offset_range(partition: &TopicPartition, first: i64, last: i64) -> String {
+    if last > first { format!("{partition}@{first}–{last}") } else { format_position(partition, first) }
 }
 
-/// The label for the number of facts since the last one shown. `or_more` adds a `+`.
-pub fn new_facts(lang: Lang, count: usize, or_more: bool) -> String {
+/// The label that says how many facts are newer than the last fact shown. `or_more` adds a `+` to the number.
+pub fn new_facts_label(lang: Lang, count: usize, or_more: bool) -> String {
     format!("{}{count}{}{}", lang.pick("", "새 이벤트 "), if or_more { "+" } else { "" }, lang.pick(" new", "개"))
 }
 
@@ -73,7 +73,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::RecordAcknowledged { partition, offset: Some(offset), sent_at, .. } => producer(
             "gets the ack for %0, %1 after `send()`",
             "%0 ack 받음 (`send()` 후 %1)",
-            &[Code(&record(partition, *offset)), Text(&span(lang, now - sent_at))],
+            &[Code(&format_position(partition, *offset)), Text(&span(lang, now - sent_at))],
         ),
         Fact::BatchSent { partition, records } => {
             producer("sends %1 record|s to %0", "%0에 레코드 %1개 보냄", &[Code(partition), Text(records)])
@@ -94,7 +94,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             producer("gets an error for %0 to %2: %1", "%2에 대한 %0 오류: %1", &args)
         }
         Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
-            producer("gets the ack for %0", "%0 ack 받음", &[Code(&records(partition, *base_offset, *last_offset))])
+            producer("gets the ack for %0", "%0 ack 받음", &[Code(&format_offset_range(partition, *base_offset, *last_offset))])
         }
         Fact::RecordAcknowledged { partition, offset: None, .. } => {
             producer("expects no ack from %0: acks=0", "acks=0이라 %0의 ack를 기다리지 않음", &[Code(partition)])
@@ -143,16 +143,16 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         Fact::MarkerAppended { partition, offset, commit, .. } => {
             let marker = if *commit { "COMMIT" } else { "ABORT" };
-            let at = record(partition, *offset);
+            let at = format_position(partition, *offset);
             leader("ends a transaction with %1 at %0", "%0에 %1 마커를 써서 트랜잭션 종료", &[Code(&at), Code(&marker)])
         }
         Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
-            consumer("reads %0", "%0 읽음", &[Code(&records(partition, *first_offset, *last_offset))])
+            consumer("reads %0", "%0 읽음", &[Code(&format_offset_range(partition, *first_offset, *last_offset))])
         }
         Fact::OffsetsSkipped { partition, from, to } => consumer(
             "skips %0: markers, or records that were aborted or compacted",
             "%0 건너뜀: 마커이거나, 중단됐거나 컴팩션으로 지워진 레코드",
-            &[Code(&records(partition, *from, *to - 1))],
+            &[Code(&format_offset_range(partition, *from, *to - 1))],
         ),
         Fact::PositionReset { partition, offset } => {
             consumer("will read %0 from offset %1", "%0의 읽기 위치를 오프셋 %1|로 정함", &[Code(partition), Text(offset)])
@@ -209,22 +209,27 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         ),
         Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
         Fact::OffsetsCommitted { group, offsets } => {
-            let offsets = list(offsets.iter().map(|(partition, offset)| record(partition, *offset)));
+            let offsets = list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
             consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }
         Fact::RecordsShared { partition, first_offset, last_offset, member, change, .. } => {
-            let records = records(partition, *first_offset, *last_offset);
+            let records = format_offset_range(partition, *first_offset, *last_offset);
             (SubjectRole::Leader, share_change(lang, &records, member.as_deref().map_or("", client_id_of), *change))
         }
         Fact::Appended { partition, base_offset, last_offset, leader_epoch, .. } => leader(
             "appends %0 in epoch %3; log end %1 → %2",
             "%0 저장 (에포크 %3), 로그 끝 %1 → %2",
-            &[Code(&records(partition, *base_offset, *last_offset)), Text(base_offset), Text(&(last_offset + 1)), Text(leader_epoch)],
+            &[
+                Code(&format_offset_range(partition, *base_offset, *last_offset)),
+                Text(base_offset),
+                Text(&(last_offset + 1)),
+                Text(leader_epoch),
+            ],
         ),
         Fact::DuplicateFound { partition, base_offset } => leader(
             "already has %0, and does not append the duplicate",
             "%0|은 이미 저장된 레코드라 중복 저장하지 않음",
-            &[Code(&record(partition, *base_offset))],
+            &[Code(&format_position(partition, *base_offset))],
         ),
         Fact::ProduceRefused { partition, error: error @ ErrorCode::NotEnoughReplicas } => leader(
             "refuses a write to %0: %1, because fewer replicas are in sync than `min.insync.replicas` requires",
@@ -235,10 +240,10 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             leader("refuses a write to %0: %1", "%0 쓰기 거부: %1", &[Code(partition), Code(&error.name())])
         }
         Fact::Replicated { partition, base_offset, last_offset } => {
-            follower("copies %0", "%0 복제", &[Code(&records(partition, *base_offset, *last_offset))])
+            follower("copies %0", "%0 복제", &[Code(&format_offset_range(partition, *base_offset, *last_offset))])
         }
         Fact::FetchIgnored { partition, base_offset, last_offset, from, leads } => {
-            let args = [Code(&records(partition, *base_offset, *last_offset)), Broker(*from)];
+            let args = [Code(&format_offset_range(partition, *base_offset, *last_offset)), Broker(*from)];
             if *leads {
                 leader("ignores %0 from %1: it leads the partition itself now", "%1에서 온 %0 무시: 이제 자신이 리더임", &args)
             } else {
@@ -375,9 +380,9 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::AdminRefused { request, error, config } => {
             let (voice, mut said) = controller("refuses %0: %1", "%0 거부: %1", &[Code(request), Code(&error.name())]);
             if let Some(wrong) = config {
-                said = said.and(Rich::plain(". ")).and(invalid_config(lang, wrong));
+                said = said.append(Rich::plain(". ")).append(invalid_config(lang, wrong));
                 if let Expectation::Name { nearest: Some(nearest), .. } = &wrong.expected {
-                    said = said.and(say(lang, " The nearest known name is %0.", " 가장 가까운 이름은 %0입니다.", &[Code(nearest)]));
+                    said = said.append(say(lang, " The nearest known name is %0.", " 가장 가까운 이름은 %0입니다.", &[Code(nearest)]));
                 }
             }
             (voice, said)
@@ -390,11 +395,11 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::PowerLost => leader("loses power", "전원 꺼짐", &[]),
         Fact::DiskLost => leader("is killed, and loses its disk", "강제 종료되고 디스크가 비워짐", &[]),
         Fact::DataLost { partition, from, to } => {
-            let lost = records(partition, *to, *from - 1);
+            let lost = format_offset_range(partition, *to, *from - 1);
             leader("loses %0: its disk no longer has it", "%0 유실: 디스크에 남아 있지 않음", &[Code(&lost)])
         }
         Fact::RecordsRemoved { partition, from, to, by } => {
-            let gone = records(partition, *from, *to - 1);
+            let gone = format_offset_range(partition, *from, *to - 1);
             match by {
                 RemovedBy::Retention => leader(
                     "deletes %0: past the topic's retention time or size",

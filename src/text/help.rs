@@ -1,7 +1,7 @@
 //! `help` in the scenario language: an example of every command, and what each does.
 
 use super::Lang;
-use super::promise::promise;
+use super::promise::describe_promise;
 use crate::lab::change::EXAMPLES;
 use crate::world::command::{Command, RequestFault};
 use crate::world::grammar::COMMANDS;
@@ -9,7 +9,8 @@ use crate::world::grammar::COMMANDS;
 /// The `twin` command, which exists only in the console and not in scenarios.
 const TWIN: (&str, &[&str]) = ("twin", EXAMPLES);
 
-/// Answers `help` with an example of every command, and `help kill` with a description of that command; `None` for any other line.
+/// Returns the output of a `help` command, or `None` if `line` is not one. `help` lists an example of every command. `help kill` describes
+/// the `kill` command.
 pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
     let mut words = line.split_whitespace();
     if words.next() != Some("help") {
@@ -34,7 +35,7 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
     };
     let does = does.map(|does| format!("# {does}"));
     let explained = examples.into_iter().map(|line| match Command::parse(&line) {
-        Ok(Command::Promise(promised)) => format!("{line}  # {}", promise(lang, &promised).text()),
+        Ok(Command::Promise(promised)) => format!("{line}  # {}", describe_promise(lang, &promised).text()),
         _ => line,
     });
     Some(does.into_iter().chain(explained).collect())

@@ -10,7 +10,7 @@ use crate::world::shell_scripts::ExportNote;
 const MAX_LISTED_BROKERS: usize = 12;
 
 /// Lists the tool outputs that can be pasted.
-pub fn supported_outputs(lang: Lang) -> Rich {
+pub fn describe_supported_outputs(lang: Lang) -> Rich {
     say(
         lang,
         "the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe --all`, `kafka-metadata-quorum.sh describe`",
@@ -20,12 +20,12 @@ pub fn supported_outputs(lang: Lang) -> Rich {
 }
 
 /// The suffix "and N more" for a truncated list.
-pub fn more(lang: Lang, left: usize) -> String {
+pub fn and_more_label(lang: Lang, left: usize) -> String {
     say(lang, "and %0 more", "외 %0개", &[Arg::Text(&left)]).text()
 }
 
 /// Describes a parse error in a pasted line; `line` is 1-based.
-pub fn problem(lang: Lang, line: usize, problem: &PasteError) -> Rich {
+pub fn describe_paste_error(lang: Lang, line: usize, problem: &PasteError) -> Rich {
     let expected = expected(lang, &problem.expected);
     let args = [Arg::Text(&line), Arg::Code(&problem.found), Arg::Text(&expected)];
     if problem.found.is_empty() {
@@ -58,12 +58,12 @@ fn expected(lang: Lang, expected: &PasteExpected) -> String {
 }
 
 /// The size of the pasted cluster.
-pub fn size(lang: Lang, brokers: usize, partitions: usize) -> String {
+pub fn cluster_size_label(lang: Lang, brokers: usize, partitions: usize) -> String {
     say(lang, "%0 broker|s, %1 partition|s", "브로커 %0대, 파티션 %1개", &[Arg::Text(&brokers), Arg::Text(&partitions)]).text()
 }
 
 /// The ids of the brokers found, and their racks if known.
-pub fn brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
+pub fn describe_brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
     let listed = brokers.iter().take(MAX_LISTED_BROKERS);
     let mut ids = list(listed.clone().map(|broker| broker.id));
     if brokers.len() > MAX_LISTED_BROKERS {
@@ -85,12 +85,12 @@ pub fn brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
 }
 
 /// How many voters the quorum has.
-pub fn voters(lang: Lang, voters: usize) -> Rich {
+pub fn describe_voters(lang: Lang, voters: usize) -> Rich {
     say(lang, "Quorum voters: %0", "쿼럼 투표자: %0", &[Arg::Text(&voters)])
 }
 
 /// How many of a topic's partitions were parsed.
-pub fn topic(lang: Lang, topic: &PastedTopic) -> Rich {
+pub fn describe_topic(lang: Lang, topic: &PastedTopic) -> Rich {
     let understood = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
     say(
         lang,
@@ -101,12 +101,12 @@ pub fn topic(lang: Lang, topic: &PastedTopic) -> Rich {
 }
 
 /// Names a partition that could not be parsed, with its 1-based line number.
-pub fn unknown_partition(lang: Lang, name: &str, line: usize) -> Rich {
+pub fn describe_unknown_partition(lang: Lang, name: &str, line: usize) -> Rich {
     say(lang, "%0: line %1", "%0: %1행", &[Arg::Text(&name), Arg::Text(&line)])
 }
 
 /// How the simulated cluster will differ from the pasted one, or what is unusual about it.
-pub fn remark(lang: Lang, remark: &Remark) -> Rich {
+pub fn describe_remark(lang: Lang, remark: &Remark) -> Rich {
     match remark {
         Remark::NotPreferred { partition, leader, preferred, is_in_isr } => {
             let args = [Arg::Text(partition), Arg::Text(leader), Arg::Text(preferred)];
@@ -181,7 +181,7 @@ pub fn remark(lang: Lang, remark: &Remark) -> Rich {
 }
 
 /// Says whether the pasted cluster can be loaded. `refused` is the error, if building it failed.
-pub fn load_status(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
+pub fn describe_load_status(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     let nothing = Word::NothingLoaded.of(lang);
     let args = [Arg::Text(&(paste.relevant_line_count() - paste.error_count())), Arg::Text(&paste.relevant_line_count())];
     if let Some(refused) = refused {
@@ -218,7 +218,7 @@ pub fn fill_in_note(lang: Lang) -> Rich {
 }
 
 /// The note beside a script: where to run it, or why there is no script.
-pub fn note(lang: Lang, note: &ExportNote) -> String {
+pub fn describe_export_note(lang: Lang, note: &ExportNote) -> String {
     match note {
         ExportNote::None => String::new(),
         ExportNote::OnHost(host) => say(

@@ -1,8 +1,8 @@
 //! The texts about a real cluster's metadata log, for the page and the command line.
 
-use super::in_out::more;
+use super::in_out::and_more_label;
 use super::say::say;
-use super::{Arg, Lang, Rich, broker_names, date, duration_from_ms, fill, list, second_of_day, time_of_day};
+use super::{Arg, Lang, Rich, broker_names, date, fill, format_duration_ms, list, time_of_day, time_of_day_short};
 use crate::incident::events::{BrokerEvent, IncidentEvent, events};
 use crate::incident::replica::ClusterHealth;
 use crate::incident::report::{AbsenceReason, ControllerFailover, IncidentReport, IndexedPartition, Outage, Period, Risk, RiskyElection};
@@ -15,7 +15,7 @@ use crate::world::describe;
 use std::collections::BTreeSet;
 
 /// Explains why a log can't be shown.
-pub fn refused(lang: Lang, refused: &ReadLogError) -> String {
+pub fn describe_read_error(lang: Lang, refused: &ReadLogError) -> String {
     match (refused, lang) {
         (ReadLogError::NoLog { files }, Lang::En) => format!(
             "found no metadata log in {}, expected the folder `__cluster_metadata-0`, its .log and .checkpoint files, or a dump of them",
@@ -42,12 +42,12 @@ pub fn refused(lang: Lang, refused: &ReadLogError) -> String {
         (ReadLogError::NoSnapshot { from }, Lang::Ko) => {
             format!("로그가 오프셋 {from}에서 시작하는데 그 앞의 스냅샷이 없습니다. 폴더의 .checkpoint 파일도 함께 넣어 주세요")
         }
-        (ReadLogError::Broken(damage), _) => self::damage(lang, damage),
+        (ReadLogError::Broken(damage), _) => self::describe_damage(lang, damage),
     }
 }
 
 /// The error for finding several logs where one is expected.
-pub fn several_logs(lang: Lang, folders: &str, count: usize) -> String {
+pub fn several_logs_error(lang: Lang, folders: &str, count: usize) -> String {
     match lang {
         Lang::En => format!("found {count} metadata logs, expected one: choose among {folders}"),
         Lang::Ko => format!("메타데이터 로그가 {count}개 있습니다. 하나만 지정해 주세요: {folders}"),
@@ -55,7 +55,7 @@ pub fn several_logs(lang: Lang, folders: &str, count: usize) -> String {
 }
 
 /// Describes where a file is corrupt, and the last record that could be read.
-pub fn damage(lang: Lang, damage: &FileDamage) -> String {
+pub fn describe_damage(lang: Lang, damage: &FileDamage) -> String {
     let FileDamage { file, byte, fault, after } = damage;
     let what = match fault {
         DamageKind::CutOff => lang.pick("it is cut off", "파일이 도중에 끊겼습니다"),
@@ -78,7 +78,7 @@ pub fn damage(lang: Lang, damage: &FileDamage) -> String {
 }
 
 /// The error for an offset that the log doesn't cover.
-pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String {
+pub fn unknown_offset_error(lang: Lang, offset: i64, first: i64, last: i64) -> String {
     match lang {
         Lang::En => format!("found offset {offset}, expected one from {first} to {last}: the log holds no others"),
         Lang::Ko => format!("이 로그에 없는 오프셋입니다: {offset}. {first}부터 {last}까지 볼 수 있습니다"),
@@ -89,10 +89,10 @@ pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String 
 
 /// The command that copies the log's folder. The host and data directory are placeholders.
 pub const FETCH_COMMAND: &str = "scp -r HOST:/var/lib/kafka/data/__cluster_metadata-0 .";
-/// The command that prints a dump.
+/// The command that dumps a metadata log segment as text.
 pub const DUMP_COMMAND: &str = "kafka-dump-log.sh --cluster-metadata-decoder --files 00000000000000000000.log";
 
-pub fn log_location(lang: Lang) -> Rich {
+pub fn log_location_hint(lang: Lang) -> Rich {
     say(
         lang,
         "Copy it from any controller or broker; Kafka can keep running. The folder is in `metadata.log.dir`, or else in the first of `log.dirs`.",
@@ -102,7 +102,7 @@ pub fn log_location(lang: Lang) -> Rich {
 }
 
 /// The title of the bundled sample log with this index.
-pub fn sample(lang: Lang, number: usize) -> &'static str {
+pub fn sample_title(lang: Lang, number: usize) -> &'static str {
     match number {
         0 => lang.pick("Two brokers die one after the other, and the last copy is lost", "브로커 두 대가 차례로 죽고 마지막 복제본을 잃음"),
         1 => lang
@@ -112,7 +112,7 @@ pub fn sample(lang: Lang, number: usize) -> &'static str {
 }
 
 /// The progress of reading a log: `53 % · 10 of 20 kB · 143 records`.
-pub fn progress(lang: Lang, read: usize, size: usize, records: u64) -> String {
+pub fn progress_label(lang: Lang, read: usize, size: usize, records: u64) -> String {
     let (share, read, size) = (read * 100 / size.max(1), read / 1_000, size / 1_000);
     match lang {
         Lang::En => format!("{share} % · {read} of {size} kB · {records} records"),
@@ -122,16 +122,16 @@ pub fn progress(lang: Lang, read: usize, size: usize, records: u64) -> String {
 
 // ---- names and times
 
-pub fn partition_of(lang: Lang) -> &'static str {
+pub fn partition_label(lang: Lang) -> &'static str {
     lang.pick("partition", "파티션")
 }
 
-pub fn topic_of(lang: Lang) -> &'static str {
+pub fn topic_label(lang: Lang) -> &'static str {
     lang.pick("topic", "토픽")
 }
 
 /// A broker's state according to the controller.
-pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static str {
+pub fn broker_state_label(lang: Lang, registration: &BrokerRegistration) -> &'static str {
     match (registration.fenced, registration.in_controlled_shutdown) {
         (true, _) => lang.pick("fenced", "차단됨"),
         (false, true) => lang.pick("shutting down", "종료 중"),
@@ -140,7 +140,7 @@ pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static s
 }
 
 /// An abbreviated list of partitions: `orders-0…5, -8, clicks-2`.
-pub fn partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition]) -> String {
+pub fn format_partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition]) -> String {
     const MAX_ITEMS: usize = 8;
     let (mut pieces, mut counted) = (Vec::new(), 0);
     let mut rest = ids;
@@ -154,28 +154,28 @@ pub fn partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition]) -> 
         counted += run;
         rest = &rest[run..];
         if pieces.len() == MAX_ITEMS && !rest.is_empty() {
-            return format!("{} {}", list(pieces), more(lang, ids.len() - counted));
+            return format!("{} {}", list(pieces), and_more_label(lang, ids.len() - counted));
         }
     }
     list(pieces)
 }
 
 /// Formats a period with its duration. `from` and `to` are in milliseconds since 1970; the date is repeated only if it differs.
-pub fn period(lang: Lang, from: i64, to: i64) -> String {
+pub fn format_period(lang: Lang, from: i64, to: i64) -> String {
     let (first, last) = (date(from), date(to));
     if from == to {
         return format!("{first} {} UTC", time_of_day(from));
     }
     let last = if first == last { time_of_day(to) } else { format!("{last} {}", time_of_day(to)) };
-    format!("{first} {}–{last} UTC · {}", time_of_day(from), duration_from_ms(to - from, lang))
+    format!("{first} {}–{last} UTC · {}", time_of_day(from), format_duration_ms(to - from, lang))
 }
 
 // ---- simulating the incident
 
 /// Introduces a simulation of the incident, and suggests what to try in it.
-pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
+pub fn simulation_intro(lang: Lang, simulation: &Simulation) -> Rich {
     let Simulation { time, failing, omitted_topics: left_out, .. } = simulation;
-    let (time, brokers) = (second_of_day(*time), broker_names(lang, failing));
+    let (time, brokers) = (time_of_day_short(*time), broker_names(lang, failing));
     let (en, ko) = match failing.len() {
         0 => (
             "This is your cluster as it was at %0. Its logs are empty, so what was lost before is not counted here.",
@@ -203,7 +203,7 @@ pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Harm {
     Lost,
-    /// The last leader came back, so normally nothing is lost.
+    /// The last leader came back, so normally no records are lost.
     Safe,
     Offline,
     UnderMinIsr,
@@ -219,7 +219,7 @@ pub struct IncidentLine {
     pub who: String,
     pub partitions: Vec<IndexedPartition>,
     pub time: i64,
-    /// The number of the log's changes that have been applied at the linked instant.
+    /// The instant that this line links to, as the number of the log's changes applied by then.
     pub after: usize,
     /// The start and end in milliseconds since 1970, if the line describes a period.
     pub span: Option<(i64, i64)>,
@@ -229,7 +229,7 @@ pub struct IncidentLine {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IncidentSection {
     pub harm: Harm,
-    /// The number of partitions, brokers or changes. The title is worded to follow this number.
+    /// The number of partitions, brokers or changes in the section. It is displayed directly before the title.
     pub count: usize,
     pub title: Rich,
     pub lines: Vec<IncidentLine>,
@@ -257,7 +257,7 @@ pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec
     let section = |harm, outages: &[Outage], (subject, en, ko), says: &Rich| {
         let count = count_partitions(outages);
         let lines = outages.iter().map(|outage| IncidentLine {
-            who: partitions(lang, incident, &outage.partitions),
+            who: format_partitions(lang, incident, &outage.partitions),
             partitions: outage.partitions.clone(),
             text: says.clone(),
             ..line(incident, &outage.span)
@@ -268,7 +268,7 @@ pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec
     let were = "partition was|partitions were";
     let offline = (were, "without a leader", "리더가 없던 파티션");
     let short = (were, "under `min.insync.replicas`", "`min.insync.replicas`에 못 미친 파티션");
-    // If `server.properties` set a higher minimum, writes with `acks=all` were refused instead, so state the assumption.
+    // State the assumption: if `server.properties` set a higher `min.insync.replicas`, writes with `acks=all` were refused instead.
     let (en, ko) = if report.may_be_under_min_isr {
         ("ran on one copy, if `min.insync.replicas` was 1", "`min.insync.replicas`가 1이었다면 복제본 하나로 계속 쓴 파티션")
     } else {
@@ -278,7 +278,7 @@ pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec
         lost(lang, incident, &report.elections),
         section(Harm::Offline, &report.offline, offline, &Rich::default()),
         section(Harm::UnderMinIsr, &report.under_min_isr, short, &refused),
-        // This did no harm by itself, but one more failure would have.
+        // Running on a single copy lost no data, but one more failure could have.
         section(Harm::SingleCopy, &report.single_in_sync, ("partition|partitions", en, ko), &Rich::default()),
         away(lang, incident, report),
         controllers(lang, report),
@@ -289,16 +289,16 @@ fn count_partitions(outages: &[Outage]) -> usize {
     outages.iter().flat_map(|outage| &outage.partitions).collect::<BTreeSet<_>>().len()
 }
 
-/// The part of a title that follows its count. `subject` has the form `singular|plural`.
+/// Builds a section's title, which is displayed after `count`. `subject` has the form `singular|plural`.
 fn title(lang: Lang, count: usize, subject: &str, rest: &str, ko: &str) -> Rich {
     let (one, many) = subject.split_once('|').unwrap_or((subject, subject));
     let en = format!("{} {rest}", if count == 1 { one } else { many });
     fill(if lang == Lang::En { &en } else { ko }, &[])
 }
 
-/// A line that links to the start of a span.
+/// A report line that links to the start of a period.
 fn line(incident: &Incident, span: &Period) -> IncidentLine {
-    let after = span.began.map_or(incident.initial_moments, |moment| incident.batch(moment).end);
+    let after = span.began.map_or(incident.initial_moments, |moment| incident.changes_in_same_batch(moment).end);
     IncidentLine { time: span.from, after, span: Some((span.from, span.to)), ..IncidentLine::default() }
 }
 
@@ -308,7 +308,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
         who,
         partitions,
         time: election.time,
-        after: incident.batch(election.moment).end,
+        after: incident.changes_in_same_batch(election.moment).end,
         span: None,
         text: says,
     };
@@ -318,7 +318,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
             Risk::Unclean { from, to, all } => {
                 lost.extend(ids);
                 let says = unclean(lang, incident, election, (from, to), all);
-                lines.push(line(election, partitions(lang, incident, ids), ids.clone(), says));
+                lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
             }
             Risk::Crashed => safe.extend(ids),
         }
@@ -373,7 +373,7 @@ fn recovered_partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartition
     if is_all {
         let says =
             say(lang, "The last leader died, came back and leads again.", "마지막 리더가 죽었다가 돌아와 다시 리더가 되었습니다.", &[]);
-        return (partitions(lang, incident, ids), says);
+        return (format_partitions(lang, incident, ids), says);
     }
     let count = ids.len();
     let (en, ko) = if count == 1 { ("1 other", "다른 파티션 1개") } else { ("%0 others", "다른 파티션 %0개") };
@@ -441,7 +441,8 @@ fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSec
     section
 }
 
-/// A gap this long without a controller can hide broker failures. An active controller writes every half second.
+/// If there is no active controller for this long, broker failures can be missing from the log. An active controller writes every half
+/// second.
 const LONG_CONTROLLER_GAP_MS: i64 = 2_000;
 
 fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
@@ -449,7 +450,7 @@ fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
         let (one, other) = (format!("controller-{}", handover.from), format!("controller-{}", handover.to));
         let silence = handover.silent_since.map(|from| (from, handover.time));
         let silent_for = silence.map_or(0, |(from, to)| to - from);
-        let length = duration_from_ms(silent_for, lang);
+        let length = format_duration_ms(silent_for, lang);
         let args = [Arg::Name(&one), Arg::Name(&other), Arg::Text(&length)];
         let mut says = match handover.from == handover.to {
             true => lang.pick("%0 was elected again.", "%0|이 다시 선출됐습니다."),
@@ -471,7 +472,7 @@ fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
 }
 
 /// Notes on the report's assumptions and on what the log can't show.
-pub fn notes(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<Rich> {
+pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<Rich> {
     let mut notes = Vec::new();
     for (rack, brokers) in &report.racks {
         let args = [Arg::Name(rack), Arg::Name(&broker_names(lang, brokers))];
@@ -512,7 +513,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<Ri
         let args = [Arg::Text(&missing.from), Arg::Text(&(missing.to - 1))];
         notes.push(say(lang, "Records %0 to %1 are missing.", "레코드 %0–%1|이 없습니다.", &args));
     }
-    notes.extend(incident.damage.iter().map(|broken| Rich::plain(&damage(lang, broken))));
+    notes.extend(incident.damage.iter().map(|broken| Rich::plain(&describe_damage(lang, broken))));
     if incident.unknown > 0 {
         let args = [Arg::Text(&incident.unknown)];
         let (en, ko) = (
@@ -533,7 +534,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<Ri
 // ---- what happened
 
 /// Short phrases that describe an event, most important first.
-pub fn event(lang: Lang, incident: &Incident, event: &IncidentEvent) -> Vec<String> {
+pub fn describe_event(lang: Lang, incident: &Incident, event: &IncidentEvent) -> Vec<String> {
     let counts = &event.counts;
     let count = |count: usize, one: &'static str, many: &'static str, ko: &'static str| {
         (count > 0).then(|| say(lang, if count == 1 { one } else { many }, ko, &[Arg::Text(&count)]).text())
@@ -641,17 +642,17 @@ pub fn health_summary(lang: Lang, standing: &ClusterHealth) -> Rich {
 }
 
 /// A partition's state in a few words.
-pub fn state(lang: Lang, state: &PartitionRegistration) -> String {
-    let isr = format!("ISR {}", describe::ids(&state.isr));
+pub fn partition_state_label(lang: Lang, state: &PartitionRegistration) -> String {
+    let isr = format!("ISR {}", describe::format_sorted_ids(&state.isr));
     match state.leader {
         NO_LEADER if state.elr.is_empty() => lang.pick("no leader", "리더 없음").to_owned(),
-        NO_LEADER => format!("{} · ELR {}", lang.pick("no leader", "리더 없음"), describe::ids(&state.elr)),
+        NO_LEADER => format!("{} · ELR {}", lang.pick("no leader", "리더 없음"), describe::format_sorted_ids(&state.elr)),
         leader => format!("{} {leader} · {isr}", lang.pick("leader", "리더")),
     }
 }
 
 /// Why a partition changed. Where the log allows two causes, both are named.
-pub fn cause(lang: Lang, step: &ExplainedChange) -> Rich {
+pub fn describe_cause(lang: Lang, step: &ExplainedChange) -> Rich {
     let leader = [Arg::Broker(step.after.leader)];
     let isr_before = step.before.as_ref().map_or(&[][..], |before| &before.isr);
     let changed = |from: &[i32], to: &[i32]| Vec::from_iter(from.iter().filter(|id| !to.contains(id)).copied());
@@ -719,24 +720,24 @@ pub fn cause(lang: Lang, step: &ExplainedChange) -> Rich {
 const MAX_MARKDOWN_EVENTS: usize = 500;
 
 /// The report and everything that happened, as Markdown.
-pub fn markdown(lang: Lang, incident: &Incident, report: &IncidentReport) -> String {
+pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport) -> String {
     let mut text = format!("# {}\n\n", lang.pick("Incident report", "장애 보고서"));
     let sections = sections(lang, incident, report);
-    if let Some((from, to)) = extent(&sections) {
-        text += &format!("{}\n", period(lang, from, to));
+    if let Some((from, to)) = incident_period(&sections) {
+        text += &format!("{}\n", format_period(lang, from, to));
     } else {
-        text += &format!("{}\n{}\n", quiet(lang), period(lang, incident.times.0, incident.times.1));
+        text += &format!("{}\n{}\n", no_problems_note(lang), format_period(lang, incident.times.0, incident.times.1));
     }
     for section in sections.iter().filter(|section| !section.lines.is_empty()) {
-        text += &format!("\n## {}\n\n", heading(lang, section));
+        text += &format!("\n## {}\n\n", section_heading(lang, section));
         for line in &section.lines {
-            let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", duration_from_ms(to - from, lang)));
-            let says = line.text.markdown();
+            let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", format_duration_ms(to - from, lang)));
+            let says = line.text.to_markdown();
             let colon = if says.is_empty() { "" } else { ": " };
             text += &format!("- {}{length}: **{}**{colon}{says}\n", time_of_day(line.time), line.who);
         }
         if section.omitted > 0 {
-            text += &format!("- {}\n", more(lang, section.omitted));
+            text += &format!("- {}\n", and_more_label(lang, section.omitted));
         }
     }
     text += &format!("\n## {}\n\n", lang.pick("What happened", "일어난 일"));
@@ -746,37 +747,37 @@ pub fn markdown(lang: Lang, incident: &Incident, report: &IncidentReport) -> Str
     for told in told.iter().take(MAX_MARKDOWN_EVENTS) {
         let quiet = last.map(|last| told.times.0 - last).filter(|quiet| *quiet >= 3_600_000);
         if let Some(quiet) = quiet {
-            let length = duration_from_ms(quiet, lang);
+            let length = format_duration_ms(quiet, lang);
             text += &format!("- {}\n", say(lang, "no changes for %0", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
         }
         last = Some(told.times.1);
-        text += &format!("- {}: {}\n", time_of_day(told.times.0), event(lang, incident, told).join("; "));
+        text += &format!("- {}: {}\n", time_of_day(told.times.0), describe_event(lang, incident, told).join("; "));
     }
     if left > 0 {
-        text += &format!("- {}\n", more(lang, left));
+        text += &format!("- {}\n", and_more_label(lang, left));
     }
     text += &format!("\n## {}\n\n", lang.pick("What the log can't tell", "로그로 알 수 없는 것"));
-    for note in notes(lang, incident, report) {
-        text += &format!("- {}\n", note.markdown());
+    for note in report_notes(lang, incident, report) {
+        text += &format!("- {}\n", note.to_markdown());
     }
     text
 }
 
 /// The title of a section with its count.
-pub fn heading(lang: Lang, section: &IncidentSection) -> String {
+pub fn section_heading(lang: Lang, section: &IncidentSection) -> String {
     match lang {
-        Lang::En => format!("{} {}", section.count, section.title.markdown()),
-        Lang::Ko => format!("{}: {}", section.title.markdown(), section.count),
+        Lang::En => format!("{} {}", section.count, section.title.to_markdown()),
+        Lang::Ko => format!("{}: {}", section.title.to_markdown(), section.count),
     }
 }
 
 /// The period from the start of the first problem to the end of the last.
-pub fn extent(sections: &[IncidentSection]) -> Option<(i64, i64)> {
+pub fn incident_period(sections: &[IncidentSection]) -> Option<(i64, i64)> {
     let lines = || sections.iter().flat_map(|section| &section.lines);
     let from = lines().map(|line| line.time).min()?;
     Some((from, lines().map(|line| line.span.map_or(line.time, |(_, to)| to)).max()?))
 }
 
-pub fn quiet(lang: Lang) -> &'static str {
+pub fn no_problems_note(lang: Lang) -> &'static str {
     lang.pick("Nothing went wrong in this period.", "이 기간에는 장애가 없었습니다.")
 }

@@ -1,8 +1,8 @@
-//! The sentences of the detail views. Each row has one, which a screen reader reads in place of the row's cells.
+//! The sentences of the detail views. Each row has a sentence that a screen reader reads in place of the row's cells.
 
 use super::rich::{Arg, Rich, list};
 use super::say::{explain, say};
-use super::{Lang, clock, record, span};
+use super::{Lang, clock, format_position, span};
 use crate::kafka::clients::producer::BatchState;
 use crate::kafka::fact::ShareChange;
 use crate::kafka::record::share::RecordState;
@@ -14,7 +14,7 @@ use crate::scene::inside::transaction::{
 use crate::sim::EPOCH;
 
 /// The producer id and epoch.
-pub fn identity(lang: Lang, identity: Option<(i64, i16)>) -> String {
+pub fn producer_id_label(lang: Lang, identity: Option<(i64, i16)>) -> String {
     match identity {
         Some((id, epoch)) => {
             say(lang, "producer id %0 · epoch %1", "프로듀서 id %0 · 에포크 %1", &[Arg::Text(&id), Arg::Text(&epoch)]).text()
@@ -24,7 +24,7 @@ pub fn identity(lang: Lang, identity: Option<(i64, i16)>) -> String {
 }
 
 /// How much of `buffer.memory` is in use.
-pub fn memory(lang: Lang, (taken, all): (i64, i64)) -> Rich {
+pub fn describe_buffer_memory(lang: Lang, (taken, all): (i64, i64)) -> Rich {
     let (taken, all) = (bytes(taken), bytes(all));
     say(lang, "`buffer.memory`: %0 of %1", "`buffer.memory`: %1 중 %0 사용", &[Arg::Text(&taken), Arg::Text(&all)])
 }
@@ -38,7 +38,7 @@ fn bytes(count: i64) -> String {
 }
 
 /// The number of records whose `send()` is still blocked.
-pub fn blocked(lang: Lang, records: i64) -> String {
+pub fn blocked_records_label(lang: Lang, records: i64) -> String {
     say(
         lang,
         "Records waiting for metadata or memory before they get a partition: %0",
@@ -49,12 +49,12 @@ pub fn blocked(lang: Lang, records: i64) -> String {
 }
 
 /// The number of partitions that have no row.
-pub fn other_partitions(lang: Lang, count: i64) -> String {
+pub fn other_partitions_label(lang: Lang, count: i64) -> String {
     say(lang, "Partitions not shown: %0", "표시하지 않은 파티션: %0", &[Arg::Text(&count)]).text()
 }
 
 /// The accessible name of a partition's row of batches.
-pub fn batches(lang: Lang, row: &PartitionBatches) -> String {
+pub fn batch_row_label(lang: Lang, row: &PartitionBatches) -> String {
     let count =
         |is: fn(BatchState) -> bool| row.batches.iter().filter(|batch| is(batch.state)).map(|batch| batch.records.len()).sum::<usize>();
     say(
@@ -74,7 +74,7 @@ pub fn batches(lang: Lang, row: &PartitionBatches) -> String {
 }
 
 /// The legend's name for a batch state.
-pub fn batch_state(lang: Lang, state: BatchState) -> &'static str {
+pub fn batch_state_label(lang: Lang, state: BatchState) -> &'static str {
     match state {
         BatchState::Filling => lang.pick("not sent: may still grow", "보내기 전: 더 채우는 중"),
         BatchState::Queued => lang.pick("not sent: closed", "보내기 전: 다 채움"),
@@ -86,9 +86,9 @@ pub fn batch_state(lang: Lang, state: BatchState) -> &'static str {
 }
 
 /// The accessible name of a batch.
-pub fn batch(lang: Lang, batch: &BatchView) -> String {
+pub fn batch_label(lang: Lang, batch: &BatchView) -> String {
     let number = |at: Option<&(_, Option<i32>)>| at.and_then(|(_, number)| *number).map(i64::from);
-    let state = batch_state(lang, batch.state);
+    let state = batch_state_label(lang, batch.state);
     let (count, state) = (Arg::Text(&batch.records.len()), Arg::Text(&state));
     match number(batch.records.first()).zip(number(batch.records.last())) {
         Some((first, last)) => say(lang, "sequence %0 to %1, %2", "시퀀스 %0–%1, %2", &[Arg::Text(&first), Arg::Text(&last), state]).text(),
@@ -97,7 +97,7 @@ pub fn batch(lang: Lang, batch: &BatchView) -> String {
 }
 
 /// The accessible name of a connection, with its requests in flight.
-pub fn connection(lang: Lang, connection: &ConnectionView, slots: usize) -> String {
+pub fn connection_label(lang: Lang, connection: &ConnectionView, slots: usize) -> String {
     let taken = connection.requests.len() + connection.others;
     say(
         lang,
@@ -109,7 +109,7 @@ pub fn connection(lang: Lang, connection: &ConnectionView, slots: usize) -> Stri
 }
 
 /// The accessible name of a batch's timer. `left` is its remaining time in microseconds, if it is running.
-pub fn timer(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String {
+pub fn timer_label(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String {
     let args = [Arg::Text(&timer.name), Arg::Text(&span(lang, timer.length)), Arg::Text(&span(lang, left.unwrap_or(0)))];
     match left {
         Some(_) => say(lang, "%0 of %1: %2 left", "%0 %1: %2 남음", &args),
@@ -119,7 +119,7 @@ pub fn timer(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String {
 }
 
 /// A headline and a reason that describe the state of the selected batch.
-pub fn batch_status(lang: Lang, life: &BatchLifecycle) -> (Rich, Rich) {
+pub fn describe_batch_status(lang: Lang, life: &BatchLifecycle) -> (Rich, Rich) {
     let timer = match life.state {
         BatchState::Filling => "linger.ms",
         BatchState::Retrying => "retry.backoff.ms",
@@ -171,7 +171,7 @@ pub fn batch_status(lang: Lang, life: &BatchLifecycle) -> (Rich, Rich) {
 // ---- transactions
 
 /// The label on a transaction's bar.
-pub fn transaction_state(lang: Lang, state: TransactionPhase) -> &'static str {
+pub fn transaction_state_label(lang: Lang, state: TransactionPhase) -> &'static str {
     match state {
         TransactionPhase::Open => lang.pick("open: may still be aborted", "진행 중: 아직 중단될 수 있음"),
         TransactionPhase::Prepared { commit: true } => lang.pick("prepared to commit", "커밋 준비"),
@@ -182,20 +182,20 @@ pub fn transaction_state(lang: Lang, state: TransactionPhase) -> &'static str {
 }
 
 /// The accessible name of a transactional id's row.
-pub fn transactions(lang: Lang, id: &str, transactions: &[TransactionSpan]) -> String {
-    let one = |one: &TransactionSpan| format!("{} {}–{}", transaction_state(lang, one.state), one.first_offset, one.last_offset);
+pub fn transaction_row_label(lang: Lang, id: &str, transactions: &[TransactionSpan]) -> String {
+    let one = |one: &TransactionSpan| format!("{} {}–{}", transaction_state_label(lang, one.state), one.first_offset, one.last_offset);
     format!("{id}: {}", list(transactions.iter().map(one)))
 }
 
 /// The accessible name of the log's row.
-pub fn log(lang: Lang, view: &TransactionInside) -> String {
+pub fn log_row_label(lang: Lang, view: &TransactionInside) -> String {
     let args =
         [Arg::Text(&view.partition), Arg::Text(&view.last_stable_offset), Arg::Text(&view.high_watermark), Arg::Text(&view.end_offset)];
     say(lang, "%0: last stable offset %1, high watermark %2, log end %3", "%0: LSO %1, 하이 워터마크 %2, 로그 끝 %3", &args).text()
 }
 
 /// The accessible name of a consumer's row.
-pub fn reader(lang: Lang, reader: &PartitionReader) -> String {
+pub fn reader_row_label(lang: Lang, reader: &PartitionReader) -> String {
     let next = reader.next.map_or_else(|| "–".to_owned(), |next| next.to_string());
     let isolation = if reader.reads_committed { "read_committed" } else { "read_uncommitted" };
     say(
@@ -246,7 +246,7 @@ pub fn visibility_summary(lang: Lang, view: &TransactionInside) -> (Rich, Rich) 
 }
 
 /// The accessible name of a producer instance's row.
-pub fn instance(lang: Lang, name: &str, instance: &ProducerInstance) -> String {
+pub fn instance_row_label(lang: Lang, name: &str, instance: &ProducerInstance) -> String {
     let epoch = Arg::Text(&instance.epochs.last().map_or(-1, |(_, epoch)| i64::from(*epoch)));
     match instance.fenced_at {
         Some(_) => say(lang, "%0: epoch %1, fenced by a newer epoch", "%0: 에포크 %1, 더 높은 에포크에 차단됨", &[Arg::Text(&name), epoch]),
@@ -256,7 +256,7 @@ pub fn instance(lang: Lang, name: &str, instance: &ProducerInstance) -> String {
 }
 
 /// The accessible name of the coordinator's row.
-pub fn transaction_coordinator(lang: Lang, writers: &TransactionalIdHistory) -> String {
+pub fn coordinator_row_label(lang: Lang, writers: &TransactionalIdHistory) -> String {
     let state = writers.changes.last().map_or("–", |(_, state, _)| state.name());
     say(
         lang,
@@ -268,7 +268,7 @@ pub fn transaction_coordinator(lang: Lang, writers: &TransactionalIdHistory) -> 
 }
 
 /// The label of a fenced producer, with the error that it received, if any.
-pub fn fenced(lang: Lang, error: Option<&str>) -> Rich {
+pub fn fenced_label(lang: Lang, error: Option<&str>) -> Rich {
     match error {
         Some(error) => say(lang, "fenced: %0", "차단됨: %0", &[Arg::Code(&error)]),
         None => say(lang, "fenced, but does not know it", "차단됐지만 아직 모름", &[]),
@@ -278,7 +278,7 @@ pub fn fenced(lang: Lang, error: Option<&str>) -> Rich {
 // ---- share groups
 
 /// The name of a record's state in a share group. `state` is `None` if the group has not reached the record, or started after it.
-pub fn record_state(lang: Lang, state: Option<RecordState>) -> &'static str {
+pub fn record_state_label(lang: Lang, state: Option<RecordState>) -> &'static str {
     let Some(state) = state else { return lang.pick("not read by the group", "그룹이 읽지 않음") };
     match state {
         RecordState::Available => lang.pick("available", "전달 가능"),
@@ -290,18 +290,18 @@ pub fn record_state(lang: Lang, state: Option<RecordState>) -> &'static str {
 }
 
 /// The accessible name of a record.
-pub fn shared_record(lang: Lang, cell: &ShareCell, limit: i32) -> String {
+pub fn share_record_label(lang: Lang, cell: &ShareCell, limit: i32) -> String {
     say(
         lang,
         "%0, %1, delivered %2 of at most %3 times",
         "%0, %1, %3번 중 %2번 전달됨",
-        &[Arg::Text(&cell.at.offset), Arg::Text(&record_state(lang, cell.state)), Arg::Text(&cell.deliveries), Arg::Text(&limit)],
+        &[Arg::Text(&cell.at.offset), Arg::Text(&record_state_label(lang, cell.state)), Arg::Text(&cell.deliveries), Arg::Text(&limit)],
     )
     .text()
 }
 
 /// The accessible name of a partition's row of records.
-pub fn shared_log(lang: Lang, partition: &SharePartitionView) -> String {
+pub fn share_partition_label(lang: Lang, partition: &SharePartitionView) -> String {
     let count = |state| partition.cells.iter().filter(|cell| cell.state == Some(state)).count();
     say(
         lang,
@@ -319,7 +319,7 @@ pub fn shared_log(lang: Lang, partition: &SharePartitionView) -> String {
 }
 
 /// The accessible name of a member's row.
-pub fn shared_member(lang: Lang, member: &ShareMemberView) -> String {
+pub fn share_member_label(lang: Lang, member: &ShareMemberView) -> String {
     let count: i64 = member.holds.iter().map(|held| held.last - held.first + 1).sum();
     let left = member.holds.iter().map(|held| held.left).min();
     match left {
@@ -335,7 +335,7 @@ pub fn shared_member(lang: Lang, member: &ShareMemberView) -> String {
 }
 
 /// The label under a member's name that says how many records it holds.
-pub fn holds(lang: Lang, count: i64) -> String {
+pub fn held_records_label(lang: Lang, count: i64) -> String {
     if count == 0 {
         return lang.pick("holds nothing", "없음").to_owned();
     }
@@ -343,7 +343,7 @@ pub fn holds(lang: Lang, count: i64) -> String {
 }
 
 /// The note for a member that acknowledges records implicitly.
-pub fn accepts_by_polling(lang: Lang, name: &str) -> Rich {
+pub fn implicit_ack_note(lang: Lang, name: &str) -> Rich {
     say(
         lang,
         "%0 accepts its records when it next calls `poll()`.",
@@ -353,12 +353,12 @@ pub fn accepts_by_polling(lang: Lang, name: &str) -> Rich {
 }
 
 /// The number of members that have no row.
-pub fn idle_members(lang: Lang, count: i64) -> String {
+pub fn idle_members_label(lang: Lang, count: i64) -> String {
     say(lang, "Other members, which hold nothing here: %0", "처리 중인 레코드가 없는 다른 멤버: %0", &[Arg::Text(&count)]).text()
 }
 
 /// How a delivery ended.
-pub fn delivery_end(lang: Lang, change: ShareChange) -> &'static str {
+pub fn delivery_end_label(lang: Lang, change: ShareChange) -> &'static str {
     match change {
         ShareChange::Accepted => lang.pick("accepted", "수락"),
         ShareChange::Released => lang.pick("released", "반환"),
@@ -370,15 +370,15 @@ pub fn delivery_end(lang: Lang, change: ShareChange) -> &'static str {
     }
 }
 
-/// The accessible name of the row of a member that received the record.
-pub fn deliveries(lang: Lang, member: &str, count: i64) -> String {
+/// The accessible name of a member's row in a record's delivery history.
+pub fn delivery_row_label(lang: Lang, member: &str, count: i64) -> String {
     say(lang, "%0 got it %1 time|s", "%0|이 %1번 받음", &[Arg::Text(&member), Arg::Text(&count)]).text()
 }
 
 /// Describes a share group record's current state, and what happens to it next.
-pub fn shared_record_status(lang: Lang, story: &DeliveryHistory, limit: i32) -> (Rich, Rich) {
+pub fn describe_share_record(lang: Lang, story: &DeliveryHistory, limit: i32) -> (Rich, Rich) {
     let count = story.deliveries.last().map_or(0, |last| last.number);
-    let ended = story.deliveries.last().and_then(|last| last.ended).map(|(_, change)| delivery_end(lang, change));
+    let ended = story.deliveries.last().and_then(|last| last.ended).map(|(_, change)| delivery_end_label(lang, change));
     let (last, ko_last) = match ended {
         Some(_) => ("Result of the last delivery: %5.", "마지막 전달의 결과: %5."),
         None => ("", ""),
@@ -416,7 +416,7 @@ pub fn shared_record_status(lang: Lang, story: &DeliveryHistory, limit: i32) -> 
     let holder = story.holder.as_ref();
     let (name, left) = (holder.map_or("", |holder| &holder.name), span(lang, holder.map_or(0, |holder| holder.left)));
     let args = [
-        Arg::Code(&record(&story.partition, story.offset)),
+        Arg::Code(&format_position(&story.partition, story.offset)),
         Arg::Text(&count),
         Arg::Text(&limit),
         Arg::Name(&name),

@@ -49,7 +49,7 @@ fn ending(word: &str) -> FinalSound {
             8 => FinalSound::Rieul,
             _ => FinalSound::Consonant,
         },
-        // 영 일 이 삼 사 오 육 칠 팔 구. Round numbers end in 십, 백 or 천: consonants, like 영.
+        // The digits are read 영 일 이 삼 사 오 육 칠 팔 구. Multiples of ten end in 십, 백 or 천, which end in a consonant just as 영 (zero) does.
         '1' | '7' | '8' => FinalSound::Rieul,
         '0' | '3' | '6' => FinalSound::Consonant,
         '2' | '4' | '5' | '9' => FinalSound::Vowel,
@@ -57,8 +57,8 @@ fn ending(word: &str) -> FinalSound {
     }
 }
 
-/// The final sound of a Latin name as it is read aloud: abbreviations letter by letter (ISR, 아이에스알), anything else as a loanword (topic,
-/// 토픽).
+/// The final sound of a Latin name as it is read aloud in Korean. Abbreviations are read letter by letter (ISR, 아이에스알). Anything else is
+/// read as a loanword (topic, 토픽).
 fn latin(last: char, before: Option<char>) -> FinalSound {
     let spelled = last.is_ascii_uppercase() || !before.is_some_and(|c| c.is_ascii_alphabetic());
     match last.to_ascii_lowercase() {

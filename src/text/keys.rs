@@ -5,7 +5,7 @@ use super::{Arg, Lang, Rich};
 use crate::scene::inside::keys::{KeyClient, KeyCounts, KeyMovement, KeyPlacement, KeyRow};
 
 /// How many keys two clients send to different partitions.
-pub fn differ(lang: Lang, placed: &KeyPlacement) -> Rich {
+pub fn describe_differing_keys(lang: Lang, placed: &KeyPlacement) -> Rich {
     let args = [Arg::Name(&placed.differ), Arg::Name(&placed.places.len())];
     match placed.differ {
         0 => say(lang, "**Both clients agree** on all %1 key|s.", "**두 클라이언트가** 키 %1개를 모두 같은 파티션으로 보냅니다.", &args),
@@ -19,7 +19,7 @@ pub fn differ(lang: Lang, placed: &KeyPlacement) -> Rich {
 }
 
 /// The number of records and keys, as in `262 records, 40 keys`, and how many lines were left out.
-pub fn counted(lang: Lang, keys: &KeyCounts) -> String {
+pub fn key_count_label(lang: Lang, keys: &KeyCounts) -> String {
     let args = [Arg::Text(&keys.records), Arg::Text(&keys.rows.len()), Arg::Text(&keys.left_out)];
     match keys.left_out {
         0 => say(lang, "%0 record|s, %1 key|s", "레코드 %0개, 키 %1개", &args),
@@ -28,14 +28,14 @@ pub fn counted(lang: Lang, keys: &KeyCounts) -> String {
     .text()
 }
 
-/// A client with its partitioner.
-pub fn client(client: &KeyClient) -> String {
+/// The label for a client library and its partitioner.
+pub fn client_label(client: &KeyClient) -> String {
     format!("{} {}", client.name, client.partitioner)
 }
 
 /// The accessible name of a key's row. `moves` is the key's new partition, if adding partitions moves it.
-pub fn row(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2], moves: Option<u32>) -> String {
-    let names = clients.map(client);
+pub fn key_row_label(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2], moves: Option<u32>) -> String {
+    let names = clients.map(client_label);
     let args = [
         Arg::Text(&row.key),
         Arg::Text(&row.records),
@@ -56,7 +56,7 @@ pub fn row(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2],
 }
 
 /// What happens to the keys when partitions are added.
-pub fn moved(lang: Lang, moved: &KeyMovement) -> Rich {
+pub fn describe_moved_keys(lang: Lang, moved: &KeyMovement) -> Rich {
     let all: usize = moved.flows.iter().map(|(.., count)| count).sum();
     let args = [Arg::Name(&moved.moved), Arg::Name(&all)];
     match moved.moved {
@@ -71,7 +71,7 @@ pub fn moved(lang: Lang, moved: &KeyMovement) -> Rich {
 }
 
 /// Says whether two clients send a key to the same partition, and why that matters.
-pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
+pub fn describe_agreement(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
     if is_same {
         let why = lang.pick("Its records stay in order, whichever client sends them.", "누가 보내든 모든 레코드의 순서가 유지됩니다.");
         return (lang.pick("One partition", "같은 파티션"), why);
@@ -83,8 +83,8 @@ pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
     (lang.pick("Two clients, two partitions", "클라이언트 둘, 파티션 둘"), why)
 }
 
-/// How to make librdkafka's clients agree with Java's.
-pub fn partitioner_fix(lang: Lang) -> Rich {
+/// Explains how to make librdkafka-based clients partition keys as the Java client does.
+pub fn partitioner_fix_hint(lang: Lang) -> Rich {
     say(
         lang,
         "Set `partitioner=murmur2_random` in every librdkafka client. This affects new records; old ones stay where they are.",
@@ -94,11 +94,11 @@ pub fn partitioner_fix(lang: Lang) -> Rich {
 }
 
 /// The number of keys that are not shown.
-pub fn more_keys(lang: Lang, count: usize) -> String {
+pub fn more_keys_label(lang: Lang, count: usize) -> String {
     say(lang, "%0 more keys", "키 %0개 더 보기", &[Arg::Text(&count)]).text()
 }
 
 /// The accessible name of the diagram of moving keys.
-pub fn from_to(lang: Lang, from: u32, to: u32) -> String {
+pub fn movement_diagram_label(lang: Lang, from: u32, to: u32) -> String {
     say(lang, "from %0 to %1 partition|s", "파티션 %0개에서 %1개로", &[Arg::Text(&from), Arg::Text(&to)]).text()
 }

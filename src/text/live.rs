@@ -4,12 +4,12 @@ use super::say::{explain, say};
 use super::{Arg, Lang, Rich};
 
 /// Says how long ago the shown instant was, given a formatted duration such as `18.3 s`.
-pub fn ago(lang: Lang, span: &str) -> String {
+pub fn time_ago_label(lang: Lang, span: &str) -> String {
     say(lang, "%0 ago", "%0 전", &[Arg::Text(&span)]).text()
 }
 
 /// Gives the live cluster's current time while the user views the past.
-pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
+pub fn describe_live_time(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
         "Your applications are at %0 and are not affected.",
@@ -19,7 +19,7 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
 }
 
 /// Says that a simulated branch doesn't affect the live cluster.
-pub fn live_unaffected(lang: Lang, address: &str) -> Rich {
+pub fn live_unaffected_note(lang: Lang, address: &str) -> Rich {
     say(
         lang,
         "Nothing here reaches your applications. Their cluster keeps running at %0.",
@@ -29,12 +29,12 @@ pub fn live_unaffected(lang: Lang, address: &str) -> Rich {
 }
 
 /// The headline for when the server has stopped or is unreachable.
-pub fn server_unreachable(lang: Lang, address: &str) -> String {
+pub fn unreachable_headline(lang: Lang, address: &str) -> String {
     say(lang, "The cluster at %0 is not responding.", "%0 클러스터가 응답하지 않습니다.", &[Arg::Text(&address)]).text()
 }
 
 /// Says which instant the page shows while the server is unreachable.
-pub fn last_received_at(lang: Lang, clock: &str) -> Rich {
+pub fn last_received_note(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
         "You see it as it was at %0. If it has stopped, start it again; this page reconnects automatically.",
@@ -44,7 +44,7 @@ pub fn last_received_at(lang: Lang, clock: &str) -> Rich {
 }
 
 /// The headline for when the page's simulation has diverged from the server's.
-pub fn differs_since(lang: Lang, clock: &str) -> String {
+pub fn divergence_headline(lang: Lang, clock: &str) -> String {
     say(
         lang,
         "Since %0, this page has differed from the real cluster.",
@@ -55,12 +55,12 @@ pub fn differs_since(lang: Lang, clock: &str) -> String {
 }
 
 /// Asks the user to reload the page after it has diverged from the server.
-pub fn reload_to_follow(lang: Lang) -> Rich {
+pub fn reload_hint(lang: Lang) -> Rich {
     say(lang, "This is a bug in the playground. Reload the page.", "플레이그라운드의 오류입니다. 페이지를 새로 고침하세요.", &[])
 }
 
 /// The caption for a running cluster to which no client has connected yet.
-pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
+pub fn no_clients_caption(lang: Lang) -> (Rich, Rich) {
     explain(
         lang,
         ["The cluster is running and waiting for your application.", "Each broker has its own port."],

@@ -1,6 +1,6 @@
 //! The sentences about the members of a group.
 
-use super::facts::records;
+use super::facts::format_offset_range;
 use super::say::{explain, say};
 use super::time::clock;
 use super::{Arg, Lang, Rich};
@@ -12,19 +12,19 @@ use crate::world::account::Reread;
 use std::rc::Rc;
 
 /// The group's size: `members: 198 · partitions: 200 · topics: 3`.
-pub fn size(lang: Lang, view: &MembersInside) -> String {
+pub fn group_size_label(lang: Lang, view: &MembersInside) -> String {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
     let args = [Arg::Text(&members), Arg::Text(&view.partitions), Arg::Text(&view.topics)];
     say(lang, "members: %0 · partitions: %1 · topics: %2", "멤버 %0개 · 파티션 %1개 · 토픽 %2개", &args).text()
 }
 
 /// The accessible name of a member's tile.
-pub fn tile(lang: Lang, tile: &MemberTile) -> String {
+pub fn tile_label(lang: Lang, tile: &MemberTile) -> String {
     let args = [Arg::Text(&tile.name), Arg::Text(&tile.reads.len()), Arg::Text(&tile.lag())];
     match tile {
         tile if !tile.up => say(lang, "%0 has stopped", "%0 종료됨", &args),
         tile if tile.reads.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &args),
-        tile if tile.grows() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, 랙 %2, 늘어나는 중", &args),
+        tile if tile.is_lag_growing() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, 랙 %2, 늘어나는 중", &args),
         _ => say(lang, "%0, partitions: %1, lag %2", "%0: 파티션 %1개, 랙 %2", &args),
     }
     .text()
@@ -41,7 +41,7 @@ pub fn category_label(lang: Lang, glance: MemberCategory) -> String {
 }
 
 /// The label for `members` members with `partitions` partitions each. If `is_short`, it is only the number of members.
-pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> String {
+pub fn assignment_size_label(lang: Lang, partitions: usize, members: usize, is_short: bool) -> String {
     let args = [Arg::Text(&members), Arg::Text(&partitions)];
     match partitions {
         _ if is_short => members.to_string(),
@@ -52,15 +52,15 @@ pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> S
 }
 
 /// Compares the rate at which a member reads with the rate at which records arrive.
-pub fn keeps_up(lang: Lang, tile: &MemberTile) -> Rich {
+pub fn describe_read_rate(lang: Lang, tile: &MemberTile) -> Rich {
     let seconds = LAG_WINDOW_DURATION / SECOND;
     let args = [Arg::Name(&tile.name), Arg::Text(&(tile.read / seconds)), Arg::Text(&(tile.arrived / seconds))];
     say(lang, "%0 reads %1 record|s a second, while %2 arrive.", "초당 레코드 %2개가 들어오고, %0|은 %1개를 읽습니다.", &args)
 }
 
 /// Describes records that were read twice, and why. `name` returns the name of a client.
-pub fn read_twice(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
-    let records = records(&again.partition, again.first, again.last);
+pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
+    let records = format_offset_range(&again.partition, again.first, again.last);
     let (before_at, at) = (clock(again.previous_read_at - EPOCH), clock(again.at - EPOCH));
     let (before, by) = (name(again.previous_reader), name(again.reader));
     let args = [Arg::Name(&before), Arg::Code(&records), Arg::Text(&before_at), Arg::Name(&by), Arg::Text(&at)];
@@ -89,7 +89,7 @@ pub fn read_twice(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<str>) 
 }
 
 /// The most notable finding about a group, and its reason.
-pub fn summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
+pub fn group_summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
     let count = |wanted: MemberCategory| view.category_counts.iter().find(|(glance, _)| *glance == wanted).map_or(0, |(_, count)| *count);
     let (idle, grows) = (count(MemberCategory::Partitions(0)), count(MemberCategory::LagGrowing));

@@ -33,31 +33,34 @@ mod what_if;
 mod why;
 mod words;
 
-pub use account::{Impact, MIN_REPORTED_WAIT_DURATION, ReportLine, client_lines, losses, since, wait_explanations};
-pub use caption::{caption, caption_time, reading_time, reason};
-pub use configs::{ConfigEffect, config_effect};
-pub use errors::{line_error, link_error};
-use facts::record;
-pub use facts::{Sentence, SubjectRole, describe_fact, new_facts};
+pub use account::{Impact, MIN_REPORTED_WAIT_DURATION, ReportLine, client_lines, loss_line, since_label, wait_explanations};
+pub use caption::{caption_reading_time, describe_caption, pace_reason_label, reading_time};
+pub use configs::{ConfigEffect, describe_config_effect};
+pub use errors::{describe_line_error, describe_link_error};
+use facts::format_position;
+pub use facts::{Sentence, SubjectRole, describe_fact, new_facts_label};
 pub use help::help;
 pub use josa::{Particle, particle};
 pub use live::{
-    ago, differs_since, download_hint, fault_injection_hint, last_received_at, live_is_at, live_unaffected, reload_to_follow,
-    server_unreachable, waits_for_application,
+    describe_live_time, divergence_headline, download_hint, fault_injection_hint, last_received_note, live_unaffected_note,
+    no_clients_caption, reload_hint, time_ago_label, unreachable_headline,
 };
 pub use questions::{
-    answered_of, describe_command, leader_elected, leader_hint, next_leader_question, question_decided, question_of, queued_command,
-    variant_name,
+    answered_count_label, describe_command, describe_election, leader_hint, next_leader_question, question_number_label,
+    queued_command_caption, result_announcement, variant_name,
 };
 pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill, ids, list};
-pub use runs::{branch_name, branched_at, copied, from_incident, run_refused, shared_run, simulated};
+pub use runs::{
+    branch_name, describe_open_error, empty_branch_name, incident_run_name, link_copied_notice, shared_run_notice, simulated_branch_name,
+};
 pub use say::*;
 pub use state::*;
 pub use terms::Term;
-pub use time::{clock, clock_short, date, duration_from_ms, local_time, second_of_day, span, speed, time_of_day};
-pub use waiting::waiting;
+pub use time::{clock, clock_short, date, format_duration_ms, format_speed, local_time, span, time_of_day, time_of_day_short};
+pub use waiting::describe_wait_reason;
 pub use what_if::{
-    assumed_traffic, failure_lasts, impact, inject_failure_label, measured_for, rows_counted, what_if, what_if_at, who_fails,
+    describe_assumed_traffic, describe_measured_duration, failing_brokers_label, failure_duration_label, inject_failure_label,
+    partition_impact, rows_measured_label, table_time_label, what_if_caption,
 };
 pub use why::describe_cause_step;
 pub use words::Word;

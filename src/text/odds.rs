@@ -1,13 +1,13 @@
 //! The texts of "How likely is it?". They never claim more than was measured.
 
 use super::say::say;
-use super::search::number;
+use super::search::format_thousands;
 use super::{Arg, Lang, Rich, Word, clock};
 use crate::search::odds::{Disruption, FORKS_PER_INSTANT, OddsPlan};
 use crate::sim::Micros;
 
 /// The name of the event that every run simulates.
-pub fn event(lang: Lang, event: &Disruption) -> String {
+pub fn disruption_label(lang: Lang, event: &Disruption) -> String {
     match event {
         Disruption::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
         Disruption::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 2분간 장애", &[Arg::Text(rack)]).text(),
@@ -15,16 +15,16 @@ pub fn event(lang: Lang, event: &Disruption) -> String {
 }
 
 /// How many records the first producer sends.
-pub fn sends(lang: Lang, rate: Option<u32>) -> String {
+pub fn send_rate_label(lang: Lang, rate: Option<u32>) -> String {
     match rate {
         None => lang.pick("the same as in this run", "현재 실행과 동일").to_owned(),
         Some(rate) => say(lang, "%0 record|s a second", "초당 레코드 %0개", &[Arg::Text(&rate)]).text(),
     }
 }
 
-/// What happens in every run: the event, from when on, and the traffic.
-pub fn conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Rich {
-    let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&event(lang, &plan.event)), Arg::Text(&clock)]);
+/// Describes what all runs have in common: the disruption, its start time and the producers' traffic.
+pub fn describe_conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Rich {
+    let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&disruption_label(lang, &plan.event)), Arg::Text(&clock)]);
     let traffic = match plan.rate {
         _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
         Some(rate) => {
@@ -36,12 +36,12 @@ pub fn conditions(lang: Lang, plan: &OddsPlan, senders: &str, clock: &str) -> Ri
         }
         None => say(lang, "Traffic is the same as in this run.", "트래픽은 현재 실행과 같습니다.", &[]),
     };
-    Rich::sentences([start, traffic])
+    Rich::join_sentences([start, traffic])
 }
 
 /// How many of the runs have finished.
-pub fn progress(lang: Lang, [runs, of]: [usize; 2]) -> String {
-    let args = [Arg::Text(&number(runs as u64)), Arg::Text(&number(of as u64))];
+pub fn progress_label(lang: Lang, [runs, of]: [usize; 2]) -> String {
+    let args = [Arg::Text(&format_thousands(runs as u64)), Arg::Text(&format_thousands(of as u64))];
     say(lang, "Progress: %0 of %1 runs finished", "진행 상황: %1번 중 %0번 완료", &args).text()
 }
 
@@ -52,7 +52,7 @@ fn percent(share: f64) -> String {
 }
 
 /// The result's 95% Wilson score interval, which is also valid for few runs and for zero losses.
-pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
+pub fn confidence_interval_label(lang: Lang, [lost, runs]: [usize; 2]) -> String {
     const Z: f64 = 1.96;
     let (lost, runs) = (lost as f64, runs.max(1) as f64);
     let spread = Z * (lost * (runs - lost) / runs + Z * Z / 4.0).sqrt();
@@ -61,7 +61,7 @@ pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
     say(lang, "%2 confidence interval: %0 to %1", "%2 신뢰 구간: %0~%1", &args).text()
 }
 
-/// The outcome phrase that follows a count of runs, in singular or plural.
+/// The phrase that is displayed after a number of runs and says whether they lost a record. `runs` selects singular or plural.
 pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
     match (loses, runs) {
         (true, 1) => lang.pick("loses an acknowledged record", "ack를 받은 레코드 유실"),
@@ -71,9 +71,9 @@ pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
     }
 }
 
-/// How many of the finished runs lost a record. It says nothing about other runs.
-pub fn result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
-    let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&number(runs as u64))];
+/// Says how many of the finished runs lost a record, without generalizing to other runs.
+pub fn describe_result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
+    let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&format_thousands(runs as u64))];
     let (en, ko) = match lost {
         0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),
         _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
@@ -83,20 +83,20 @@ pub fn result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
 
 /// The name of a run that was opened.
 pub fn run_name(lang: Lang, of: &Disruption, number: u64) -> String {
-    format!("{} {}", event(lang, of), number + 1)
+    format!("{} {}", disruption_label(lang, of), number + 1)
 }
 
 /// The title of the chart above the timeline.
-pub fn chart(lang: Lang, setting: &str, runs: usize) -> String {
-    let runs = number(runs as u64);
+pub fn chart_title(lang: Lang, setting: &str, runs: usize) -> String {
+    let runs = format_thousands(runs as u64);
     let chart =
         say(lang, "runs that had lost a record by then (out of %0)", "그 시점까지 레코드가 유실된 실행 수(%0번 중)", &[Arg::Text(&runs)])
             .text();
     if setting.is_empty() { chart } else { format!("{setting}: {chart}") }
 }
 
-/// Gives the instant from which every rerun lost the record; `at` is `None` while it is still being searched for.
-pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
+/// Names the point of no return: the instant from which every rerun lost the record. `at` is `None` while the search for it is running.
+pub fn describe_point_of_no_return(lang: Lang, at: Option<Micros>) -> Rich {
     let Some(at) = at else {
         return Rich::plain(lang.pick("Looking for the point of no return…", "유실을 피할 수 없게 된 시점을 찾는 중…"));
     };
@@ -105,12 +105,12 @@ pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
 }
 
 /// The timeline label for the instant from which every rerun lost the record.
-pub fn decided_here(lang: Lang) -> String {
+pub fn point_of_no_return_label(lang: Lang) -> String {
     say(lang, "From here on, %0 of %0 reruns lost it", "여기부터는 재실행 %0번 모두 유실", &[Arg::Text(&FORKS_PER_INSTANT)]).text()
 }
 
 /// The caption for the instant from which every rerun lost the record.
-pub fn decided_now(lang: Lang) -> (Rich, Rich) {
+pub fn point_of_no_return_caption(lang: Lang) -> (Rich, Rich) {
     let headline =
         say(lang, "From this point on, the record is as good as lost.", "이 시점부터는 레코드 유실을 사실상 피할 수 없습니다.", &[]);
     let because = say(

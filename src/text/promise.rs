@@ -1,8 +1,8 @@
 //! Describes a run's promises, whether they were kept, and the errors and waits that its clients saw.
 
 use super::account::significant_wait;
-use super::facts::record;
-use super::members::read_twice;
+use super::facts::format_position;
+use super::members::describe_reread;
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, span};
 use crate::lab::review::Review;
@@ -13,7 +13,7 @@ use crate::world::promise::PromiseVerdict;
 use std::rc::Rc;
 
 /// States a promise as a sentence.
-pub fn promise(lang: Lang, promise: &Promise) -> Rich {
+pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
     let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&span(lang, us))]);
     match promise {
         Promise::NothingLost => say(lang, "No acknowledged record is lost", "ack를 받은 레코드는 유실되지 않음", &[]),
@@ -32,8 +32,8 @@ pub fn promise(lang: Lang, promise: &Promise) -> Rich {
 }
 
 /// The evidence that a promise was broken or kept. `name` returns the name of a client.
-pub fn proof(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
-    let at = |case: &WorstCase| if case.offset < 0 { case.partition.to_string() } else { record(&case.partition, case.offset) };
+pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
+    let at = |case: &WorstCase| if case.offset < 0 { case.partition.to_string() } else { format_position(&case.partition, case.offset) };
     let first = verdict.worst.as_ref().map(at).unwrap_or_default();
     let lasts = span(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
     let reader = match verdict.worst.as_ref().and_then(|case| case.reader.as_ref()) {
@@ -69,7 +69,7 @@ pub fn proof(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<s
             say("%0 record|s arrived out of order; the first is %1.", "레코드 %0개의 순서가 뒤바뀌었습니다. 첫 레코드는 %1입니다.")
         }
         (Promise::KeyOrder, true) => say("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
-        (Promise::ReadWithin(_), false) if verdict.fact().is_none() => {
+        (Promise::ReadWithin(_), false) if verdict.worst_case_fact().is_none() => {
             say("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다.")
         }
         (Promise::ReadWithin(_), false) => say("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
@@ -81,8 +81,8 @@ pub fn proof(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<s
         }
         (Promise::OnlineWithin(_), true) => say("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),
         (Promise::ReadOnce, false) => {
-            let most = verdict.again.as_ref().map(|most| read_twice(lang, most, name)).unwrap_or_default();
-            Rich::sentences([say("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."), most])
+            let most = verdict.again.as_ref().map(|most| describe_reread(lang, most, name)).unwrap_or_default();
+            Rich::join_sentences([say("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."), most])
         }
         (Promise::ReadOnce, true) if verdict.records == 0 => say("No group has read anything.", "읽은 그룹이 없습니다."),
         (Promise::ReadOnce, true) => say("%0 record|s read once.", "레코드 %0개를 한 번씩 읽었습니다."),
@@ -93,7 +93,7 @@ pub fn proof(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<s
 }
 
 /// How many promises a run broke.
-pub fn broken(lang: Lang, review: &Review) -> String {
+pub fn broken_count_label(lang: Lang, review: &Review) -> String {
     let broken = review.verdicts.iter().filter(|verdict| !verdict.is_kept).count();
     let args = [Arg::Text(&broken), Arg::Text(&review.verdicts.len())];
     match broken {
@@ -104,16 +104,16 @@ pub fn broken(lang: Lang, review: &Review) -> String {
 
 /// The whole report as text: the verdicts, then the errors and waits that clients saw. Reports of two runs of the same test differ only in
 /// their times.
-pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> String {
-    let mut lines = vec![broken(lang, review) + "."];
+pub fn format_report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> String {
+    let mut lines = vec![broken_count_label(lang, review) + "."];
     for verdict in &review.verdicts {
-        let (promised, proof) = (promise(lang, &verdict.promise).text(), proof(lang, verdict, &name).text());
+        let (promised, proof) = (describe_promise(lang, &verdict.promise).text(), describe_evidence(lang, verdict, &name).text());
         if verdict.is_kept {
             let sentence = if proof.is_empty() { promised } else { format!("{promised}. {proof}") };
             lines.push(format!("  {}  {sentence}", lang.pick("kept  ", "충족")));
             continue;
         }
-        let at = verdict.at().map(|at| format!(" ({})", clock(at - EPOCH))).unwrap_or_default();
+        let at = verdict.worst_case_time().map(|at| format!(" ({})", clock(at - EPOCH))).unwrap_or_default();
         lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "위반")));
         lines.extend(proof.lines().map(|line| format!("          {line}")));
     }
@@ -124,27 +124,28 @@ pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> 
     let errors = &review.report.errors;
     if !errors.is_empty() {
         lines.push(Word::ErrorsSeen.of(lang).to_owned() + ":");
-        lines.extend(errors.iter().map(|error| format!("  {}", client_error(lang, error).text())));
+        lines.extend(errors.iter().map(|error| format!("  {}", describe_client_error(lang, error).text())));
     }
     lines.extend([true, false].into_iter().filter_map(|is_ack| Some(longest(lang, review, is_ack)?.text())));
     lines.join("\n") + "\n"
 }
 
-/// Describes a period without an ack, or without a read although records were available.
-pub fn stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
+/// Describes a client's wait. If `is_ack`, the client got no ack. Otherwise it read nothing although records were available.
+pub fn describe_stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
     let args = [Arg::Text(&span(lang, wait.duration()))];
     let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
     say(lang, en, ko, &args).text()
 }
 
 /// An error that a client received, and how often.
-pub fn client_error(lang: Lang, seen: &ClientErrorCount) -> Rich {
+pub fn describe_client_error(lang: Lang, seen: &ClientErrorCount) -> Rich {
     say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
 }
 
-/// The longest period in which a client got no ack, or read nothing although records were available; `None` if it is too short to report.
+/// Describes the longest wait of any client, for an ack if `is_ack` and otherwise to read available records. `None` if the wait is too
+/// short to report.
 fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
-    let waits = review.report.independent().filter_map(|client| {
+    let waits = review.report.top_level_clients().filter_map(|client| {
         let is_producer = matches!(client.client, ReportedClient::Producer(_));
         let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
         wait.filter(|_| is_producer == is_ack).map(|wait| (client, wait))

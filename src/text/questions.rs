@@ -1,4 +1,4 @@
-//! The page's texts around questions. Each question's own wording is in its folder.
+//! The texts that the page shows for all questions. The wording of an individual question is in that question's folder.
 
 use super::facts::{Sentence, SubjectRole};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
@@ -10,8 +10,7 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::command::{Command, NodeName};
 
-/// Describes a command of a question's scenario as something that happens, without attributing it to the user. `acks` is the producer's
-/// setting.
+/// Describes a command of a question's scenario as an event, without attributing it to the user. `acks` is the producer's `acks` setting.
 pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
     let say = |en: &'static str, ko: &'static str, args: &[super::Arg]| say(lang, en, ko, args);
     let node = |name: &NodeName| match name {
@@ -38,7 +37,7 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         Command::LoseDisk { node: name } => (node(name), say("loses its disk", "디스크 유실", &[])),
         Command::After { delay, command } => {
             let Sentence { who, said, .. } = describe_command(lang, world, command, acks);
-            (who.as_str().into(), said.and(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
+            (who.as_str().into(), said.append(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
         }
         Command::Start { node: NodeName::Node(id), .. } => (world.name(NodeId(*id)), say("starts again", "다시 시작", &[])),
         Command::Stop { node: NodeName::Node(id) } => (world.name(NodeId(*id)), say("begins a clean shutdown", "정상 종료 시작", &[])),
@@ -84,17 +83,17 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
 }
 
 /// The position of the open question, as in "Question 2 of 10".
-pub fn question_of(lang: Lang, number: usize, total: usize) -> String {
+pub fn question_number_label(lang: Lang, number: usize, total: usize) -> String {
     say(lang, "Question %0 of %1", "질문 %0 / %1", &[Text(&number), Text(&total)]).text()
 }
 
 /// How many of the questions have been answered.
-pub fn answered_of(lang: Lang, answered: usize, total: usize) -> String {
+pub fn answered_count_label(lang: Lang, answered: usize, total: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Text(&answered), Text(&total)]).text()
 }
 
-/// The announcement once a question is decided: the guess if there was one, the outcome and the reason.
-pub fn question_decided(lang: Lang, guess: Option<String>, outcome: &str, why: &str) -> String {
+/// The announcement of a question's result: the user's guess (if any), the outcome and the reason.
+pub fn result_announcement(lang: Lang, guess: Option<String>, outcome: &str, why: &str) -> String {
     match guess {
         Some(guess) if guess == outcome => say(lang, "As you expected: %0. %1", "예상한 대로입니다: %0. %1", &[Text(&outcome), Text(&why)]),
         Some(guess) => {
@@ -126,8 +125,8 @@ pub fn leader_hint(lang: Lang, partition: &str) -> String {
     say(lang, "Who will lead %0 next?", "%0의 다음 리더는?", &[Code(&partition)]).text()
 }
 
-/// Explains why this broker is the new leader, and what the controller waited for. `session_timeout` is the controller's, in microseconds.
-pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, session_timeout: Micros) -> Rich {
+/// Explains why `leader` was elected, and what the controller waited for. `session_timeout` is the broker session timeout, in microseconds.
+pub fn describe_election(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, session_timeout: Micros) -> Rich {
     say(
         lang,
         "%1 leads %2 now: it is the first in the list of replicas, %0, that is alive and in sync. The controller first waited until %4 had sent no heartbeat for %3.",
@@ -137,7 +136,7 @@ pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, pa
 }
 
 /// The caption for a command that the user issued while playback was paused.
-pub fn queued_command(lang: Lang, world: &World, command: &Command) -> (Rich, Rich) {
+pub fn queued_command_caption(lang: Lang, world: &World, command: &Command) -> (Rich, Rich) {
     let Sentence { who, said, .. } = describe_command(lang, world, command, None);
     let start = match who.is_empty() {
         true => say(lang, "You asked for this: ", "요청한 일: ", &[]),
@@ -145,5 +144,5 @@ pub fn queued_command(lang: Lang, world: &World, command: &Command) -> (Rich, Ri
     };
     let paused =
         say(lang, "Time is paused. Press Play to see what happens.", "시간이 멈춰 있습니다. 재생을 누르면 그 결과가 나타납니다.", &[]);
-    (start.and(said).and(Rich::plain(".")), paused)
+    (start.append(said).append(Rich::plain(".")), paused)
 }

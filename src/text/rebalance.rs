@@ -1,7 +1,7 @@
 //! The sentences about a group's rebalance.
 
 use super::say::say;
-use super::twin::not_repeated;
+use super::twin::explain_twin_stop;
 use super::{Arg, Lang, Rich, list, span};
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
@@ -22,13 +22,13 @@ pub fn protocol_name(protocol: GroupProtocol) -> &'static str {
 /// A short form of the configurations that select a protocol: `group.protocol=classic · RangeAssignor`.
 pub fn protocol_configs(protocol: GroupProtocol) -> String {
     match protocol {
-        GroupProtocol::Classic(assignor) => format!("group.protocol=classic · {}", assignor.class()),
+        GroupProtocol::Classic(assignor) => format!("group.protocol=classic · {}", assignor.class_name()),
         GroupProtocol::Consumer(assignor) => format!("group.protocol=consumer · {}", assignor.name()),
     }
 }
 
-/// The label in an unread partition's bar that says what it is waiting for.
-pub fn waits(lang: Lang, waits: &UnreadReason) -> String {
+/// The label that says what a partition without a reader is waiting for. It is shown in the partition's bar.
+pub fn unread_reason_label(lang: Lang, waits: &UnreadReason) -> String {
     match waits {
         UnreadReason::Poll(name) => say(lang, "until %0 polls", "%0|이 poll()할 때까지", &[Arg::Text(name)]),
         UnreadReason::Session(name) => say(lang, "until %0's session expires", "%0의 세션이 만료될 때까지", &[Arg::Text(name)]),
@@ -40,7 +40,7 @@ pub fn waits(lang: Lang, waits: &UnreadReason) -> String {
 }
 
 /// The accessible name of a bar.
-pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, lasts: i64) -> String {
+pub fn bar_label(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, lasts: i64) -> String {
     let lasts = span(lang, lasts);
     match bar {
         SegmentKind::Stays => say(lang, "%0 has %1", "%0의 담당: %1", &[Arg::Text(&member), Arg::Text(&partitions)]).text(),
@@ -51,13 +51,13 @@ pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, lasts:
         SegmentKind::Unread(why) => {
             let args = [Arg::Text(&partitions), Arg::Text(&lasts)];
             let unread = say(lang, "no member reads %0 for %1", "%1 동안 %0|을 읽는 멤버가 없음", &args).text();
-            format!("{unread}, {}", waits(lang, why))
+            format!("{unread}, {}", unread_reason_label(lang, why))
         }
     }
 }
 
 /// Describes in one sentence how a rebalance affected a member.
-pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
+pub fn describe_member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
     let name = Arg::Name(&row.name);
     if row.ended.is_some() {
         return say(lang, "%0 has stopped", "%0 종료됨", &[name]).text();
@@ -78,7 +78,7 @@ pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
 }
 
 /// Members that had to stop: `c1 for 7.1 s, c2 for 18 ms`.
-pub fn stopped(lang: Lang, figures: &RebalanceStats) -> String {
+pub fn stopped_members_label(lang: Lang, figures: &RebalanceStats) -> String {
     const MAX_NAMED: usize = 2;
     let one = |(name, lasts): &(Rc<str>, i64)| say(lang, "%0 for %1", "%0 %1", &[Arg::Text(name), Arg::Text(&span(lang, *lasts))]).text();
     match figures.stopped.as_slice() {
@@ -92,7 +92,7 @@ pub fn stopped(lang: Lang, figures: &RebalanceStats) -> String {
 }
 
 /// The partitions that had no reader for a while: `3 of 6, up to 7.1 s`.
-pub fn unread(lang: Lang, figures: &RebalanceStats) -> String {
+pub fn unread_partitions_label(lang: Lang, figures: &RebalanceStats) -> String {
     if figures.unread == 0 {
         return lang.pick("none", "없음").to_owned();
     }
@@ -101,8 +101,9 @@ pub fn unread(lang: Lang, figures: &RebalanceStats) -> String {
     say(lang, "%0 of %1, up to %2", "%1개 중 %0개, 최대 %2", &args).text()
 }
 
-/// The label and value of the last statistic: when a new member starts reading, or when all partitions are read again.
-pub fn reads_after(lang: Lang, figures: &RebalanceStats) -> (String, String) {
+/// The label and value of the statistic that says how long it took until reading resumed. With exactly one new member, it refers to that
+/// member. Otherwise it refers to all partitions.
+pub fn time_to_read_statistic(lang: Lang, figures: &RebalanceStats) -> (String, String) {
     let not_yet = || lang.pick("not yet", "아직").to_owned();
     match figures.newcomers.as_slice() {
         [Newcomer { name, reads }] => {
@@ -129,7 +130,7 @@ pub fn reads_after(lang: Lang, figures: &RebalanceStats) -> (String, String) {
 }
 
 /// A short summary for a protocol's header, where there is no room for the statistics.
-pub fn verdict(lang: Lang, figures: &RebalanceStats) -> String {
+pub fn short_summary(lang: Lang, figures: &RebalanceStats) -> String {
     match (figures.stopped.as_slice(), figures.unread) {
         ([], 0) => lang.pick("nothing stops", "멈춤 없음").to_owned(),
         ([], count) => {
@@ -145,23 +146,23 @@ pub fn verdict(lang: Lang, figures: &RebalanceStats) -> String {
 }
 
 /// The number of members that have no row of their own.
-pub fn other_members(lang: Lang, count: usize) -> String {
+pub fn other_members_label(lang: Lang, count: usize) -> String {
     say(lang, "%0 others keep their partitions", "다른 멤버 %0개는 그대로", &[Arg::Text(&count)]).text()
 }
 
 /// Explains why a protocol has no statistics. `progress` is in percent.
-pub fn not_measured(lang: Lang, stopped: Option<&TwinStopReason>, progress: u8) -> Rich {
+pub fn describe_missing_stats(lang: Lang, stopped: Option<&TwinStopReason>, progress: u8) -> Rich {
     match stopped {
         None => {
             let args = [Arg::Text(&progress)];
             say(lang, "The run is being repeated with this protocol: %0 %", "이 프로토콜로 같은 실행을 반복하는 중: %0%", &args)
         }
-        Some(stopped) => not_repeated(lang, stopped),
+        Some(stopped) => explain_twin_stop(lang, stopped),
     }
 }
 
-/// Summarizes the comparison: the whole run's impact on the group with its own protocol, and with the others.
-pub fn compared(lang: Lang, lived: &[ProtocolRebalance]) -> (Rich, Rich) {
+/// Compares the whole run's impact on the group under its own protocol with the impact under the other protocols.
+pub fn describe_comparison(lang: Lang, lived: &[ProtocolRebalance]) -> (Rich, Rich) {
     let Some(own) = lived.iter().find(|one| one.is_this_run) else { return Default::default() };
     let unread = |one: &ProtocolRebalance| span(lang, one.tally.unread.as_ref().map_or(0, ClientWait::duration));
     let twice = |one: &ProtocolRebalance| one.tally.read_twice as i64;

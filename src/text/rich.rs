@@ -15,7 +15,7 @@ pub enum PieceStyle {
     Strong,
 }
 
-/// A piece of a sentence. `tail`, a particle or punctuation, stays on the same line as the name or code before it.
+/// A piece of a sentence. `tail` holds a Korean particle or punctuation that must not wrap away from the preceding name or code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RichPiece {
     pub kind: PieceStyle,
@@ -33,19 +33,19 @@ impl Rich {
     }
 
     /// Appends `next` without a separator.
-    pub fn and(mut self, next: Rich) -> Rich {
+    pub fn append(mut self, next: Rich) -> Rich {
         self.0.extend(next.0);
         self
     }
 
     /// Joins the non-empty sentences with spaces.
-    pub fn sentences(all: impl IntoIterator<Item = Rich>) -> Rich {
+    pub fn join_sentences(all: impl IntoIterator<Item = Rich>) -> Rich {
         let all = all.into_iter().filter(|sentence| !sentence.is_empty());
-        all.reduce(|before, next| before.and(Rich::plain(" ")).and(next)).unwrap_or_default()
+        all.reduce(|before, next| before.append(Rich::plain(" ")).append(next)).unwrap_or_default()
     }
 
     /// The text with its formatting, as Markdown.
-    pub fn markdown(&self) -> String {
+    pub fn to_markdown(&self) -> String {
         let piece = |piece: &RichPiece| match piece.kind {
             PieceStyle::Plain => format!("{}{}", piece.text, piece.tail),
             PieceStyle::Name | PieceStyle::Strong => format!("**{}**{}", piece.text, piece.tail),
@@ -119,9 +119,13 @@ fn particle_named(first: char) -> Option<Particle> {
     })
 }
 
-/// Fills a template. `%0` to `%9` are the arguments; `%0|은` is followed by 은 or 는, whichever is right (also `|이 |을 |과 |로`).
-/// `%0 record|s` is `1 record` or `2 records`. Text in backticks is code, and text between `**` is in bold. Hangul and punctuation after an
-/// argument stay on its line.
+/// Fills in a template.
+///
+/// - `%0` to `%9` are the arguments.
+/// - `%0|은` appends the Korean particle 은 or 는, whichever fits the argument. `|이`, `|을`, `|과` and `|로` work the same way.
+/// - `%0 record|s` gives `1 record` or `2 records`.
+/// - Text in backticks is code, and text between `**` is bold.
+/// - Hangul and punctuation directly after an argument are never wrapped onto the next line.
 pub fn fill(template: &str, args: &[Arg]) -> Rich {
     let mut pieces: Vec<RichPiece> = Vec::new();
     let mut chars = template.chars().peekable();

@@ -1,7 +1,7 @@
 //! The names of runs, and the errors for runs that can't be opened.
 
 use super::say::say;
-use super::{Arg, Lang, Rich, clock_short, line_error, second_of_day};
+use super::{Arg, Lang, Rich, clock_short, describe_line_error, time_of_day_short};
 use crate::world::error::LineError;
 
 /// Names a branch after its first command: `kill 1` at 0:09.427.
@@ -10,22 +10,22 @@ pub fn branch_name(lang: Lang, command: &str, since: i64) -> Rich {
 }
 
 /// Names a branch that has no command of its own yet.
-pub fn branched_at(lang: Lang, since: i64) -> Rich {
+pub fn empty_branch_name(lang: Lang, since: i64) -> Rich {
     say(lang, "Branch at %0", "%0에서 분기", &[Arg::Text(&clock_short(since))])
 }
 
 /// Names a simulated branch of the server's live cluster.
-pub fn simulated(lang: Lang, branch: &Rich) -> Rich {
-    say(lang, "Simulation: ", "시뮬레이션: ", &[]).and(branch.clone())
+pub fn simulated_branch_name(lang: Lang, branch: &Rich) -> Rich {
+    say(lang, "Simulation: ", "시뮬레이션: ", &[]).append(branch.clone())
 }
 
 /// Names a simulation of an incident after its start time, in milliseconds since 1970.
-pub fn from_incident(lang: Lang, time: i64) -> Rich {
-    say(lang, "From %0 of your incident", "내 클러스터 장애의 %0부터", &[Arg::Text(&second_of_day(time))])
+pub fn incident_run_name(lang: Lang, time: i64) -> Rich {
+    say(lang, "From %0 of your incident", "내 클러스터 장애의 %0부터", &[Arg::Text(&time_of_day_short(time))])
 }
 
 /// The message shown when a shared link is opened.
-pub fn shared_run(lang: Lang, title: &str, at: &str) -> Rich {
+pub fn shared_run_notice(lang: Lang, title: &str, at: &str) -> Rich {
     if title.is_empty() {
         return say(lang, "A shared run, paused at %0.", "공유받은 실행입니다. %0 시점에서 멈춰 있습니다.", &[Arg::Text(&at)]);
     }
@@ -33,11 +33,11 @@ pub fn shared_run(lang: Lang, title: &str, at: &str) -> Rich {
 }
 
 /// Confirms that the link to an instant was copied.
-pub fn copied(lang: Lang, at: &str) -> String {
+pub fn link_copied_notice(lang: Lang, at: &str) -> String {
     say(lang, "Copied the link to %0", "%0 시점의 링크를 복사했습니다", &[Arg::Text(&at)]).text()
 }
 
 /// Explains why a scenario could not be opened.
-pub fn run_refused(lang: Lang, line: usize, error: &LineError) -> Rich {
-    say(lang, "Could not open it. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).and(line_error(lang, error))
+pub fn describe_open_error(lang: Lang, line: usize, error: &LineError) -> Rich {
+    say(lang, "Could not open it. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).append(describe_line_error(lang, error))
 }

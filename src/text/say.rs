@@ -1,4 +1,4 @@
-//! The page's sentences: one function each, with the values it needs.
+//! The page's sentences. Each sentence is a function that takes the values to fill in.
 
 use super::rich::{Arg, Rich, fill, list};
 use super::{Lang, Word, span};
@@ -12,13 +12,13 @@ pub(super) fn say(lang: Lang, en: &'static str, ko: &'static str, args: &[Arg]) 
     fill(lang.pick(en, ko), args)
 }
 
-/// A headline and its reason.
+/// Fills in a headline and the sentence that explains it, in the language `lang`.
 pub(super) fn explain(lang: Lang, [en, why]: [&'static str; 2], [ko, ko_why]: [&'static str; 2], args: &[Arg]) -> (Rich, Rich) {
     (say(lang, en, ko, args), say(lang, why, ko_why, args))
 }
 
-/// How to read the picture, in three parts around two legend symbols.
-pub fn how_to_read(lang: Lang) -> [Rich; 3] {
+/// The text that explains how to read the picture, split into three parts so that two legend symbols fit between them.
+pub fn how_to_read_text(lang: Lang) -> [Rich; 3] {
     [
         say(
             lang,
@@ -31,8 +31,8 @@ pub fn how_to_read(lang: Lang) -> [Rich; 3] {
     ]
 }
 
-/// A topic's shape, shown above its columns.
-pub fn topic_shape(lang: Lang, partitions: i64, replicas: i64) -> String {
+/// The label above a topic's columns, such as "4 partitions × 3 replicas".
+pub fn topic_size_label(lang: Lang, partitions: i64, replicas: i64) -> String {
     say(lang, "%0 partition|s × %1 replica|s", "파티션 %0개 × 복제본 %1개", &[Arg::Text(&partitions), Arg::Text(&replicas)]).text()
 }
 
@@ -41,13 +41,13 @@ pub fn count_of_total(lang: Lang, part: usize, all: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Arg::Text(&part), Arg::Text(&all)]).text()
 }
 
-/// The numbers of `count` partitions, such as `partitions 0, 3`.
-pub fn partition_numbers(lang: Lang, numbers: &str, count: usize) -> String {
+/// A label that lists partition numbers, such as "partitions 0, 3". `count` is how many there are.
+pub fn partition_numbers_label(lang: Lang, numbers: &str, count: usize) -> String {
     format!("{} {numbers}", if count == 1 { Word::Partition } else { Word::ItsPartitions }.of(lang))
 }
 
-/// The partitions that a broker leads.
-pub fn leads(lang: Lang, list: &str) -> String {
+/// The label that lists the partitions that a broker leads.
+pub fn leads_partitions_label(lang: Lang, list: &str) -> String {
     if list.is_empty() {
         lang.pick("leads none", "리더 파티션 없음").to_owned()
     } else {
@@ -55,49 +55,49 @@ pub fn leads(lang: Lang, list: &str) -> String {
     }
 }
 
-/// The partitions that a dead broker led, while the controller has not noticed.
-pub fn led(lang: Lang, list: &str) -> String {
+/// The label that lists the partitions that a dead broker led. It is shown until the controller notices the failure.
+pub fn led_partitions_label(lang: Lang, list: &str) -> String {
     say(lang, "led %0", "%0의 리더였음", &[Arg::Text(&list)]).text()
 }
 
-/// A producer's steady rate: `count` records every `per` microseconds.
-pub fn send_rate(lang: Lang, count: u32, per: i64) -> String {
+/// The label for a producer's steady rate of `count` records every `per` microseconds.
+pub fn send_rate_label(lang: Lang, count: u32, per: i64) -> String {
     say(lang, "%0 every %1", "%1에 %0개", &[Arg::Text(&count), Arg::Text(&span(lang, per))]).text()
 }
 
-/// The long form of `led`: the controller still lists a dead broker as the leader of these partitions.
-pub fn still_leader(lang: Lang, list: &str) -> String {
+/// Says that the controller still lists a dead broker as the leader of the partitions in `list`.
+pub fn describe_stale_leader(lang: Lang, list: &str) -> String {
     say(lang, "the controller still lists it as leader of %0", "컨트롤러는 아직 %0의 리더로 알고 있음", &[Arg::Text(&list)]).text()
 }
 
-/// The accessible name of the power button.
-pub fn power_name(lang: Lang, broker: i32, is_running: bool) -> String {
+/// The accessible name of a broker's power button.
+pub fn power_button_label(lang: Lang, broker: i32, is_running: bool) -> String {
     let (en, ko) = if is_running { ("Kill %0", "%0 끄기") } else { ("Start %0", "%0 켜기") };
     say(lang, en, ko, &[Arg::Broker(broker)]).text()
 }
 
-/// A controller's state and the last offset of its metadata log.
-pub fn controller_line(lang: Lang, is_active: bool, offset: i64) -> String {
+/// The label that shows a controller's state and the last offset of its metadata log.
+pub fn controller_status_label(lang: Lang, is_active: bool, offset: i64) -> String {
     let state = if is_active { Word::Active } else { Word::Follower };
     say(lang, "%0 · metadata %1", "%0 · 메타데이터 %1", &[Arg::Text(&state.of(lang)), Arg::Text(&offset)]).text()
 }
 
-/// Which broker is the controller, and ZooKeeper's last transaction.
-pub fn zookeeper_line(lang: Lang, controller: i32, zxid: i64) -> String {
+/// The label that shows which broker is the controller, and the id of ZooKeeper's last transaction.
+pub fn zookeeper_status_label(lang: Lang, controller: i32, zxid: i64) -> String {
     if controller < 0 {
         return say(lang, "no controller · zxid %0", "컨트롤러 없음 · zxid %0", &[Arg::Text(&zxid)]).text();
     }
     say(lang, "controller %0 · zxid %1", "컨트롤러 %0 · zxid %1", &[Arg::Text(&controller), Arg::Text(&zxid)]).text()
 }
 
-/// How a key chose its partition: `murmur2(apple) = … mod 4 = 1`.
-pub fn key_choice(by: KeyHash, key: &str, partitions: u32) -> String {
+/// Shows how a key is mapped to its partition: `murmur2(apple) = … mod 4 = 1`.
+pub fn key_hash_formula(by: KeyHash, key: &str, partitions: u32) -> String {
     let (hash, partition) = (by.positive_hash(key.as_bytes()), by.partition(key.as_bytes(), partitions));
     format!("{}({key}) = {hash} mod {partitions} = {partition}", by.name())
 }
 
 /// The accessible name of a replica.
-pub fn replica_name(
+pub fn replica_aria_label(
     lang: Lang,
     partition: &str,
     broker: i32,
@@ -123,31 +123,31 @@ pub fn replica_name(
 }
 
 /// The accessible name of a consumer's lag.
-pub fn lag_name(lang: Lang, lag: i64) -> String {
+pub fn lag_aria_label(lang: Lang, lag: i64) -> String {
     say(lang, "lag %0", "랙 %0", &[Arg::Text(&lag)]).text()
 }
 
-/// The number of unread records of a group that has no members.
-pub fn unread(lang: Lang, records: i64) -> String {
+/// The label "3 records waiting", for a group that has unread records but no members.
+pub fn unread_records_label(lang: Lang, records: i64) -> String {
     say(lang, "%0 record|s waiting", "레코드 %0개 대기", &[Arg::Text(&records)]).text()
 }
 
-pub fn follower_fetching(lang: Lang, offset: i64) -> String {
+pub fn follower_fetching_label(lang: Lang, offset: i64) -> String {
     say(lang, "follower, fetching %0", "팔로워, %0 요청 중", &[Arg::Text(&offset)]).text()
 }
 
-/// The size of the ISR and `min.insync.replicas`.
-pub fn min_isr_of(lang: Lang, in_sync: usize, min: i32) -> String {
+/// The label that compares the ISR size with `min.insync.replicas`: "2 in sync, min 2".
+pub fn isr_size_label(lang: Lang, in_sync: usize, min: i32) -> String {
     say(lang, "%0 in sync, min %1", "ISR %0개, 최소 %1개", &[Arg::Text(&in_sync), Arg::Text(&min)]).text()
 }
 
-/// How many offsets a replica's log is behind its leader's.
-pub fn behind(lang: Lang, offsets: i64) -> String {
+/// The label that says how many offsets a replica's log is behind the leader's log.
+pub fn replica_lag_label(lang: Lang, offsets: i64) -> String {
     say(lang, "%0 behind", "%0개 뒤처짐", &[Arg::Text(&offsets)]).text()
 }
 
-/// How many of the acknowledged records are safe.
-pub fn safe_records(lang: Lang, safe: i64, acknowledged: i64) -> Rich {
+/// Says how many of the acknowledged records are safe.
+pub fn describe_safe_records(lang: Lang, safe: i64, acknowledged: i64) -> Rich {
     if safe == acknowledged {
         say(lang, "%0 of %0 acknowledged records are safe", "ack를 받은 레코드 %0개 모두 안전", &[Arg::Text(&safe)])
     } else {
@@ -160,12 +160,12 @@ pub fn safe_records(lang: Lang, safe: i64, acknowledged: i64) -> Rich {
     }
 }
 
-/// An acknowledged record that survived a failover.
-pub fn acked_safe(lang: Lang, record: &str) -> String {
+/// The label for an acknowledged record that survived a failover.
+pub fn survived_record_label(lang: Lang, record: &str) -> String {
     say(lang, "%0 acked, safe", "%0 ack 받음, 안전", &[Arg::Code(&record)]).text()
 }
 
-pub fn verdict(lang: Lang, verdict: RecordVerdict) -> &'static str {
+pub fn record_verdict_label(lang: Lang, verdict: RecordVerdict) -> &'static str {
     match verdict {
         RecordVerdict::Safe => lang.pick("Committed and safe", "커밋됨, 안전"),
         RecordVerdict::Pending => lang.pick("Not yet committed", "아직 커밋되지 않음"),
@@ -177,8 +177,8 @@ pub fn verdict(lang: Lang, verdict: RecordVerdict) -> &'static str {
     }
 }
 
-/// Why a record is in a log twice.
-pub fn stored_twice(lang: Lang) -> Rich {
+/// Explains why a record is stored twice in a log.
+pub fn explain_stored_twice(lang: Lang) -> Rich {
     say(
         lang,
         "It is stored twice: its producer sent it again, and with `enable.idempotence=false` the leader can't detect the duplicate.",
@@ -188,7 +188,7 @@ pub fn stored_twice(lang: Lang) -> Rich {
 }
 
 /// Explains why a record's content can't be shown.
-pub fn unreadable_content(lang: Lang, why: RecordsUnavailable) -> String {
+pub fn explain_unreadable_content(lang: Lang, why: RecordsUnavailable) -> String {
     match why {
         RecordsUnavailable::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
         RecordsUnavailable::Unreadable(Compression::None) => lang.pick("damaged", "손상됨").to_owned(),
@@ -196,8 +196,8 @@ pub fn unreadable_content(lang: Lang, why: RecordsUnavailable) -> String {
     }
 }
 
-/// Lists the brokers that have a record and, if the leader lacks it, says whether a consumer read it.
-pub fn whereabouts(lang: Lang, on: &[i32], leader: Option<i32>, was_read: bool) -> Rich {
+/// Lists the brokers that have a record. If the leader lacks the record, also says whether a consumer has read it.
+pub fn describe_record_locations(lang: Lang, on: &[i32], leader: Option<i32>, was_read: bool) -> Rich {
     let args = [Arg::Name(&broker_names(lang, on))];
     match (on.is_empty(), leader, was_read) {
         (false, Some(_), _) => say(lang, "It is on %0.", "%0에 있습니다.", &args),
@@ -222,7 +222,7 @@ pub fn whereabouts(lang: Lang, on: &[i32], leader: Option<i32>, was_read: bool) 
     }
 }
 
-/// Joins names: `broker-1 and broker-3`.
+/// Joins broker names into a phrase: "broker-1 and broker-3".
 pub fn broker_names(lang: Lang, brokers: &[i32]) -> String {
     let names = |ids: &[i32]| list(ids.iter().map(|id| format!("broker-{id}")));
     match brokers {
@@ -232,7 +232,7 @@ pub fn broker_names(lang: Lang, brokers: &[i32]) -> String {
 }
 
 /// Explains what a metric counts, and which nodes report it.
-pub fn metric_why(lang: Lang, metric: Metric) -> &'static str {
+pub fn explain_metric(lang: Lang, metric: Metric) -> &'static str {
     let (en, ko) = match metric {
         Metric::UnderReplicatedPartitions => (
             "Each broker counts the partitions that it leads, and this is the sum. A dead broker reports nothing.",
@@ -273,8 +273,8 @@ pub fn metric_why(lang: Lang, metric: Metric) -> &'static str {
     lang.pick(en, ko)
 }
 
-/// The rows of a table that compares which component does each job with ZooKeeper and with KRaft.
-pub fn controllers_compared(lang: Lang) -> [(&'static str, [&'static str; 2]); 4] {
+/// The rows of the table that compares ZooKeeper mode with KRaft mode. Each row names a job and the component that does it in each mode.
+pub fn zookeeper_vs_kraft_rows(lang: Lang) -> [(&'static str, [&'static str; 2]); 4] {
     [
         (
             lang.pick("Notices that a broker is dead", "브로커가 죽은 것을 알아채는 쪽"),
@@ -307,13 +307,13 @@ pub fn controllers_compared(lang: Lang) -> [(&'static str, [&'static str; 2]); 4
     ]
 }
 
-/// The remaining time of a broker's session, given in microseconds.
-pub fn seconds_left(lang: Lang, us: i64) -> String {
+/// The label for the time left in a broker's session. `us` is that time in microseconds.
+pub fn session_time_left_label(lang: Lang, us: i64) -> String {
     say(lang, "%0 left", "%0 남음", &[Arg::Text(&span(lang, us))]).text()
 }
 
-/// When a silent broker will be fenced. The controller checks sessions periodically, so this is a range.
-pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str) -> Rich {
+/// Says between which two times a silent broker will be fenced. The time is not exact because the controller checks sessions periodically.
+pub fn describe_fencing_window(lang: Lang, broker: i32, from: &str, to: &str, every: &str) -> Rich {
     say(
         lang,
         "Sessions are checked every %3. Unless a heartbeat arrives, %0 is fenced between %1 and %2.",
@@ -323,6 +323,6 @@ pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str
 }
 
 /// The timeline's label for a broker about to be fenced.
-pub fn to_be_fenced(lang: Lang, broker: i32) -> String {
+pub fn upcoming_fencing_label(lang: Lang, broker: i32) -> String {
     say(lang, "%0 fenced", "%0 차단", &[Arg::Broker(broker)]).text()
 }

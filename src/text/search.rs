@@ -1,8 +1,8 @@
-//! The texts of "Can this lose my data?": its options, its progress, what it found, and what it tried without finding a violation.
+//! The texts of the fault search "Can this lose my data?": its options, its progress and its results.
 
-use super::promise::{promise, proof};
+use super::promise::{describe_evidence, describe_promise};
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
+use super::{Arg, Lang, Rich, Word, clock, describe_line_error, list, span};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
 use crate::search::SearchError;
@@ -15,8 +15,8 @@ use crate::world::World;
 use crate::world::command::Promise;
 use crate::world::error::ScenarioError;
 
-/// A kind of fault.
-pub fn kind(lang: Lang, kind: FaultKind) -> &'static str {
+/// The label for a kind of fault, such as "slow link".
+pub fn fault_kind_label(lang: Lang, kind: FaultKind) -> &'static str {
     match kind {
         FaultKind::Slow => lang.pick("slow link", "느린 링크"),
         FaultKind::Stop => lang.pick("planned restart", "계획된 재시작"),
@@ -29,8 +29,8 @@ pub fn kind(lang: Lang, kind: FaultKind) -> &'static str {
     }
 }
 
-/// The kinds of nodes that can fail.
-pub fn role(lang: Lang, role: NodeClass) -> &'static str {
+/// The label for a class of nodes that can fail, such as "brokers".
+pub fn node_class_label(lang: Lang, role: NodeClass) -> &'static str {
     match role {
         NodeClass::Brokers => lang.pick("brokers", "브로커"),
         NodeClass::Controllers => lang.pick("controllers", "컨트롤러"),
@@ -38,68 +38,68 @@ pub fn role(lang: Lang, role: NodeClass) -> &'static str {
     }
 }
 
-/// The "Not tried" entry for faults in these nodes.
-pub fn faults_of(lang: Lang, who: &str) -> String {
+/// The entry in the "Not tried" list for faults in the nodes that `who` names.
+pub fn untried_faults_label(lang: Lang, who: &str) -> String {
     say(lang, "faults in %0", "%0 장애", &[Arg::Text(&who)]).text()
 }
 
-/// The "Not tried" entry for writes to a topic.
-pub fn writes_to(lang: Lang, topic: &str) -> String {
+/// The entry in the "Not tried" list for writes to a topic.
+pub fn untried_topic_label(lang: Lang, topic: &str) -> String {
     say(lang, "writes to %0", "%0에 쓰기", &[Arg::Text(&topic)]).text()
 }
 
-/// The "Not tried" entry for further topics that are too many to list.
-pub fn writes_to_more(lang: Lang, count: usize) -> String {
+/// The entry in the "Not tried" list that stands for `count` more topics, which are not listed by name.
+pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
     say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()
 }
 
 /// Describes what a producer sends while faults are injected.
-pub fn sends_meanwhile(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
+pub fn describe_search_traffic(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&list(partitions))];
     say(lang, "During each run, %0 sends two records to %1.", "실행마다 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
 }
 
 /// Formats a number with thousands separators: `43,219`.
-pub fn number(number: u64) -> String {
+pub fn format_thousands(number: u64) -> String {
     let digits = number.to_string();
     let groups = digits.as_bytes().rchunks(3).rev().map(|group| String::from_utf8_lossy(group));
     groups.collect::<Vec<_>>().join(",")
 }
 
-/// The number of faults in one run.
-pub fn faults(lang: Lang, count: usize) -> String {
+/// The label for the number of faults in one run, such as "No fault".
+pub fn fault_count_label(lang: Lang, count: usize) -> String {
     match count {
         0 => lang.pick("No fault", "장애 없음").to_owned(),
         _ => say(lang, "%0 fault|s", "장애 %0번", &[Arg::Text(&count)]).text(),
     }
 }
 
-/// How many cases there are.
-pub fn cases(lang: Lang, count: u64) -> String {
-    let text = number(count);
+/// The label for a number of search cases.
+pub fn case_count_label(lang: Lang, count: u64) -> String {
+    let text = format_thousands(count);
     say(lang, "%0 case|s", "%0가지", &[Arg::Text(&text)]).text()
 }
 
-/// The number of cases, rounded down to millions if it is large.
-pub fn approximate_cases(lang: Lang, count: u64) -> String {
-    let millions = number(count / 1_000_000);
-    let tens_of_thousands = number(count / 10_000);
+/// The label for a number of search cases, rounded down to millions if the number is large.
+pub fn approximate_case_count_label(lang: Lang, count: u64) -> String {
+    let millions = format_thousands(count / 1_000_000);
+    let tens_of_thousands = format_thousands(count / 10_000);
     match count {
-        ..1_000_000 => cases(lang, count),
+        ..1_000_000 => case_count_label(lang, count),
         _ => say(lang, "%0 million cases", "%1만 가지", &[Arg::Text(&millions), Arg::Text(&tens_of_thousands)]).text(),
     }
 }
 
-/// An upper bound for a duration, as in "up to 3 min".
-pub fn at_most(lang: Lang, lasts: Micros) -> String {
+/// The label for a maximum duration, such as "up to 3 min".
+pub fn max_duration_label(lang: Lang, lasts: Micros) -> String {
     const HOUR: Micros = 3_600_000_000;
-    let text = if lasts < 2 * HOUR { span(lang, lasts) } else { number((lasts / HOUR) as u64) + lang.pick(" h", "시간") };
+    let text = if lasts < 2 * HOUR { span(lang, lasts) } else { format_thousands((lasts / HOUR) as u64) + lang.pick(" h", "시간") };
     say(lang, "up to %0", "최대 %0", &[Arg::Text(&text)]).text()
 }
 
-/// How many cases were tried, and how many of them broke the promise.
+/// Says how many cases were tried, and how many of them broke the promise.
 fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
-    let (tried, lost) = (cases(lang, tried), number(broken));
+    let (tried, lost) = (case_count_label(lang, tried), format_thousands(broken));
     let (en, ko) = match (promised, broken) {
         (Promise::NothingLost, 0) => ("%0, nothing lost", "%0, 유실 없음"),
         (Promise::NothingLost, _) => ("%0, %1 with a lost record", "%0 중 %1가지에서 레코드 유실"),
@@ -109,33 +109,33 @@ fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
     say(lang, en, ko, &[Arg::Text(&tried), Arg::Text(&lost)]).text()
 }
 
-/// The progress or result of one search level, which covers all runs with a given number of faults.
-pub fn level(lang: Lang, promised: &Promise, level: &SearchLevel) -> String {
-    let tried = level.tally.tried();
+/// Describes the progress or result of one search level. A level covers all runs with a given number of faults.
+pub fn describe_level(lang: Lang, promised: &Promise, level: &SearchLevel) -> String {
+    let tried = level.tally.tried_count();
     if level.is_done || level.tally.broken > 0 {
         return outcome(lang, promised, tried, level.tally.broken);
     }
-    let (tried, all) = (number(tried), cases(lang, level.cases));
+    let (tried, all) = (format_thousands(tried), case_count_label(lang, level.cases));
     say(lang, "%0 of %1", "%1 중 %0", &[Arg::Text(&tried), Arg::Text(&all)]).text()
 }
 
-/// A finished level, for screen readers.
-pub fn level_is_done(lang: Lang, promised: &Promise, of: &SearchLevel) -> String {
-    format!("{}: {}", faults(lang, of.faults), level(lang, promised, of))
+/// The text that screen readers announce when a search level has finished.
+pub fn describe_finished_level(lang: Lang, promised: &Promise, of: &SearchLevel) -> String {
+    format!("{}: {}", fault_count_label(lang, of.faults), describe_level(lang, promised, of))
 }
 
-/// The result of the random runs so far.
-pub fn at_random(lang: Lang, promised: &Promise, tally: &CaseTally) -> String {
+/// Describes the result of the runs with random faults so far.
+pub fn describe_random_runs(lang: Lang, promised: &Promise, tally: &CaseTally) -> String {
     outcome(lang, promised, tally.run, tally.broken)
 }
 
-/// The estimated remaining time, in whole seconds.
-pub fn time_left(lang: Lang, left: Micros) -> String {
+/// The label for the estimated remaining time, in whole seconds.
+pub fn time_left_label(lang: Lang, left: Micros) -> String {
     say(lang, "About %0 left", "약 %0 남음", &[Arg::Text(&span(lang, left.max(1_000_000) / 1_000_000 * 1_000_000))]).text()
 }
 
-/// States the instant from which faults are injected, and the promise that is checked.
-pub fn since(lang: Lang, promised: &Promise, clock: &str) -> Rich {
+/// Says from which time on the search injects faults, and which promise it checks.
+pub fn describe_search_start(lang: Lang, promised: &Promise, clock: &str) -> Rich {
     let since = say(
         lang,
         "Faults are tried on a copy of this run, starting at %0.",
@@ -144,12 +144,12 @@ pub fn since(lang: Lang, promised: &Promise, clock: &str) -> Rich {
     );
     match promised {
         Promise::NothingLost => since,
-        _ => Rich::sentences([promise(lang, promised).and(Rich::plain("?")), since]),
+        _ => Rich::join_sentences([describe_promise(lang, promised).append(Rich::plain("?")), since]),
     }
 }
 
-/// Says that the violation happened in a copy, not in the run on screen.
-pub fn found_in_copy(lang: Lang, clock: &str) -> String {
+/// Says that the violation happened in a copy of the run, not in the run on screen.
+pub fn found_in_copy_note(lang: Lang, clock: &str) -> String {
     let (en, ko) = (
         "This happened in a copy of the run, starting at %0. Click Replay to see it in the picture.",
         "%0부터 복사본에서 일어난 일입니다. 그림에서 보려면 ‘다시 보기’를 누르세요.",
@@ -157,8 +157,8 @@ pub fn found_in_copy(lang: Lang, clock: &str) -> String {
     say(lang, en, ko, &[Arg::Text(&clock)]).text()
 }
 
-/// Says that the promise can be broken, and which faults are enough.
-pub fn found(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -> String {
+/// Says that the promise can be broken, and which faults are enough to break it.
+pub fn describe_violation(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -> String {
     let yes = match promised {
         Promise::NothingLost => lang.pick("Yes.", "네, 잃을 수 있습니다."),
         _ => lang.pick("The promise can be broken.", "조건이 깨질 수 있습니다."),
@@ -177,25 +177,28 @@ pub fn found(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -> String {
     format!("{yes} {enough}")
 }
 
-/// The evidence for the violation in the run that was found.
-pub fn proven(lang: Lang, promised: &Promise, review: &Review, world: &World) -> Rich {
+/// Describes the evidence that the promise is broken in the run that the search found.
+pub fn describe_violation_evidence(lang: Lang, promised: &Promise, review: &Review, world: &World) -> Rich {
     let verdict = review.verdicts.iter().find(|verdict| verdict.promise == *promised);
-    let proof = verdict.map(|verdict| proof(lang, verdict, |node| world.name(node))).unwrap_or_default();
+    let proof = verdict.map(|verdict| describe_evidence(lang, verdict, |node| world.name(node))).unwrap_or_default();
     match promised {
         Promise::NothingLost => proof,
-        _ => Rich::sentences([say(lang, "Broken: ", "위반한 조건: ", &[]).and(promise(lang, promised)).and(Rich::plain(".")), proof]),
+        _ => Rich::join_sentences([
+            say(lang, "Broken: ", "위반한 조건: ", &[]).append(describe_promise(lang, promised)).append(Rich::plain(".")),
+            proof,
+        ]),
     }
 }
 
-/// Names the run that was found after its faults.
-pub fn run_name(lang: Lang, steps: &[FaultStep]) -> String {
+/// The name for a run that the search found: "Found: " followed by the run's faults.
+pub fn found_run_name(lang: Lang, steps: &[FaultStep]) -> String {
     let steps = list(steps.iter().map(|step| &step.line));
     let found = lang.pick("Found", "찾은 실행");
     if steps.is_empty() { found.to_owned() } else { format!("{found}: {steps}") }
 }
 
 /// Says that no violation was found, without claiming that none exists.
-pub fn nothing_found(lang: Lang, promised: &Promise, is_done: bool) -> &'static str {
+pub fn describe_no_violation(lang: Lang, promised: &Promise, is_done: bool) -> &'static str {
     match (promised, is_done) {
         (Promise::NothingLost, true) => lang.pick("No loss found", "유실이 발견되지 않음"),
         (Promise::NothingLost, false) => lang.pick("Nothing lost so far", "지금까지 유실 없음"),
@@ -204,8 +207,8 @@ pub fn nothing_found(lang: Lang, promised: &Promise, is_done: bool) -> &'static 
     }
 }
 
-/// Says that a violation was found and that the search continues for milder ones.
-pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
+/// Says that a violation was found, and that the search continues to look for milder faults that also cause one.
+pub fn describe_interim_violation(lang: Lang, promised: &Promise) -> &'static str {
     match promised {
         Promise::NothingLost => {
             lang.pick("A record can be lost. Looking for the mildest case", "유실될 수 있음. 가장 가벼운 경우를 찾는 중")
@@ -214,8 +217,8 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
     }
 }
 
-/// The result of repeating the search with one setting changed.
-pub fn outcome_of(lang: Lang, tried: &RemedyResult) -> String {
+/// Describes the result of repeating the search with one setting changed.
+pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
     let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
     let (en, ko) = match (is_kept, tried.goes_on) {
         (true, true) => ("prevents it with %1 (%0); trying more faults", "%1까지 방지(%0). 더 많은 장애를 시험하는 중"),
@@ -223,19 +226,19 @@ pub fn outcome_of(lang: Lang, tried: &RemedyResult) -> String {
         (false, _) if tried.has_held => ("helps, but not against %1", "도움은 되지만 %1이면 막지 못함"),
         (false, _) => ("does not prevent it", "막지 못함"),
     };
-    say(lang, en, ko, &[Arg::Text(&cases(lang, count)), Arg::Text(&faults(lang, tried.faults).to_lowercase())]).text()
+    say(lang, en, ko, &[Arg::Text(&case_count_label(lang, count)), Arg::Text(&fault_count_label(lang, tried.faults).to_lowercase())]).text()
 }
 
 /// Warns that the verdict doesn't cover writes to these topics.
-pub fn untested_topics(lang: Lang, topics: &[String]) -> Rich {
+pub fn untested_topics_warning(lang: Lang, topics: &[String]) -> Rich {
     let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
     say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
-/// The accessible name of a grid cell: a fault at an instant, and its result.
-pub fn case_name(lang: Lang, promised: &Promise, fault: &str, of: &FirstFaultCase) -> String {
+/// The accessible name of a cell in the grid of cases. It gives the fault, its time and the result.
+pub fn case_aria_label(lang: Lang, promised: &Promise, fault: &str, of: &FirstFaultCase) -> String {
     let outcome = match of.tally {
-        Some(tally) => outcome(lang, promised, tally.tried(), tally.broken),
+        Some(tally) => outcome(lang, promised, tally.tried_count(), tally.broken),
         None => Word::NotYetTried.of(lang).to_owned(),
     };
     let args = [Arg::Code(&fault), Arg::Text(&clock(of.at)), Arg::Text(&outcome)];
@@ -243,38 +246,38 @@ pub fn case_name(lang: Lang, promised: &Promise, fault: &str, of: &FirstFaultCas
 }
 
 /// Says how many cases the verdict is based on.
-pub fn cases_tried(lang: Lang, tried: u64) -> String {
-    let tried = cases(lang, tried);
+pub fn describe_cases_tried(lang: Lang, tried: u64) -> String {
+    let tried = case_count_label(lang, tried);
     say(lang, "Tried the %0 below.", "아래 %0 경우를 시험했습니다.", &[Arg::Text(&tried)]).text()
 }
 
-/// The kinds of faults that were tried, and how long each lasted.
-pub fn tried_faults(lang: Lang, kinds: &[FaultKind], lasts: Micros) -> String {
-    let kinds = list(kinds.iter().map(|of| kind(lang, *of)));
+/// Lists the kinds of faults that were tried, and how long each fault lasted.
+pub fn describe_tried_faults(lang: Lang, kinds: &[FaultKind], lasts: Micros) -> String {
+    let kinds = list(kinds.iter().map(|of| fault_kind_label(lang, *of)));
     let args = [Arg::Text(&kinds), Arg::Text(&span(lang, lasts))];
     say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
 }
 
-/// The maximum number of faults per run.
-pub fn up_to(lang: Lang, count: usize) -> String {
+/// The label for the maximum number of faults per run: "up to 2 per run".
+pub fn max_faults_label(lang: Lang, count: usize) -> String {
     let args = [Arg::Text(&count)];
-    if count == 0 { faults(lang, 0) } else { say(lang, "up to %0 per run", "실행당 최대 %0번", &args).text() }
+    if count == 0 { fault_count_label(lang, 0) } else { say(lang, "up to %0 per run", "실행당 최대 %0번", &args).text() }
 }
 
-/// At how many instants faults were tried.
-pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
+/// Says at how many points in time faults were tried, and gives the first and the last time.
+pub fn describe_fault_times(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
     let args = [Arg::Text(&count), Arg::Text(&first), Arg::Text(&last)];
     say(lang, "at %0 point|s in time, from %1 to %2", "%1부터 %2까지 %0개 시점", &args).text()
 }
 
 /// Explains why the search can't start.
-pub fn search_error(lang: Lang, wrong: &SearchError) -> Rich {
+pub fn describe_search_error(lang: Lang, wrong: &SearchError) -> Rich {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => {
-            say(lang, "Line %0 of this run: ", "이 실행의 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, why))
+            say(lang, "Line %0 of this run: ", "이 실행의 %0번째 줄: ", &[Arg::Text(line)]).append(describe_line_error(lang, why))
         }
-        SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).and(line_error(lang, why)),
+        SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).append(describe_line_error(lang, why)),
         SearchError::Nodes(why) => Rich::plain(why),
-        SearchError::Promise(_, why) => line_error(lang, why),
+        SearchError::Promise(_, why) => describe_line_error(lang, why),
     }
 }

@@ -1,7 +1,7 @@
 //! The texts of the space-time view: labels for the steps of a causal chain, descriptions of messages, and the caption for a record that
 //! arrived too late.
 
-use super::facts::{record, records};
+use super::facts::{format_offset_range, format_position};
 use super::say::say;
 use super::time::fine_span;
 use super::{Arg, Lang, Rich, Word};
@@ -15,7 +15,7 @@ use crate::scene::space_time::{IgnoreReason, LateRecord, MessageLine};
 use crate::world::World;
 use crate::world::command::Command;
 
-/// The short label beside a step of the causal chain. It omits the subject, which the lane shows.
+/// The short label beside a step of the causal chain. It omits the node's name, because the label is drawn on that node's lane.
 pub fn step_label(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     use Arg::{Broker, Text};
     let entry = match &moment.what {
@@ -62,13 +62,13 @@ fn command_label(lang: Lang, command: &Command) -> Option<Rich> {
     Some(say(lang, en, ko, &[]))
 }
 
-/// The label on a leader's bar.
-pub fn leads(lang: Lang, epoch: i32) -> String {
+/// The label on the bar that marks a broker's time as leader: "leader, epoch 3".
+pub fn leader_bar_label(lang: Lang, epoch: i32) -> String {
     say(lang, "leader, epoch %0", "리더, 에포크 %0", &[Arg::Text(&epoch)]).text()
 }
 
 /// Explains why the broker `by` ignored the records that it had fetched.
-pub fn ignored(lang: Lang, why: IgnoreReason, by: &str) -> String {
+pub fn explain_ignored_records(lang: Lang, why: IgnoreReason, by: &str) -> String {
     let (en, ko) = match why {
         IgnoreReason::Leads => ("ignored: %0 leads now", "무시됨: 이미 %0|이 리더"),
         IgnoreReason::Outdated => ("ignored: it answers an outdated fetch", "무시됨: 이미 지난 fetch의 응답"),
@@ -77,15 +77,17 @@ pub fn ignored(lang: Lang, why: IgnoreReason, by: &str) -> String {
 }
 
 /// Describes a message: its type, sender and receiver, its records, and its outcome.
-pub fn message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -> String {
+pub fn describe_message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -> String {
     let response = if line.is_response { lang.pick(" response", " 응답") } else { "" };
     let carried = |load: &RecordSpan| match (load.offset, &load.partition) {
-        (Some(first), partition) => records(partition, first, first + load.records - 1),
+        (Some(first), partition) => format_offset_range(partition, first, first + load.records - 1),
         (None, partition) => partition.to_string(),
     };
     let fate = match line.way {
         DeliveryStatus::Flying => Word::Underway.of(lang).to_owned(),
-        DeliveryStatus::Arrived => line.ignored.map_or_else(|| fine_span(lang, line.seen_at - line.sent_at), |why| ignored(lang, why, to)),
+        DeliveryStatus::Arrived => {
+            line.ignored.map_or_else(|| fine_span(lang, line.seen_at - line.sent_at), |why| explain_ignored_records(lang, why, to))
+        }
         DeliveryStatus::Unread => Word::ArrivedUnread.of(lang).to_owned(),
         DeliveryStatus::Lost => Word::LostOnItsWay.of(lang).to_owned(),
     };
@@ -94,9 +96,9 @@ pub fn message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -> String 
 }
 
 /// The caption for a record that reached a broker after that broker had become the leader.
-pub fn too_late(lang: Lang, world: &World, late: &LateRecord) -> (Rich, Rich) {
+pub fn late_record_caption(lang: Lang, world: &World, late: &LateRecord) -> (Rich, Rich) {
     let LateRecord { partition, offset, leader, late_by: by, acknowledged, .. } = late;
-    let args = [Arg::Name(&world.name(*leader)), Arg::Text(&fine_span(lang, *by)), Arg::Code(&record(partition, *offset))];
+    let args = [Arg::Name(&world.name(*leader)), Arg::Text(&fine_span(lang, *by)), Arg::Code(&format_position(partition, *offset))];
     let headline = say(lang, "%0 became the leader %1 before %2 reached it.", "%2|이 도착하기 %1 전에 %0|이 리더가 되었습니다.", &args);
     let because = match acknowledged {
         Some(client) => say(
@@ -115,7 +117,7 @@ pub fn too_late(lang: Lang, world: &World, late: &LateRecord) -> (Rich, Rich) {
     (headline, because)
 }
 
-/// The legend entry for the leader bars on the lanes.
-pub fn leader_of(lang: Lang, partition: &TopicPartition) -> String {
+/// The legend entry for the bars that show when each broker led `partition`.
+pub fn leader_bar_legend(lang: Lang, partition: &TopicPartition) -> String {
     say(lang, "leads %0", "%0 리더", &[Arg::Code(partition)]).text()
 }

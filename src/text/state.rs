@@ -6,8 +6,8 @@ use crate::kafka::controller::quorum::QuorumRole;
 use crate::kafka::group::state::GroupState;
 use crate::scene::view::{BrokerStatus, ControllerView, ReplicaListing};
 
-/// A broker's state.
-pub fn broker_state(state: BrokerStatus) -> Word {
+/// The label for a broker's state.
+pub fn broker_state_label(state: BrokerStatus) -> Word {
     match state {
         BrokerStatus::Alive => Word::Alive,
         BrokerStatus::Starting => Word::Starting,
@@ -18,8 +18,8 @@ pub fn broker_state(state: BrokerStatus) -> Word {
     }
 }
 
-/// A controller's state. Uncommon quorum roles are shown under Kafka's own name.
-pub fn controller_state(lang: Lang, controller: &ControllerView) -> &'static str {
+/// The label for a controller's state. Uncommon quorum roles keep the name that Kafka gives them.
+pub fn controller_state_label(lang: Lang, controller: &ControllerView) -> &'static str {
     match (controller.up, controller.paused, controller.active) {
         (false, ..) => Word::Down.of(lang),
         (_, true, _) => Word::Paused.of(lang),
@@ -29,8 +29,8 @@ pub fn controller_state(lang: Lang, controller: &ControllerView) -> &'static str
     }
 }
 
-/// A group's state.
-pub fn group_state(state: Option<GroupState>) -> Word {
+/// The label for a group's state.
+pub fn group_state_label(state: Option<GroupState>) -> Word {
     match state {
         None => Word::NoCoordinator,
         Some(GroupState::Empty) => Word::Empty,
@@ -43,8 +43,8 @@ pub fn group_state(state: Option<GroupState>) -> Word {
     }
 }
 
-/// A partition's replicas in their order, and which of them are in sync.
-pub fn replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
+/// Lists a partition's replicas in assignment order, and says which of them are in sync.
+pub fn describe_replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
     let (all, in_sync) = (Arg::Ids(replicas), Arg::Ids(isr));
     if replicas.len() == isr.len() {
         say(lang, "replicas %0, all in sync", "복제본 %0, 모두 동기화됨", &[all]).text()
@@ -54,7 +54,7 @@ pub fn replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
 }
 
 /// The label for a replica's ISR or ELR membership.
-pub fn replica_listing(standing: ReplicaListing) -> Word {
+pub fn replica_listing_label(standing: ReplicaListing) -> Word {
     match standing {
         ReplicaListing::InIsr => Word::InIsr,
         ReplicaListing::InElr => Word::InElr,

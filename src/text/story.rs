@@ -116,19 +116,19 @@ impl StoryLabel {
     }
 }
 
-pub fn broker(lang: Lang, id: i32) -> String {
+pub fn broker_label(lang: Lang, id: i32) -> String {
     match lang {
         Lang::En => format!("Broker {id}"),
         Lang::Ko => format!("{id}번 브로커"),
     }
 }
 
-pub fn partition(lang: Lang, number: i32) -> String {
+pub fn partition_label(lang: Lang, number: i32) -> String {
     format!("{} {number}", lang.pick("Partition", "파티션"))
 }
 
-/// The partitions that a consumer reads.
-pub fn partitions(lang: Lang, numbers: &[i32]) -> String {
+/// The label that lists the partitions that a consumer reads.
+pub fn partitions_label(lang: Lang, numbers: &[i32]) -> String {
     let noun = lang.pick(if numbers.len() == 1 { "partition" } else { "partitions" }, "파티션");
     match numbers {
         [] => StoryLabel::NoPartitions.of(lang).to_owned(),
@@ -137,16 +137,16 @@ pub fn partitions(lang: Lang, numbers: &[i32]) -> String {
     }
 }
 
-pub fn seconds(lang: Lang, seconds: i64) -> String {
+pub fn seconds_label(lang: Lang, seconds: i64) -> String {
     format!("{seconds}{}", lang.pick(" s", "초"))
 }
 
-pub fn controller_waits(lang: Lang, left: i64) -> String {
-    format!("{} {}", lang.pick("Controller waits", "컨트롤러 대기"), seconds(lang, left))
+pub fn controller_wait_label(lang: Lang, left: i64) -> String {
+    format!("{} {}", lang.pick("Controller waits", "컨트롤러 대기"), seconds_label(lang, left))
 }
 
-/// The position of the current caption among those of a press.
-pub fn progress(lang: Lang, step: usize, steps: usize) -> String {
+/// The label "Step 2 of 5", which numbers the captions that follow one button press.
+pub fn progress_label(lang: Lang, step: usize, steps: usize) -> String {
     match lang {
         Lang::En => format!("Step {step} of {steps}"),
         Lang::Ko => format!("{steps}단계 중 {step}단계"),

@@ -27,7 +27,7 @@ macro_rules! terms {
                 }
             }
 
-            /// The spellings of the term in sentences, in both languages.
+            /// The English and Korean spellings by which the term is recognized in a sentence.
             const fn words(self) -> &'static [&'static str] {
                 match self {
                     $(Term::$term => &[$($word),*]),*
@@ -37,7 +37,8 @@ macro_rules! terms {
     };
 }
 
-// The words in brackets are explained wherever they appear in a sentence. Terms with empty brackets are too common for that.
+// The words in square brackets get an explanation wherever they appear in a sentence. Very common terms have empty brackets, so they get
+// none.
 terms! {
     Record "record" "레코드" []
         "One item of data: a value, and often a key. Many texts call it a message, which is the same thing."
@@ -135,8 +136,8 @@ terms! {
 }
 
 impl Term {
-    /// The term that a label names.
-    pub fn named(label: &str) -> Option<Term> {
+    /// Looks up the term that has the name `label`.
+    pub fn from_label(label: &str) -> Option<Term> {
         let is_it = |word: &&str| word.eq_ignore_ascii_case(label);
         let names = |term: &Term| [term.name(Lang::En), term.name(Lang::Ko)].iter().chain(term.words()).any(is_it);
         Term::ALL.iter().copied().find(names)

@@ -2,7 +2,7 @@
 
 use super::Lang;
 
-/// The time since the start in microseconds, as the clock shows it: `0:04.209`, `1:02:03.004`.
+/// Formats the microseconds since the start of the run as the page's clock shows them: `0:04.209`, `1:02:03.004`.
 pub fn clock(us: i64) -> String {
     let ms = us.max(0) / 1_000;
     let (hours, minutes, seconds) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
@@ -13,7 +13,7 @@ pub fn clock(us: i64) -> String {
     }
 }
 
-/// Like [`clock`], but without trailing zeros, for the ruler: `0:03.3`, `0:06`.
+/// Like [`clock`], but without trailing zeros, for the timeline's ruler: `0:03.3`, `0:06`.
 pub fn clock_short(us: i64) -> String {
     let mut text = clock(us);
     let whole = text.len() - 4;
@@ -22,7 +22,7 @@ pub fn clock_short(us: i64) -> String {
     text
 }
 
-/// A duration in microseconds: `250 µs`, `11 ms`, `8.9 s`, `3 min`.
+/// Formats a duration given in microseconds: `250 µs`, `11 ms`, `8.9 s`, `3 min`.
 pub fn span(lang: Lang, us: i64) -> String {
     let us = us.max(0);
     if us < 1_000 {
@@ -36,7 +36,7 @@ pub fn span(lang: Lang, us: i64) -> String {
     }
 }
 
-/// Like [`span`], but with tenths for 1 to 10 ms, where they can decide which event came first: `1.8 ms`.
+/// Like [`span`], but adds one decimal between 1 and 10 ms (`1.8 ms`), where a fraction can decide which event came first.
 pub(super) fn fine_span(lang: Lang, us: i64) -> String {
     if (1_000..10_000).contains(&us) { tenths(us / 100) + " ms" } else { span(lang, us) }
 }
@@ -45,8 +45,8 @@ fn tenths(tenths: i64) -> String {
     if tenths % 10 == 0 { (tenths / 10).to_string() } else { format!("{}.{}", tenths / 10, tenths % 10) }
 }
 
-/// A playback speed in millionths of real time: `1/240×`, `1×`, `100×`.
-pub fn speed(ppm: i64, lang: Lang) -> String {
+/// Formats a playback speed given in millionths of real time: `1/240×`, `1×`, `100×`.
+pub fn format_speed(ppm: i64, lang: Lang) -> String {
     if ppm <= 0 {
         lang.pick("paused", "멈춤").to_owned()
     } else if ppm < 950_000 {
@@ -58,27 +58,27 @@ pub fn speed(ppm: i64, lang: Lang) -> String {
     }
 }
 
-/// The time of day of an instant in milliseconds since 1970, in UTC: `07:12:05.314`.
+/// Formats a Unix time in milliseconds as the time of day in UTC: `07:12:05.314`.
 pub fn time_of_day(ms: i64) -> String {
     let ms = ms.rem_euclid(86_400_000);
     format!("{:02}:{:02}:{:02}.{:03}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000)
 }
 
 /// Like [`time_of_day`], but without milliseconds: `07:12:05`.
-pub fn second_of_day(ms: i64) -> String {
+pub fn time_of_day_short(ms: i64) -> String {
     let mut time = time_of_day(ms);
     time.truncate(8);
     time
 }
 
-/// The time of day in the zone `offset` minutes east of UTC: `16:12:05 UTC+9`. `None` if the offset is 0.
+/// Formats a Unix time in milliseconds as the time of day `offset` minutes east of UTC: `16:12:05 UTC+9`. Returns `None` if `offset` is 0.
 pub fn local_time(ms: i64, offset: i64) -> Option<String> {
     let (sign, hours, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60);
     let minutes = if minutes == 0 { String::new() } else { format!(":{minutes:02}") };
-    (offset != 0).then(|| format!("{} UTC{sign}{hours}{minutes}", second_of_day(ms + offset * 60_000)))
+    (offset != 0).then(|| format!("{} UTC{sign}{hours}{minutes}", time_of_day_short(ms + offset * 60_000)))
 }
 
-/// The date of an instant in milliseconds since 1970, in UTC: `2026-12-17`.
+/// Formats a Unix time in milliseconds as a date in UTC: `2026-12-17`.
 pub fn date(ms: i64) -> String {
     // Howard Hinnant's `civil_from_days`: years begin in March, so that the leap day comes last.
     let days = ms.div_euclid(86_400_000) + 719_468;
@@ -91,7 +91,7 @@ pub fn date(ms: i64) -> String {
 }
 
 /// Formats a duration given in milliseconds: `320 ms`, `44.6 s`, `3 min 5 s`, `9 h 12 min`.
-pub fn duration_from_ms(ms: i64, lang: Lang) -> String {
+pub fn format_duration_ms(ms: i64, lang: Lang) -> String {
     let (hours, minutes, seconds) = (lang.pick(" h", "시간"), lang.pick(" min", "분"), lang.pick(" s", "초"));
     let two = |first: i64, unit: &str, second: i64, smaller: &str| {
         if second == 0 { format!("{first}{unit}") } else { format!("{first}{unit} {second}{smaller}") }

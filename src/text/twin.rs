@@ -1,6 +1,6 @@
 //! The sentences that compare two runs, such as a run and its twin: their outcomes, and the events that occur in only one of them.
 
-use super::facts::{Sentence, describe_fact, record};
+use super::facts::{Sentence, describe_fact, format_position};
 use super::say::say;
 use super::{Arg, Lang, PieceStyle, Rich, clock, describe_cause_step, list, span};
 use crate::kafka::fact::Fact;
@@ -10,7 +10,7 @@ use crate::lab::comparison::{
     Comparison, DifferenceKind, NothingInCommon, ResentRecord, RunDifference, RunMetrics, Side, differ_significantly,
 };
 use crate::lab::twin::TwinStopReason;
-use crate::lab::why::{CauseKind, WhyTarget, why};
+use crate::lab::why::{CauseKind, WhyTarget, cause_chain};
 use crate::lab::{Lab, RecordedCommand};
 use crate::sim::{EPOCH, Micros};
 use crate::world::trace::TraceEntry;
@@ -22,7 +22,7 @@ pub struct ComparedStat {
     pub label: &'static str,
     pub values: [String; 2],
     pub differs: bool,
-    /// For each run, whether the value counts lost records and is not 0.
+    /// For each of the two runs, whether its value is a nonzero count of lost records.
     pub is_loss: [bool; 2],
 }
 
@@ -51,7 +51,7 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> [ComparedStat; 6]
 }
 
 /// Summarizes a run in one line. Duplicates and leaderless time are omitted if they are zero; losses are always shown.
-pub fn outcome(lang: Lang, outcome: &RunMetrics) -> String {
+pub fn summarize_run(lang: Lang, outcome: &RunMetrics) -> String {
     let [acknowledged, lost, others @ .., slowest] = compared_stats(lang, [outcome; 2]);
     let others = others.into_iter().filter(|figure| !matches!(figure.values[0].as_str(), "0" | "–"));
     let all = [acknowledged, lost].into_iter().chain(others).chain([slowest]);
@@ -59,7 +59,7 @@ pub fn outcome(lang: Lang, outcome: &RunMetrics) -> String {
 }
 
 /// Summarizes in a few words how a change would have affected the run.
-pub fn result(lang: Lang, comparison: &Comparison) -> String {
+pub fn summarize_comparison(lang: Lang, comparison: &Comparison) -> String {
     let [a, b] = &comparison.metrics;
     if comparison.differences.is_empty() && a.is_similar_to(b) && !comparison.is_change_recent {
         return lang.pick("no difference so far", "아직 차이 없음").to_owned();
@@ -77,17 +77,17 @@ pub struct ChangeGroup {
     pub change: Change,
     /// The labels of all changes in the group, joined by commas.
     pub label: String,
-    /// `None` while the first change is being simulated.
+    /// A summary of the changes' effect, or `None` while the group's first change is still being simulated.
     pub result: Option<String>,
 }
 
-/// The alternative changes with their results. Adjacent versions or seeds with the same result are grouped.
-pub fn alternatives(lang: Lang, rows: &[Alternative]) -> Vec<ChangeGroup> {
+/// Lists the alternative changes with their results. Adjacent Kafka versions or seeds that have the same result form one group.
+pub fn group_alternatives(lang: Lang, rows: &[Alternative]) -> Vec<ChangeGroup> {
     let mut all: Vec<ChangeGroup> = Vec::new();
     for Alternative { sort, change, result: tried } in rows {
         let result = tried.as_ref().map(|tried| match tried {
-            Ok(comparison) => result(lang, comparison),
-            Err(stopped) => not_repeated(lang, stopped).text(),
+            Ok(comparison) => summarize_comparison(lang, comparison),
+            Err(stopped) => explain_twin_stop(lang, stopped).text(),
         });
         match all
             .last_mut()
@@ -100,7 +100,7 @@ pub fn alternatives(lang: Lang, rows: &[Alternative]) -> Vec<ChangeGroup> {
     all
 }
 
-/// The label of a change in the list. In English it is the change as it would be typed.
+/// The label of a change in the list of alternatives. The English label is the text that a user would type for the change.
 fn label(lang: Lang, change: &Change) -> String {
     match (lang, change) {
         (Lang::Ko, Change::Without(command)) => format!("{command} 없이"),
@@ -110,7 +110,7 @@ fn label(lang: Lang, change: &Change) -> String {
 }
 
 /// Describes an event that occurs in only one of two runs, and its cause.
-pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (Rich, Rich) {
+pub fn difference_caption(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (Rich, Rich) {
     let RunDifference { side, number, entry, kind: contrast, instead } = difference;
     let run = runs[*side as usize];
     let said = |side: Side, entry: &TraceEntry| {
@@ -118,12 +118,12 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (R
         let Sentence { who, said, .. } = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
         with_subject(lang, &who, said)
     };
-    let letter = letter_of(*side);
+    let letter = side_letter(*side);
     let here = Arg::Text(&letter);
     match contrast {
         DifferenceKind::Order { producer, offset, is_send_order_different: is_sent_so } => {
             let Some(partition) = entry.fact.partition() else { return Default::default() };
-            return in_another_order(lang, &run.world().name(*producer), &record(partition, *offset), *is_sent_so);
+            return in_another_order(lang, &run.world().name(*producer), &format_position(partition, *offset), *is_sent_so);
         }
         DifferenceKind::SentAgain(again) => return sent_again(lang, runs, (*side, entry), again),
         DifferenceKind::Acks(acks) => {
@@ -133,11 +133,11 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (R
         }
         DifferenceKind::OnlyHere | DifferenceKind::EarlyAck => {}
     }
-    let chain = why(run, &WhyTarget::Fact(*number));
+    let chain = cause_chain(run, &WhyTarget::Fact(*number));
     let (acked, acks) = match &entry.fact {
         Fact::RecordAcknowledged { partition, offset: Some(offset), .. }
         | Fact::BatchAcknowledged { partition, last_offset: offset, .. } => {
-            (record(partition, *offset), chain.iter().rev().find_map(|moment| moment.acks.clone()))
+            (format_position(partition, *offset), chain.iter().rev().find_map(|moment| moment.acks.clone()))
         }
         _ => Default::default(),
     };
@@ -156,18 +156,18 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> (R
     let headline = match instead {
         Some(instead) => {
             let there = side.other();
-            let other = letter_of(there);
-            let first = say(lang, "In %0, ", "%0: ", &[here]).and(said(*side, entry));
-            first.and(say(lang, "; in %0, ", ". %0: ", &[Arg::Text(&other)])).and(said(there, instead))
+            let other = side_letter(there);
+            let first = say(lang, "In %0, ", "%0: ", &[here]).append(said(*side, entry));
+            first.append(say(lang, "; in %0, ", ". %0: ", &[Arg::Text(&other)])).append(said(there, instead))
         }
-        None => say(lang, "Only in %0: ", "%0에서만 발생: ", &[here]).and(said(*side, entry)),
+        None => say(lang, "Only in %0: ", "%0에서만 발생: ", &[here]).append(said(*side, entry)),
     };
     let is_it = |what: &CauseKind| matches!(what, CauseKind::Fact(fact) if fact == entry);
     let reason = chain.iter().rev().find(|moment| !is_it(&moment.what)).map(|cause| {
         let told = describe_cause_step(lang, run.world(), cause);
-        say(lang, "Cause: ", "원인: ", &[]).and(with_subject(lang, &told.who, told.said)).and(Rich::plain("."))
+        say(lang, "Cause: ", "원인: ", &[]).append(with_subject(lang, &told.who, told.said)).append(Rich::plain("."))
     });
-    (headline.and(Rich::plain(".")), reason.unwrap_or_default())
+    (headline.append(Rich::plain(".")), reason.unwrap_or_default())
 }
 
 fn in_another_order(lang: Lang, producer: &str, record: &str, is_sent_so: bool) -> (Rich, Rich) {
@@ -186,8 +186,8 @@ fn in_another_order(lang: Lang, producer: &str, record: &str, is_sent_so: bool) 
 fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &TraceEntry), again: &ResentRecord) -> (Rich, Rich) {
     let ResentRecord { partition, offset, producer, successor } = again;
     let [here, there] = [side, side.other()].map(|side| runs[side as usize].world());
-    let [own, other] = [side, side.other()].map(letter_of);
-    let (lost, producer) = (record(partition, *offset), here.name(*producer));
+    let [own, other] = [side, side.other()].map(side_letter);
+    let (lost, producer) = (format_position(partition, *offset), here.name(*producer));
     let args = [Arg::Text(&other), Arg::Name(&there.name(*successor)), Arg::Code(&lost), Arg::Name(&producer)];
     let headline = say(
         lang,
@@ -209,10 +209,10 @@ fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &TraceEntry), a
 fn with_subject(lang: Lang, who: &str, said: Rich) -> Rich {
     let is_about_another = said.0.first().is_some_and(|first| matches!(first.kind, PieceStyle::Name | PieceStyle::Code));
     let who = [Arg::Name(&who)];
-    if is_about_another { say(lang, "%0: ", "%0: ", &who) } else { say(lang, "%0 ", "%0 ", &who) }.and(said)
+    if is_about_another { say(lang, "%0: ", "%0: ", &who) } else { say(lang, "%0 ", "%0 ", &who) }.append(said)
 }
 
-pub fn letter_of(side: Side) -> &'static str {
+pub fn side_letter(side: Side) -> &'static str {
     match side {
         Side::A => "A",
         Side::B => "B",
@@ -220,12 +220,12 @@ pub fn letter_of(side: Side) -> &'static str {
 }
 
 /// The label of the button that shows a run beside its twin.
-pub fn see_beside(lang: Lang, change: &Change) -> Rich {
+pub fn side_by_side_button_label(lang: Lang, change: &Change) -> Rich {
     say(lang, "Side by side with %0", "%0|과 나란히 보기", &[Arg::Code(change)])
 }
 
 /// The headings of a run and its twin when they are shown side by side.
-pub fn sides(lang: Lang, change: &Change, run: &[RecordedCommand]) -> [Rich; 2] {
+pub fn side_headings(lang: Lang, change: &Change, run: &[RecordedCommand]) -> [Rich; 2] {
     let own = match change.original_setting(run) {
         Some(own) => say(lang, "this run, %0", "이 실행, %0", &[Arg::Code(&own)]),
         None => say(lang, "this run", "이 실행", &[]),
@@ -233,16 +233,16 @@ pub fn sides(lang: Lang, change: &Change, run: &[RecordedCommand]) -> [Rich; 2] 
     [own, say(lang, "the same run, %0", "같은 실행, %0", &[Arg::Code(change)])]
 }
 
-/// The caption under two runs while the change has had no consequence yet.
-pub fn same_so_far(lang: Lang, is_all_the_same: bool) -> Rich {
+/// The caption under two compared runs until the change has its first consequence.
+pub fn same_so_far_caption(lang: Lang, is_all_the_same: bool) -> Rich {
     if is_all_the_same {
         return say(lang, "Up to here, both runs are the same.", "여기까지는 두 실행이 같습니다.", &[]);
     }
     say(lang, "So far, only the highlighted parts differ.", "지금까지는 색으로 표시한 부분만 다릅니다.", &[])
 }
 
-/// How far the twin has been simulated.
-pub fn repeated_until(lang: Lang, at: Micros) -> Rich {
+/// Says up to which time the twin has been simulated.
+pub fn describe_twin_progress(lang: Lang, at: Micros) -> Rich {
     say(
         lang,
         "Repeating the run. B has reached %0.",
@@ -251,19 +251,19 @@ pub fn repeated_until(lang: Lang, at: Micros) -> Rich {
     )
 }
 
-/// The name of a run that continues from another run's twin.
+/// The name of a run that was created from a twin. The name is the twin's change, shown as code.
 pub fn twin_name(lang: Lang, change: &str) -> Rich {
     say(lang, "%0", "%0", &[Arg::Code(&change)])
 }
 
-/// How many of the differences are before the playhead.
-pub fn differences_passed(lang: Lang, passed: usize, count: usize) -> String {
+/// Says how many of the differences between the runs are before the playhead.
+pub fn differences_passed_label(lang: Lang, passed: usize, count: usize) -> String {
     say(lang, "Differences up to this point: %0 of %1", "이 시점까지의 차이: %1개 중 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
 }
 
 /// A whole comparison as lines of text: the statistics of both runs, the first difference with its cause, and up to `more` later
 /// differences.
-pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: usize) -> Vec<String> {
+pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: usize) -> Vec<String> {
     let [a, b] = &comparison.metrics;
     let figures = compared_stats(lang, [a, b]);
     let wide = figures.iter().map(|figure| figure.label.chars().count()).max().unwrap_or(0);
@@ -276,7 +276,7 @@ pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: us
         return lines;
     };
     let told = |one: &RunDifference| {
-        let (headline, because) = difference(lang, runs, one);
+        let (headline, because) = difference_caption(lang, runs, one);
         (format!("{}  {}", clock(one.entry.at - EPOCH), headline.text()), because.text())
     };
     let (headline, because) = told(first);
@@ -290,8 +290,8 @@ pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: us
     lines
 }
 
-/// Why two recordings can't be compared.
-pub fn nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) -> Rich {
+/// Explains why two recordings can't be compared.
+pub fn explain_nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) -> Rich {
     let topics = |topics: &[Rc<str>]| if topics.is_empty() { lang.pick("none", "없음").to_owned() } else { list(topics) };
     say(
         lang,
@@ -301,8 +301,8 @@ pub fn nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) 
     )
 }
 
-/// Why a run can't be repeated with something changed.
-pub fn not_repeated(lang: Lang, stopped: &TwinStopReason) -> Rich {
+/// Explains why a run can't be repeated with a change.
+pub fn explain_twin_stop(lang: Lang, stopped: &TwinStopReason) -> Rich {
     match stopped {
         TwinStopReason::Unknown => {
             say(lang, "Brokers of this version don't support this protocol.", "이 버전의 브로커는 이 프로토콜을 지원하지 않습니다.", &[])

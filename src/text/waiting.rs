@@ -1,4 +1,4 @@
-//! The answers to "Why not?".
+//! The texts that answer the page's question "Why not?" by saying what a client or partition is waiting for.
 
 use super::Lang;
 use super::rich::{Arg, Rich, list};
@@ -7,8 +7,8 @@ use super::time::{clock, span};
 use crate::scene::waiting::WaitReason;
 use crate::sim::{EPOCH, Micros};
 
-/// Describes a reason for waiting, and when a timer ends the wait.
-pub fn waiting(lang: Lang, waiting: &WaitReason) -> Rich {
+/// Describes a reason for waiting. If a timer will end the wait, also says when.
+pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
     use Arg::{Broker, Code, Name, Text};
     let say = |en: &'static str, ko: &'static str, args: &[Arg]| say(lang, en, ko, args);
     let clock_at = |at: Micros| clock(at - EPOCH);
@@ -31,7 +31,7 @@ pub fn waiting(lang: Lang, waiting: &WaitReason) -> Rich {
                 )
             }
         }
-        WaitReason::IsrNews { partition, leader, gone } => say(
+        WaitReason::IsrUpdate { partition, leader, gone } => say(
             "%2 left the ISR of %0, but its leader, %1, does not know it yet. Until it does, the high watermark can't advance.",
             "%2|이 %0의 ISR에서 빠졌지만 리더 %1|은 아직 모릅니다. 알게 될 때까지 하이 워터마크가 멈춰 있습니다.",
             &[Code(partition), Broker(*leader), Name(&broker_names(lang, gone))],
@@ -73,7 +73,7 @@ pub fn waiting(lang: Lang, waiting: &WaitReason) -> Rich {
                 &[Code(partition), Broker(*leader), Text(&until)],
             )
         }
-        WaitReason::Copies { partition, adding } => say(
+        WaitReason::Reassignment { partition, adding } => say(
             "The reassignment of %0 waits until %1 is in the ISR. There is no timeout.",
             "%0의 재할당은 %1|이 ISR에 들어오기를 기다립니다. 정해진 시한은 없습니다.",
             &[Code(partition), Name(&broker_names(lang, adding))],
@@ -88,7 +88,7 @@ pub fn waiting(lang: Lang, waiting: &WaitReason) -> Rich {
             "%0|이 %2의 리더 %1에 연결할 수 없습니다. 둘 사이의 패킷이 막혔습니다.",
             &[Name(producer), Broker(*leader), Code(partition)],
         ),
-        WaitReason::Resent { partition, producer, leader, until } => say(
+        WaitReason::Retransmission { partition, producer, leader, until } => say(
             "Packets between %0 and %1, the leader of %2, were lost. TCP waits longer before each retry; the next one arrives at %3.",
             "%0|과 %2의 리더 %1 사이의 패킷이 유실됐습니다. TCP는 재전송할 때마다 더 오래 기다립니다. 다음 재전송은 %3에 도착합니다.",
             &[Name(producer), Broker(*leader), Code(partition), Text(&clock_at(*until))],
@@ -98,7 +98,7 @@ pub fn waiting(lang: Lang, waiting: &WaitReason) -> Rich {
             "%0|은 아직 %1|을 %2의 리더로 알고 있습니다. 오류나 타임아웃이 나면 다시 묻습니다.",
             &[Name(producer), Broker(*former), Code(partition)],
         ),
-        WaitReason::Answer { partition, timeout } => say(
+        WaitReason::Response { partition, timeout } => say(
             "A record for %0 has no ack yet. The producer gives up %1 after sending it.",
             "%0|로 보낸 레코드가 아직 ack를 받지 못했습니다. 프로듀서는 보낸 지 %1 뒤에 포기합니다.",
             &[Code(partition), Text(&span(lang, *timeout))],

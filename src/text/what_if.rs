@@ -8,13 +8,13 @@ use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{AccountReport, ClientReport, ClientStats, ClientWait};
 
-/// The instant that the table is about.
-pub fn what_if_at(lang: Lang, clock: &str) -> String {
+/// The label for the simulated time to which the "What if" table applies, such as "at 0:04.209".
+pub fn table_time_label(lang: Lang, clock: &str) -> String {
     say(lang, "at %0", "%0 기준", &[Arg::Text(&clock)]).text()
 }
 
-/// The brokers of a row: `rack a`, `broker-1`, `1, 2`.
-pub fn who_fails(lang: Lang, row: &WhatIfRow) -> String {
+/// The label for the brokers that fail in a table row: `rack a`, `broker-1`, `1, 2`.
+pub fn failing_brokers_label(lang: Lang, row: &WhatIfRow) -> String {
     match (&row.rack, row.brokers.as_slice()) {
         (Some(rack), _) => format!("{} {rack}", Word::Rack.of(lang)),
         (None, [id]) => format!("broker-{id}"),
@@ -24,16 +24,16 @@ pub fn who_fails(lang: Lang, row: &WhatIfRow) -> String {
 
 /// The accessible name of the button that injects a row's failure into the run.
 pub fn inject_failure_label(lang: Lang, row: &WhatIfRow) -> String {
-    lang.pick("Make it happen: ", "실행하기: ").to_owned() + &who_fails(lang, row)
+    lang.pick("Make it happen: ", "실행하기: ").to_owned() + &failing_brokers_label(lang, row)
 }
 
-/// How long a failure lasts.
-pub fn failure_lasts(lang: Lang, lasts: Option<Micros>) -> String {
+/// The label for the duration of a failure, or "permanent" if `lasts` is `None`.
+pub fn failure_duration_label(lang: Lang, lasts: Option<Micros>) -> String {
     lasts.map_or_else(|| lang.pick("permanent", "영구").to_owned(), |lasts| span(lang, lasts))
 }
 
-/// Says for how long a row was measured.
-pub fn measured_for(lang: Lang, outcome: &FailureImpact) -> Rich {
+/// Says for how long the impact of a table row's failure was measured.
+pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
     let args = [Arg::Text(&span(lang, outcome.report.until - outcome.report.since))];
     if outcome.healed {
         say(
@@ -52,13 +52,13 @@ pub fn measured_for(lang: Lang, outcome: &FailureImpact) -> Rich {
     }
 }
 
-/// How many rows of a kind have been measured.
-pub fn rows_counted(lang: Lang, counted: usize, all: usize) -> String {
+/// The progress label for table rows: "3 of 10 measured".
+pub fn rows_measured_label(lang: Lang, counted: usize, all: usize) -> String {
     say(lang, "%0 of %1 measured", "%1개 중 %0개 측정", &[Arg::Text(&counted), Arg::Text(&all)]).text()
 }
 
-/// The traffic that the table assumes when no producer sends a stream.
-pub fn assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
+/// Describes the traffic that the table assumes when no producer is sending continuously.
+pub fn describe_assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
     say(
         lang,
         "No producer is sending now, so the table assumes %1 records a second from %0. ▶ also starts that traffic.",
@@ -68,21 +68,21 @@ pub fn assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
 }
 
 /// The impact that the failure would have on a partition.
-pub fn impact(lang: Lang, report: &AccountReport, partition: &TopicPartition) -> Impact {
+pub fn partition_impact(lang: Lang, report: &AccountReport, partition: &TopicPartition) -> Impact {
     let nothing = ClientStats::default();
     partition_line(lang, report.partition(partition).unwrap_or(&nothing), report.offline.contains(partition))
 }
 
 /// The client that waited longest, if the wait is long enough to report.
 fn longest(outcome: &FailureImpact, of: fn(&ClientStats) -> Option<&ClientWait>) -> Option<(&ClientReport, &ClientWait)> {
-    let waits = outcome.report.independent().filter_map(|client| Some((client, significant_wait(of(&client.tally))?)));
+    let waits = outcome.report.top_level_clients().filter_map(|client| Some((client, significant_wait(of(&client.tally))?)));
     waits.max_by_key(|(_, wait)| wait.duration())
 }
 
-/// The caption for a row: how its failure would affect the clients. `None` until the fork has run.
-pub fn what_if(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(Rich, Rich)> {
+/// The caption that says how a table row's failure would affect the clients, or `None` until that failure has been simulated.
+pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(Rich, Rich)> {
     let outcome = row.outcome.as_ref()?;
-    let who = if row.rack.is_some() { who_fails(lang, row) } else { broker_names(lang, &row.brokers) };
+    let who = if row.rack.is_some() { failing_brokers_label(lang, row) } else { broker_names(lang, &row.brokers) };
     let fails = match failure.mode {
         FailureMode::Crash => lang.pick("If %0 crashed at %4", "%4에 %0|이 죽으면"),
         FailureMode::PowerLoss => lang.pick("If %0 lost power at %4", "%4에 %0의 전원이 꺼지면"),
@@ -93,7 +93,7 @@ pub fn what_if(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(R
     let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.read > 0);
     let lasts = [write, read].map(|wait| wait.map(|(_, wait)| span(lang, wait.duration())).unwrap_or_default());
     let names = [write, read].map(|wait| wait.map(|(client, _)| client.name.to_string()).unwrap_or_default());
-    let (lost, at) = (outcome.report.lost(), clock(outcome.report.since - EPOCH));
+    let (lost, at) = (outcome.report.lost_count(), clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {
         (1.., ..) => lang.pick(", %3 acknowledged record|s would be lost.", " ack를 받은 레코드 %3개가 유실됩니다."),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
@@ -131,5 +131,5 @@ pub fn what_if(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(R
             &[Arg::Text(&measured)],
         ));
     }
-    Some((headline, Rich::sentences(because)))
+    Some((headline, Rich::join_sentences(because)))
 }

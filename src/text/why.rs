@@ -36,7 +36,7 @@ pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Sen
         CauseKind::Fact(entry) => {
             let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
             let said = match extra_context(lang, world, &entry.fact, moment).or_else(|| client_log_note(lang, world, entry)) {
-                Some(more) => told.said.and(more),
+                Some(more) => told.said.append(more),
                 None => told.said,
             };
             Sentence { said, ..told }

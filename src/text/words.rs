@@ -1,4 +1,4 @@
-//! The page's labels: words and phrases without arguments.
+//! The page's fixed labels: words and phrases that have no placeholders.
 
 use super::Lang;
 
@@ -24,7 +24,7 @@ macro_rules! words {
 }
 
 words! {
-    // ---- the frame
+    // ---- the page's frame
     Skip "Skip to the cluster" "클러스터로 바로가기",
     ClusterHealth "Cluster health" "클러스터 상태",
     AllHealthy "All healthy" "모두 정상",
@@ -58,7 +58,7 @@ words! {
     Settings "Settings" "설정",
     SingleKeys "Single-key shortcuts" "한 글자 단축키",
     Background "Background traffic" "백그라운드 트래픽",
-    // ---- space-time
+    // ---- the space-time view
     HowToSee "How the run is shown" "실행을 보는 방법",
     RackView "Cluster view" "클러스터 보기",
     SpaceTime "Space-time" "시공간",
@@ -69,7 +69,7 @@ words! {
     LostOnItsWay "lost with its connection" "연결과 함께 사라짐",
     NeverTaken "ignored or lost" "무시되거나 사라짐",
     SavePicture "Save as SVG" "SVG로 저장",
-    // ---- rail
+    // ---- the side panel
     HowToRead "How to read this" "그림 보는 법",
     Followers "Followers" "팔로워",
     Facts "Events" "이벤트",
@@ -189,7 +189,7 @@ words! {
     FigureFetch "the follower fetches 5:" "팔로워가 5를 복제 중:",
     YoursWhy "A dot marks the records that you sent." "레코드 위의 점은 직접 보낸 레코드라는 표시입니다.",
     FigureYet "not committed yet" "아직 커밋 전",
-    // ---- things to select
+    // ---- items that the user can select
     Broker "broker" "브로커",
     Controller "controller" "컨트롤러",
     Partition "partition" "파티션",
@@ -448,7 +448,7 @@ words! {
     FetchResponse "fetch response" "fetch 응답",
     Metadata "metadata" "메타데이터",
     Heartbeat "heartbeat" "하트비트",
-    // ---- dock
+    // ---- the playback controls
     Transport "Playback" "재생",
     PrevMark "Previous mark" "이전 마커",
     StepBack "Step back" "한 단계 뒤로",
@@ -493,7 +493,7 @@ words! {
     OnlyBackground "only background traffic" "백그라운드 트래픽뿐",
     NobodyRuns "every broker is down: start one" "브로커가 모두 꺼짐: 하나를 켜세요",
     FixedWhy "as you set it" "직접 정한 속도",
-    // ---- the cluster of the page's server
+    // ---- live mode, which shows the server's cluster
     Live "Live" "라이브",
     Replay "Replay" "다시 보기",
     KeyReplay "replay what just happened, back to live" "방금 일어난 일 다시 보기, 라이브로",
@@ -514,7 +514,7 @@ words! {
     ProducersAppear "Your producers appear here" "내 프로듀서가 여기에 나타납니다",
     ConsumersAppear "Your consumers appear here" "내 컨슈머가 여기에 나타납니다",
     NobodyReachesThisPage "This cluster runs in your browser, so applications can't connect to it. The same simulation also runs as a program on your machine. Ordinary Kafka clients connect to that, and it serves this page too:" "이 클러스터는 브라우저 안에 있어 애플리케이션이 접속할 수 없습니다. 일반 Kafka 클라이언트가 접속하는 같은 시뮬레이션을 프로그램으로도 실행할 수 있고, 이 페이지도 함께 열립니다:",
-    // ---- hints of the first visit
+    // ---- hints for first-time visitors
     AcksWhy "which replicas must have a record before the producer gets its ack" "어느 복제본까지 저장해야 ack를 보내는지",
     HintSend "Click Send" "보내 보세요",
     HintFail "Then fail a broker" "이제 브로커를 꺼 보세요",
@@ -570,7 +570,7 @@ words! {
     Kept "kept" "모두 보존",
     OrderChanged "a later record stands first" "나중 레코드가 앞에 있음",
     Unanswered "no answer yet" "응답 대기 중",
-    // ---- what could have been different
+    // ---- comparing a run with alternatives
     Compare "Compare" "비교",
     CompareOtherSettings "Compare with other settings" "다른 설정과 비교하기",
     ComparedUpToHere "You have gone back in time, so later events are not included." "시간을 되감은 상태라 이후에 일어난 일은 포함하지 않았습니다.",
@@ -651,7 +651,7 @@ words! {
     NotSettled "still being assigned" "아직 나누는 중",
     OtherAssignors "The same group, other assignors" "같은 그룹, 다른 할당자",
     MoveToGroup "Move to group…" "다른 그룹으로…",
-    // ---- where keys go
+    // ---- the "Keys" view
     WhichPartition "Keys" "키",
     WhereKeysGo "Where do my keys go?" "내 키는 어디로 갈까요?",
     KeyDecides "The hash of a key picks one of all the topic's partitions, whichever broker leads it. The same key always gets the same one, as long as their number stays the same." "키의 해시가 토픽의 전체 파티션 중 하나를 고릅니다. 리더가 어느 브로커인지는 상관없습니다. 파티션 수가 그대로면 같은 키는 늘 같은 파티션으로 갑니다.",
@@ -707,7 +707,7 @@ words! {
     RunsKept "This browser keeps every named run and the last 20 others. Links that you only view don't replace any of them." "이 브라우저에 저장됩니다. 이름을 붙인 실행은 계속 남고, 나머지는 최근 20개만 남습니다. 보기만 한 링크 때문에 밀려나지는 않습니다.",
     RunsRefused "This browser refuses to store runs, or has no room left." "브라우저가 저장을 거부했거나 저장 공간이 부족합니다.",
     HeldBack "The last run crashed the program, so it was not reopened. It is still in the list." "지난 실행에서 프로그램이 멈춰 다시 열지 않았습니다. 실행은 목록에 남아 있습니다.",
-    // ---- in & out
+    // ---- import and export
     InOut "Import/export" "가져오기·내보내기",
     PastedKeeps "A pasted cluster keeps its ids, racks, leaders and ISR. The pasted output has no records, so the logs start empty. Time stands still until you act." "붙여넣은 클러스터는 id, 랙, 리더, ISR을 그대로 유지합니다. 출력에는 레코드가 없으므로 로그는 빈 상태로 시작합니다. 조작하기 전까지 시간은 멈춰 있습니다.",
     OldRunStays "The run you came from stays in the list of runs." "이전 실행은 실행 목록에 그대로 남아 있습니다.",
@@ -725,7 +725,7 @@ words! {
     Copy "Copy" "복사",
     CopyAll "Copy all" "모두 복사",
     CopiedText "Copied" "복사했습니다",
-    // ---- your incident
+    // ---- the incident view
     YourIncident "Your incident" "내 클러스터 장애",
     SeeYourOutage "See your own outage" "내 클러스터의 장애 보기",
     OutageWhy "A KRaft cluster (one without ZooKeeper) logs every fenced broker and every change of a leader or an ISR. Drop that log here to see what happened, and why." "KRaft 클러스터(ZooKeeper 없음)는 브로커 차단과 리더·ISR 변경을 모두 기록합니다. 그 로그를 여기에 놓으면 무슨 일이 왜 일어났는지 볼 수 있습니다.",

@@ -40,7 +40,7 @@ fn ensure_no_violations(lang: Lang, options: &Options) -> TestResult {
     check("the opening scene", "caption()")?;
 
     let player = Player::open(LOST_RECORD_SCENARIO).map_err(|error| format!("{error}"))?;
-    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
+    browser.navigate(&format!("{}#{}", site.lab_url(), link::encode_link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1")?;
     press(&browser, Word::Menu.of(lang))?;
     check("the tools", &format!("section({:?})", Word::Menu.of(lang)))?;
@@ -79,6 +79,6 @@ fn no_violations_in_english_with_the_light_theme() -> TestResult {
 
 #[test]
 fn no_violations_in_korean_with_the_dark_theme() -> TestResult {
-    // Why: this language and theme have entirely different labels and colours.
+    // Why: Korean and the dark theme have entirely different labels and colours.
     ensure_no_violations(Lang::Ko, &Options { language: "ko-KR", dark: true, reduced_motion: true, ..Options::default() })
 }

@@ -1,4 +1,4 @@
-//! The lab's first screen is simple: few elements are visible, time is stopped, and everything else opens on request.
+//! Tests that the lab's first screen is simple: few elements are visible, time is stopped, and everything else opens on request.
 
 use super::driver::{Browser, Options, Site};
 use super::{IS_READY_SCRIPT, TestResult, advance_seconds, ensure, facts, number, open, open_paused, state, time, unfold};
@@ -44,7 +44,7 @@ fn the_first_screen_has_few_controls_and_words() -> TestResult {
             ensure(controls <= MAX_CONTROLS && words <= MAX_WORDS, || format!("{language} {size:?}: {seen}"))?;
             ensure(needed.iter().all(|word| text.contains(word)), || format!("{language} {size:?} lacks one of {needed:?}: {text}"))?;
             ensure(["hw", "leo", "murmur2", "metadata"].iter().all(|word| !text.split(' ').any(|seen| seen == *word)), || text.clone())?;
-            // Nothing covers the caption or Play, and neither needs scrolling.
+            // Nothing covers the caption or the Play button, and both are visible without scrolling.
             let is_free = "return [caption(), one('button', 'Play') ?? one('button', '재생')].every((element) => {
                 const { x, width, top, bottom } = element.getBoundingClientRect();
                 return [top + 3, bottom - 3].every((y) => element.contains(document.elementFromPoint(x + width / 2, y)));
@@ -105,7 +105,7 @@ fn expanded_panels_survive_a_reload() -> TestResult {
 
 #[test]
 fn without_a_key_both_partitioners_can_be_seen() -> TestResult {
-    // Why: blog posts promise round robin, so four records in one partition look like a bug.
+    // Why: blog posts say that records without a key are distributed round-robin, so four records in one partition look like a bug.
     let (browser, _site) = open_paused()?;
     browser.js("const key = one('combobox', 'key'); key.value = ''; key.dispatchEvent(new Event('change', { bubbles: true }))")?;
     browser.wait_for("return !!one('note', 'Without a key, Kafka no longer takes turns')")?;
@@ -128,7 +128,7 @@ fn without_a_key_both_partitioners_can_be_seen() -> TestResult {
 
 #[test]
 fn the_tools_open_while_a_question_waits_on_a_phone() -> TestResult {
-    // Why: the menu stayed hidden until the question was answered, and then covered the result.
+    // Why: the "Tools" menu used to stay hidden until the open question was answered, and then covered the result.
     let (browser, _site) = open(&Options { size: (390, 800), ..Options::default() })?;
     browser.click("hit('power/2')")?;
     browser.wait_for("return !!document.querySelector('[data-question=asks]')")?;
@@ -143,17 +143,17 @@ fn the_front_page_links_to_a_language_a_panel_and_a_run() -> TestResult {
     let browser = Browser::start(&Options::default())?;
     let mut player = Player::open(DEFAULT_SCENARIO).map_err(|error| format!("{error}"))?;
     player.execute_line("kill 2").map_err(|error| error.to_string())?;
-    let run = link::link(&player.lab, "", "");
+    let run = link::encode_link(&player.lab, "", "");
     for (query, is_open, home) in [
         ("lang=ko&open=questions".to_owned(), "document.querySelector('[data-folder]')", "ko/"),
         ("lang=en&open=application".to_owned(), "section('Your application')", "./"),
         (format!("lang=en&open=search#{run}"), "section('Can this lose my data?')", "./"),
     ] {
-        browser.go(&format!("{}?{query}", site.lab()))?;
+        browser.navigate(&format!("{}?{query}", site.lab_url()))?;
         browser.wait_for(IS_READY_SCRIPT)?;
         browser.wait_for(&format!("return !!{is_open}"))?;
         let found = browser.js("return [document.querySelector('h1 a').getAttribute('href'), location.href]")?;
-        ensure(found == json!([home, site.lab()]), || format!("{query}: the link home and the address are {found}"))?;
+        ensure(found == json!([home, site.lab_url()]), || format!("{query}: the link home and the address are {found}"))?;
     }
     let linked = state(&browser)?;
     ensure(linked["playing"] == json!(false) && linked["brokers"]["2"]["running"] == json!(false), || format!("the run is {linked}"))
@@ -164,11 +164,11 @@ fn shows_a_loading_message() -> TestResult {
     // Why: on a slow connection, the empty drawing looked broken for many seconds.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
-    browser.cdp("Network.enable", &json!({}))?;
-    browser.cdp(
+    browser.devtools_command("Network.enable", &json!({}))?;
+    browser.devtools_command(
         "Network.emulateNetworkConditions",
         &json!({"offline": false, "latency": 0, "downloadThroughput": 400_000, "uploadThroughput": -1}),
     )?;
-    browser.js_with("location.href = arguments[0]", &[json!(format!("{}?lang=ko", site.lab()))])?;
+    browser.js_with("location.href = arguments[0]", &[json!(format!("{}?lang=ko", site.lab_url()))])?;
     browser.wait_for("return !window.playground && /불러오는 중… \\(\\d.\\d MB\\).*프로듀서/.test(document.body?.innerText)").map(|_| ())
 }

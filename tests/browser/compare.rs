@@ -134,7 +134,7 @@ fn a_comparison_has_a_link() -> TestResult {
     browser.wait_for("return one('list', 'Console')?.textContent.includes('lost after ack 0')")?;
     let link = browser.js("return playground.link()")?;
     let other = Browser::start(&Options { language: "ko-KR", size: (360, 780), ..Options::default() })?;
-    other.go(link.as_str().ok_or("the link is not a string")?)?;
+    other.navigate(link.as_str().ok_or("the link is not a string")?)?;
     other.wait_for(&both_shown_script("이 실행, acks=1", "같은 실행, acks=all"))?;
     // The runs are stacked, and show only the partition that differs.
     let shown = other.js("return ['A', 'B'].map((run) => one('group', run + ': ').querySelectorAll('[data-hit^=\"r/\"]').length)")?;
@@ -144,7 +144,7 @@ fn a_comparison_has_a_link() -> TestResult {
     // The command line prints such a link, too.
     let player = Player::open(LOST_RECORD_SCENARIO).map_err(|error| format!("{error}"))?;
     let view = ViewState::with_twin(&Change::setting("acks=all"));
-    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", &view)))?;
+    browser.navigate(&format!("{}#{}", site.lab_url(), link::encode_link(&player.lab, "", &view)))?;
     browser.wait_for(&both_shown_script("this run, acks=1", "the same run, acks=all"))?;
     browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))").map(|_| ())
 }

@@ -22,9 +22,9 @@ pub(crate) struct Options {
     pub(crate) size: (u32, u32),
     /// The browser's language, as a tag such as `ko-KR`.
     pub(crate) language: &'static str,
-    /// `prefers-color-scheme: dark`.
+    /// Whether to emulate `prefers-color-scheme: dark`.
     pub(crate) dark: bool,
-    /// `prefers-reduced-motion`.
+    /// Whether to emulate `prefers-reduced-motion`.
     pub(crate) reduced_motion: bool,
 }
 
@@ -34,13 +34,14 @@ impl Default for Options {
     }
 }
 
-/// A chromedriver with its Chromium.
+/// A chromedriver process and the Chromium that it controls.
 struct Driver {
     port: u16,
-    /// The path of the session, once there is one.
+    /// The URL path of the WebDriver session, once the session has been created.
     session: String,
     language: &'static str,
-    /// When this pipe closes, however the test process exits, the `SHELL` script kills chromedriver, and Chromium exits with it.
+    /// The standard input of the `SHELL` script. This pipe closes however the test process exits. The script then kills chromedriver, and
+    /// Chromium exits with it.
     _input: ChildStdin,
 }
 
@@ -67,7 +68,7 @@ const SCRIPT_PRELUDE: &str = "
 /// A pool of idle browsers. They are reused because starting one and compiling the wasm in it takes longer than most tests.
 static IDLE_DRIVERS: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
 
-/// A new tab that is the only one in its browser. Earlier tests may have used the browser, but with other origins.
+/// A browser with one new tab. Earlier tests may have used the same browser, but with other origins.
 pub(crate) struct Browser {
     driver: Arc<Driver>,
 }
@@ -113,7 +114,7 @@ impl Driver {
             "goog:chromeOptions": {"args": arguments, "prefs": {"intl": {"accept_languages": language}}},
             "goog:loggingPrefs": {"browser": "ALL"},
         }}});
-        // Otherwise chromedriver looks for Chrome and Chromium in their usual places.
+        // Without `CHROME`, chromedriver looks for Chrome and Chromium in their usual places.
         if let Ok(binary) = std::env::var("CHROME") {
             wanted["capabilities"]["alwaysMatch"]["goog:chromeOptions"]["binary"] = binary.into();
         }
@@ -185,11 +186,11 @@ impl Browser {
         let driver = idle.map_or_else(|| Driver::start(options.language).map(Arc::new), Ok)?;
         let browser = Browser { driver };
         // chromedriver opens tabs in the background, where elements get no focus and timers are late.
-        browser.cdp("Page.bringToFront", &json!({}))?;
+        browser.devtools_command("Page.bringToFront", &json!({}))?;
         browser.resize(options.size.0, options.size.1)?;
-        browser.prefer(options.dark, options.reduced_motion)?;
+        browser.set_media_preferences(options.dark, options.reduced_motion)?;
         // Discard console messages from an earlier test.
-        browser.console()?;
+        browser.take_console_messages()?;
         Ok(browser)
     }
 
@@ -198,12 +199,12 @@ impl Browser {
     }
 
     /// Sends a command of the Chrome DevTools Protocol.
-    pub(crate) fn cdp(&self, command: &str, parameters: &Value) -> Result<Value, String> {
+    pub(crate) fn devtools_command(&self, command: &str, parameters: &Value) -> Result<Value, String> {
         self.post("/goog/cdp/execute", &json!({"cmd": command, "params": parameters}))
     }
 
     /// Navigates to a URL and waits until it has loaded.
-    pub(crate) fn go(&self, address: &str) -> Result<(), String> {
+    pub(crate) fn navigate(&self, address: &str) -> Result<(), String> {
         self.post("/url", &json!({"url": address})).map(|_| ())
     }
 
@@ -212,18 +213,18 @@ impl Browser {
         self.post("/refresh", &json!({})).map(|_| ())
     }
 
-    /// Runs the body of a function and returns its value. A promise is awaited.
+    /// Runs `body` as the body of a JavaScript function and returns its result. If the result is a promise, awaits it.
     pub(crate) fn js(&self, body: &str) -> Result<Value, String> {
         self.js_with(body, &[])
     }
 
-    /// Like `js`, with `arguments`.
+    /// Like `js`, but passes `arguments` to the function.
     pub(crate) fn js_with(&self, body: &str, arguments: &[Value]) -> Result<Value, String> {
         let script = format!("{SCRIPT_PRELUDE} {{ {body} }}");
         self.post("/execute/sync", &json!({"script": script, "args": arguments})).map_err(|e| format!("{e}\n  in: {body}"))
     }
 
-    /// Waits until a script returns something truthy, and returns that.
+    /// Waits until a script returns a truthy value, and returns that value.
     pub(crate) fn wait_for(&self, body: &str) -> Result<Value, String> {
         let began = Instant::now();
         loop {
@@ -232,7 +233,7 @@ impl Browser {
                 return Ok(value);
             }
             if began.elapsed() > WAIT_TIMEOUT {
-                return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.console()));
+                return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.take_console_messages()));
             }
             std::thread::sleep(Duration::from_millis(40));
         }
@@ -246,7 +247,7 @@ impl Browser {
     }
 
     /// The accessible names of the elements that an expression finds, as the browser computes them for screen readers.
-    pub(crate) fn names(&self, elements: &str) -> Result<Vec<String>, String> {
+    pub(crate) fn accessible_names(&self, elements: &str) -> Result<Vec<String>, String> {
         let found = self.js(&format!("return {elements}"))?;
         let ids = found.as_array().into_iter().flatten().filter_map(id);
         let name = |id| self.driver.get(&format!("/element/{id}/computedlabel"));
@@ -277,22 +278,22 @@ impl Browser {
     /// Resizes the page, in CSS pixels.
     pub(crate) fn resize(&self, width: u32, height: u32) -> Result<(), String> {
         let metrics = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500});
-        self.cdp("Emulation.setDeviceMetricsOverride", &metrics).map(|_| ())
+        self.devtools_command("Emulation.setDeviceMetricsOverride", &metrics).map(|_| ())
     }
 
     /// Sets the user's preferences for colours and motion.
-    pub(crate) fn prefer(&self, dark: bool, still: bool) -> Result<(), String> {
+    pub(crate) fn set_media_preferences(&self, dark: bool, still: bool) -> Result<(), String> {
         let features = json!([
             {"name": "prefers-color-scheme", "value": if dark { "dark" } else { "light" }},
             {"name": "prefers-reduced-motion", "value": if still { "reduce" } else { "no-preference" }},
         ]);
-        self.cdp("Emulation.setEmulatedMedia", &json!({"features": features})).map(|_| ())
+        self.devtools_command("Emulation.setEmulatedMedia", &json!({"features": features})).map(|_| ())
     }
 
     /// Blocks requests to addresses that match a pattern.
-    pub(crate) fn block(&self, addresses: &str) -> Result<(), String> {
-        self.cdp("Network.enable", &json!({}))?;
-        self.cdp("Network.setBlockedURLs", &json!({"urls": [addresses]})).map(|_| ())
+    pub(crate) fn block_urls(&self, addresses: &str) -> Result<(), String> {
+        self.devtools_command("Network.enable", &json!({}))?;
+        self.devtools_command("Network.setBlockedURLs", &json!({"urls": [addresses]})).map(|_| ())
     }
 
     /// A screenshot as PNG.
@@ -302,7 +303,7 @@ impl Browser {
     }
 
     /// The warnings and errors in the console since the last call.
-    pub(crate) fn console(&self) -> Result<Vec<String>, String> {
+    pub(crate) fn take_console_messages(&self) -> Result<Vec<String>, String> {
         let log = self.post("/se/log", &json!({"type": "browser"}))?;
         let lines = log.as_array().into_iter().flatten().filter(|l| matches!(l["level"].as_str(), Some("SEVERE" | "WARNING")));
         Ok(lines.map(|l| l["message"].as_str().unwrap_or("").to_owned()).collect())
@@ -345,7 +346,7 @@ impl Site {
         let port = listener.local_addr().map_err(|e| e.to_string())?.port();
         let is_open = Arc::new(AtomicBool::new(true));
         let (answers, folder) = (is_open.clone(), folder.to_path_buf());
-        // The port stays bound after the drop, so that no later site gets the same origin and its browser storage.
+        // The port stays bound after the `Site` is dropped, so that no later site gets the same origin and its browser storage.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten().filter(|_| answers.load(Ordering::SeqCst)) {
                 let folder = folder.clone();
@@ -355,8 +356,8 @@ impl Site {
         Ok(Site { address: format!("http://127.0.0.1:{port}{BASE_PATH}"), is_open })
     }
 
-    /// The lab's address.
-    pub(crate) fn lab(&self) -> String {
+    /// The URL of the lab page.
+    pub(crate) fn lab_url(&self) -> String {
         format!("{}lab.html", self.address)
     }
 }

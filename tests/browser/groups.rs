@@ -18,7 +18,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> TestResult {
     let all = |at: usize| stopped[at].as_str().unwrap_or("").to_owned();
     ensure(all(0) != "none" && all(1) == "none" && all(2) == "none", || format!("members that stopped: {stopped}"))?;
     // Each member has a one-sentence label, and the arrow keys move between the bars.
-    let names = browser.names("all('listitem', '', all('region', '', section('group g'))[0])")?;
+    let names = browser.accessible_names("all('listitem', '', all('region', '', section('group g'))[0])")?;
     ensure(names.iter().any(|name| name.starts_with("c4 joins, and starts reading after")), || format!("the rows are called {names:?}"))?;
     browser.js("document.querySelector('[data-roam][tabindex=\"0\"]').focus()")?;
     let first = browser.js("return document.activeElement.getAttribute('aria-label')")?;
@@ -27,7 +27,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> TestResult {
     ensure(first != next && next.is_string(), || format!("from {first} to {next}"))?;
     browser.press(&["w"])?;
     browser.wait_for("return all('listitem', '', one('list', 'Why?')).length > 1")?;
-    // The consumer is closed again, and the others take over.
+    // Close the added consumer. The other members take over its partitions.
     browser.js("one('button', 'c4', section('group g')).dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.click("one('button', 'Close', section('group g'))")?;
     advance_seconds(&browser, 8)?;
@@ -53,12 +53,12 @@ fn pasted_keys_are_placed_by_two_clients() -> TestResult {
     // Java and librdkafka agree on the second key only.
     paste("TT0124\nTT0124\nglobex\numbrella\n")?;
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length === 3")?;
-    let rows = browser.names("all('button', '', one('group', 'Keys by partition'))")?;
+    let rows = browser.accessible_names("all('button', '', one('group', 'Keys by partition'))")?;
     ensure(rows[0].starts_with("TT0124, 2 records"), || format!("{rows:?}"))?;
     let differ = rows.iter().filter(|row| row.contains("consistent_random")).count();
     let said = browser.js("return section('Where do my keys go?').querySelector('p').textContent")?;
     ensure(said.as_str().is_some_and(|said| said.starts_with(&format!("{differ} of 3 keys"))), || format!("{said} of {rows:?}"))?;
-    // The same client twice agrees with itself.
+    // If both clients use the same library, they agree on every key.
     browser.js("all('input', 'second client')[2].click()")?;
     browser.wait_for("return section('Where do my keys go?').querySelector('p').textContent.startsWith('Both clients agree')")?;
     // The view handles ten thousand keys, and can add partitions to the cluster.

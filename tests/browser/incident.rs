@@ -45,13 +45,13 @@ fn an_outage_is_reported_explained_and_simulated() -> TestResult {
     for said in ["partition may have lost", "07:11:38.262 to 07:12:05.314", "partitions were without a leader", "27.8 s"] {
         ensure(report.contains(said), || format!("no `{said}` in {report}"))?;
     }
-    // Clicking the first line seeks to the election, and "Why?" says who triggered it.
+    // Clicking the report's first entry seeks to the election, and "Why?" says who triggered the election.
     browser.click("one('button', '', one('listitem', '', section('Incident report')))")?;
     browser.wait_for("return one('timer').textContent.startsWith('07:12:24.731')")?;
     browser.press(&["w"])?;
     let why = text(&browser, "partition")?;
     ensure(why.contains("orders-0") && why.contains("An unclean election is started manually"), || why.clone())?;
-    // The simulation starts with the leaders of that instant, and with the same brokers down.
+    // The simulation starts with the leaders at the selected time, and with the same brokers down.
     browser.click("one('button', 'Go on from here')")?;
     browser.wait_for("return hits('b').length > 0 && playground.state().topics.orders?.length === 3")?;
     let described = browser.js("return playground.apply('describe topic orders')")?.to_string();

@@ -15,7 +15,7 @@ fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> TestResult
 
 #[test]
 fn one_transaction_is_committed_and_one_aborted() -> TestResult {
-    // Why: people learn what read_committed hides by ending transactions themselves, and seeing the markers take offsets.
+    // Why: people learn what read_committed hides by ending transactions themselves, and by seeing that transaction markers occupy offsets.
     let (browser, _site) = open_paused()?;
     fill(&browser, "Add a producer", &[("name", "pay"), ("transactional.id", "pay")])?;
     advance_seconds(&browser, 2)?;
@@ -25,7 +25,7 @@ fn one_transaction_is_committed_and_one_aborted() -> TestResult {
         browser.js("one('button', 'Begin').click()")?;
         browser.js("one('button', 'Send', hits('producer')[1]).click()")?;
         advance_seconds(&browser, 1)?;
-        // The card's key belongs to orders-1.
+        // The key on the producer's card belongs to orders-1.
         browser.js("hit('p/orders/1').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
         browser.wait_for("return !!one('button', 'Open', one('region', 'Selected'))")?;
         browser.click("one('button', 'Open', one('region', 'Selected'))")?;
@@ -54,7 +54,8 @@ fn one_transaction_is_committed_and_one_aborted() -> TestResult {
     ensure(aborted == json!(1), || format!("{aborted} records were aborted"))
 }
 
-/// A script that finds the open share group's records in `state`. `rest` is appended to the resulting array expression.
+/// Builds a script that finds the displayed share group's records whose state is `state`. `rest` is appended to the resulting array
+/// expression.
 fn records(state: &str, rest: &str) -> String {
     format!("return all('button', '', section('group mailers')).filter((record) => record.ariaLabel?.includes(', {state},')){rest}")
 }

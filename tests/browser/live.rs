@@ -1,4 +1,4 @@
-//! Tests of live mode, in which the page follows the cluster that its server runs for real applications.
+//! Tests of live mode, in which the page shows the cluster that its server runs for real applications.
 
 use crate::driver::{Browser, Options};
 use crate::served::ServedCluster;
@@ -12,7 +12,7 @@ const NOTICE_TEXT: &str = "((one('note') ?? one('alert'))?.textContent ?? '')";
 
 fn open(cluster: &ServedCluster) -> Result<Browser, String> {
     let browser = Browser::start(&Options::default())?;
-    browser.go(&cluster.page)?;
+    browser.navigate(&cluster.page)?;
     browser.wait_for(IS_READY_SCRIPT)?;
     Ok(browser)
 }
@@ -33,7 +33,7 @@ fn a_click_in_one_tab_is_seen_in_all_tabs() -> TestResult {
     let cluster = ServedCluster::start()?;
     let browser = open(&cluster)?;
     let first = browser.new_tab()?;
-    browser.go(&cluster.page)?;
+    browser.navigate(&cluster.page)?;
     browser.wait_for(IS_READY_SCRIPT)?;
     browser.click("hit('power/2')")?;
     let is_killed = "const { 1: one, 2: two } = playground.state().brokers; return one.running && !two.running";
@@ -70,7 +70,7 @@ fn pausing_the_page_does_not_pause_the_live_cluster() -> TestResult {
     browser.wait_for("return playground.state().brokers[1].running && !playground.state().brokers[2].paused")?;
     browser.wait_for(&format!("return {NOTICE_TEXT} === ''"))?;
 
-    // R replays the latest events, and playback then returns to live.
+    // The R key replays the latest events, and playback then returns to live mode.
     browser.js("playground.apply('kill 3')")?;
     browser.wait_for("return !playground.state().brokers[3].running")?;
     browser.press(&["r"])?;
@@ -81,7 +81,7 @@ fn pausing_the_page_does_not_pause_the_live_cluster() -> TestResult {
 
 #[test]
 fn the_connect_panel_closes_when_an_application_connects() -> TestResult {
-    // Why: a user who starts a cluster first needs its address, and then needs that space to watch the application.
+    // Why: a user who starts a cluster first needs to see its address, and later needs that part of the screen to watch the application.
     let cluster = ServedCluster::start()?;
     let browser = open(&cluster)?;
     browser.wait_for(&format!("return section('Connect your application')?.textContent.includes('{}')", cluster.bootstrap))?;

@@ -3,7 +3,7 @@
 use super::driver::{Browser, Options, key};
 use super::{IS_READY_SCRIPT, TestResult, ensure, open, state};
 use kafka_playground::question::index::{self, IndexEntry};
-use kafka_playground::question::{FILES, Question, QuestionFiles, QuestionRun, lesson_link};
+use kafka_playground::question::{FILE_NAMES, Question, QuestionFiles, QuestionRun, lesson_link};
 use kafka_playground::text::{Lang, Word};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ fn entries() -> Result<Vec<IndexEntry>, String> {
 }
 
 fn question(folder: &str) -> Result<(Question, QuestionRun), String> {
-    let texts = QuestionFiles(FILES.map(|file| std::fs::read_to_string(questions_dir().join(folder).join(file)).ok()));
+    let texts = QuestionFiles(FILE_NAMES.map(|file| std::fs::read_to_string(questions_dir().join(folder).join(file)).ok()));
     let question = Question::parse(&texts).map_err(|wrong| wrong.to_string())?;
     let run = question.run().map_err(|wrong| wrong.to_string())?;
     Ok((question, run))
@@ -71,9 +71,9 @@ fn answer_all(language: &'static str, lang: Lang) -> TestResult {
         if number == 0 {
             browser.click("document.querySelector('[data-folder]')")?;
         }
-        let ask = question.words(lang).get("ask").unwrap_or_default().text();
+        let ask = question.wording(lang).get("ask").unwrap_or_default().text();
         browser.wait_for(&format!("return caption()?.textContent === {}", json!(ask)))?;
-        let intro = question.words(lang).get("intro").unwrap_or_default().text();
+        let intro = question.wording(lang).get("intro").unwrap_or_default().text();
         let taught = [text(&browser, TITLE)?, text(&browser, "document.querySelector('[data-intro]')")?];
         ensure(taught == [entry.title(lang), &intro], || format!("{}: the text above the question is {taught:?}", place()))?;
         let options = browser.wait_for(OPTION_COUNT_SCRIPT)?;
@@ -81,14 +81,14 @@ fn answer_all(language: &'static str, lang: Lang) -> TestResult {
         browser
             .click(&format!("document.querySelectorAll('[data-question] [role=group] button')[{}]", number % question.options().len()))?;
         browser.wait_for(IS_DECIDED_SCRIPT)?;
-        let expected = run.correct_option.map(|right| question.label(lang, right).text()).unwrap_or_default();
+        let expected = run.correct_option.map(|right| question.option_label(lang, right).text()).unwrap_or_default();
         let right = text(&browser, "document.querySelector('[data-right] > span:last-child')")?;
         ensure(right == expected, || format!("{}: the right answer is `{right}`, but natively `{expected}`", place()))?;
-        let why = question.words(lang).get("why").unwrap_or_default().text();
+        let why = question.wording(lang).get("why").unwrap_or_default().text();
         let said = text(&browser, "one('status')")?;
         ensure(said.ends_with(&why) && said.contains(&expected), || format!("{}: the live region says `{said}`", place()))?;
         ensure(!text(&browser, "document.querySelector('aside details ol')")?.is_empty(), || format!("{}: no steps", place()))?;
-        // Every case of "Try it" finishes.
+        // Wait until every run of the "Try it" grid has finished.
         browser.wait_for("return !document.querySelector('aside [aria-busy=true]')")?;
         let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
         browser.click(&format!("one('button', '{}') ?? one('button', '{}')", next[0], next[1]))?;
@@ -99,7 +99,7 @@ fn answer_all(language: &'static str, lang: Lang) -> TestResult {
         text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {0}/{0}", entries()?.len())),
         || "not every question counts as answered".into(),
     )?;
-    let said = browser.console()?;
+    let said = browser.take_console_messages()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
@@ -134,7 +134,7 @@ fn a_question_can_be_answered_by_keyboard_alone() -> TestResult {
     browser.press(&[key::ENTER])?;
     browser.wait_for(OPTION_COUNT_SCRIPT)?;
     ensure(browser.js("return document.activeElement === caption()")? == json!(true), || "the focus is not on the question".into())?;
-    let answers = browser.names("all('button', '', one('group', 'Your guess'))")?;
+    let answers = browser.accessible_names("all('button', '', one('group', 'Your guess'))")?;
     browser.press(&["1"])?;
     browser.wait_for(IS_DECIDED_SCRIPT)?;
     let heard = browser.js("return heard.map((said) => said.trim())")?;
@@ -143,7 +143,7 @@ fn a_question_can_be_answered_by_keyboard_alone() -> TestResult {
     let mut story = vec![asked.to_owned()];
     story.extend(answers);
     story.push(told.to_owned());
-    story.extend(browser.names("all('button', '', one('group', 'Your guess'))")?);
+    story.extend(browser.accessible_names("all('button', '', one('group', 'Your guess'))")?);
     ensure(story == SCREEN_READER_OUTPUT, || format!("the screen reader output is: {story:#?}"))?;
     // Enter opens the next question, and Escape returns to the user's previous run.
     browser.press(&[key::ENTER])?;
@@ -154,7 +154,8 @@ fn a_question_can_be_answered_by_keyboard_alone() -> TestResult {
 
 #[test]
 fn on_a_phone_the_whole_answer_is_below_the_scene() -> TestResult {
-    // Why: on a phone, text that is only in the sheet goes unseen, and step numbers on the scene mean nothing without their list.
+    // Why: on a phone, users miss text that is only in the bottom sheet, and step numbers on the scene mean nothing without the list of
+    // steps.
     let (browser, _site) = open(&Options { size: (390, 664), ..reduced_motion("en-US") })?;
     browser.press(&["q"])?;
     wait_for_question_list(&browser)?;
@@ -165,7 +166,7 @@ fn on_a_phone_the_whole_answer_is_below_the_scene() -> TestResult {
     let shown = browser.js("return document.querySelector('[data-question]').innerText")?;
     let (question, _) = question("acks")?;
     for key in ["why", "wrong.kept", "core", "gone"] {
-        let words = question.words(Lang::En).get(key).unwrap_or_default().text();
+        let words = question.wording(Lang::En).get(key).unwrap_or_default().text();
         ensure(shown.as_str().is_some_and(|shown| shown.contains(&words)), || format!("`{key}` is missing in {shown}"))?;
     }
     let has_numbers = "[...document.querySelectorAll('[data-step]')].some((number) => number.getBoundingClientRect().width > 0)";
@@ -207,7 +208,7 @@ fn a_link_leads_to_the_question() -> TestResult {
     browser.wait_for(IS_DECIDED_SCRIPT)?;
     let link = browser.js("return playground.link()")?;
     let other = Browser::start(&reduced_motion("ko-KR"))?;
-    other.go(link.as_str().ok_or("the link is not a string")?)?;
+    other.navigate(link.as_str().ok_or("the link is not a string")?)?;
     other.wait_for(OPTION_COUNT_SCRIPT).map(|_| ())
 }
 
@@ -218,8 +219,8 @@ fn a_lesson_opens_from_a_link_and_from_a_file() -> TestResult {
     let file = |folder: &str, file: &str| std::fs::read_to_string(questions_dir().join(folder).join(file)).map_err(|e| e.to_string());
     let mut lesson = String::new();
     for folder in ["leader-writes", "order"] {
-        let words: String = file(folder, FILES[2])?.split_inclusive('\n').filter(|line| !line.starts_with("intro:")).collect();
-        lesson += &QuestionFiles([Some(file(folder, FILES[0])?), None, Some(words)]).to_string();
+        let words: String = file(folder, FILE_NAMES[2])?.split_inclusive('\n').filter(|line| !line.starts_with("intro:")).collect();
+        lesson += &QuestionFiles([Some(file(folder, FILE_NAMES[0])?), None, Some(words)]).to_string();
     }
     let (browser, site) = open(&reduced_motion("en-US"))?;
     let ends = "return !document.querySelector('[data-question]') && !!playground.state().consumers.c3";
@@ -261,7 +262,7 @@ fn other_values_are_tried_by_keyboard() -> TestResult {
     )?;
     browser.js("document.querySelector('aside td [tabindex=\"0\"]').focus()")?;
     browser.press(&[key::RIGHT, key::DOWN])?;
-    let names = browser.names("[document.activeElement]")?;
+    let names = browser.accessible_names("[document.activeElement]")?;
     ensure(names == ["all, 5ms: kept"], || format!("the arrow keys lead to {names:?}"))?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("return document.activeElement.matches('aside td [aria-pressed=true]') && one('combobox', 'acks').value === 'all'")?;

@@ -16,7 +16,7 @@ fn end(browser: &Browser) -> Result<Value, String> {
 /// A script that returns the names in the list of runs.
 const RUN_NAMES_SCRIPT: &str = "return all('listitem', '', section('Runs')).map((run) => run.querySelector('button').title)";
 
-/// Sends a record, kills a broker and goes back a little. Returns the state there.
+/// Sends a record, kills a broker and seeks back a little. Returns the state at the playhead.
 fn go_into_the_past(browser: &Browser) -> Result<Value, String> {
     browser.click("one('button', 'Send')")?;
     advance_seconds(browser, 2)?;
@@ -49,7 +49,7 @@ fn a_reload_restores_the_run() -> TestResult {
 
 #[test]
 fn three_undos_lose_nothing() -> TestResult {
-    // Why: people only try something else if they can get everything back.
+    // Why: people experiment only if they can undo everything.
     let (browser, _site) = open_paused()?;
     for line in ["send p1 orders key=apple value=1", "kill 2", "send p1 orders key=apple value=2"] {
         browser.js_with("playground.apply(arguments[0])", &[json!(line)])?;
@@ -120,7 +120,7 @@ fn two_tabs_keep_their_own_runs() -> TestResult {
     browser.js("playground.apply('kill 1')")?;
     browser.wait_for("return Object.keys(localStorage).some((key) => localStorage[key].includes('kill 1'))")?;
     let first = browser.new_tab()?;
-    browser.go(&site.lab())?;
+    browser.navigate(&site.lab_url())?;
     browser.wait_for(IS_READY_SCRIPT)?;
     ensure(browser.js(running)? == json!([false, true]), || "a new tab did not restore the last run".into())?;
     browser.js("playground.apply('kill 2')")?;
@@ -223,12 +223,13 @@ fn a_recorded_run_of_a_stock_client_is_explained() -> TestResult {
 
 #[test]
 fn a_finished_run_opens_with_its_broken_promises() -> TestResult {
-    // Why: after a failed build, its author opens the recorded run to see what went wrong first.
+    // Why: after a build has failed, the developer opens the recorded run to see what went wrong first.
     let scenario =
         "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3\npromise stored-once\npromise nothing-lost
 producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsend p1 orders value=b\nwait 10s\nheal\nwait 20s\n";
     let native = Player::open(scenario).map_err(|error| format!("{error}"))?.lab;
-    let worst = native.review().worst().and_then(|verdict| verdict.at()).ok_or("every promise was kept")? - EPOCH;
+    let worst =
+        native.review().first_timed_violation().and_then(|verdict| verdict.worst_case_time()).ok_or("every promise was kept")? - EPOCH;
     let (browser, _site) = open_paused()?;
     open_file(&browser, "failed", scenario)?;
     browser.wait_for("return !!section('1 of 2 promises broken')")?;
@@ -248,7 +249,7 @@ fn a_link_opens_the_same_state_elsewhere() -> TestResult {
     let link = browser.js("return playground.link()")?;
     let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
-    other.go(link)?;
+    other.navigate(link)?;
     other.wait_for(IS_READY_SCRIPT)?;
     other.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let there = state(&other)?;
@@ -261,7 +262,8 @@ fn a_link_opens_the_same_state_elsewhere() -> TestResult {
 
 #[test]
 fn a_link_shows_its_title_and_adds_only_one_run() -> TestResult {
-    // Why: a user who opens a paused run must see what it is, and opening the link again must not fill the list of runs with copies.
+    // Why: a user who opens a link to a paused run must see which run it is. Opening the link again must not add a copy to the list of
+    // runs.
     let (browser, _site) = open_paused()?;
     advance_seconds(&browser, 2)?;
     open_list(&browser)?;
@@ -272,7 +274,7 @@ fn a_link_shows_its_title_and_adds_only_one_run() -> TestResult {
     let link = browser.js("return playground.link()")?;
     let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
-    other.go(link)?;
+    other.navigate(link)?;
     other.wait_for(IS_READY_SCRIPT)?;
     for _ in 0..2 {
         other.wait_for("return !!one('alert', 'Mine, paused at 0:')")?;
@@ -300,7 +302,7 @@ fn an_embedded_page_shrinks_its_scene_to_fit() -> TestResult {
     // Why: a teacher embeds the page in a slide, where the Play button cannot be scrolled into view.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
-    browser.go(&format!("{}?embed", site.lab()))?;
+    browser.navigate(&format!("{}?embed", site.lab_url()))?;
     browser.wait_for(super::IS_READY_SCRIPT)?;
     for (width, height) in [(1280, 720), (1200, 560), (800, 450), (720, 780)] {
         browser.resize(width, height)?;
@@ -322,13 +324,13 @@ fn an_embedded_page_is_controlled_by_its_parent() -> TestResult {
     let page = format!(
         "<!doctype html><title>A blog</title><link rel=icon href=data:,><script>heard = []; onmessage = ({{ data }}) => heard.push(data)</script>\
          <iframe width=720 height=560 src=\"{}?embed#{}\"></iframe>",
-        site.lab(),
-        link::link(&busy.lab, "", "")
+        site.lab_url(),
+        link::encode_link(&busy.lab, "", "")
     );
     std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(folder.join("index.html"), page)).map_err(|e| e.to_string())?;
     let blog = Site::serve(&folder)?;
     let browser = Browser::start(&Options::default())?;
-    browser.go(&blog.address)?;
+    browser.navigate(&blog.address)?;
     browser.wait_for("return heard.some((message) => message.playground === 'ready')")?;
     let events =
         |least: i64| format!("return heard.flatMap((message) => message.events ?? []).filter((event) => event.time >= {least}).length");
@@ -341,14 +343,14 @@ fn an_embedded_page_is_controlled_by_its_parent() -> TestResult {
     post(json!({"playground": "play"}))?;
     browser.wait_for(&events(15 * SECOND))?;
     post(json!({"playground": "pause"}))?;
-    let said = browser.console()?;
+    let said = browser.take_console_messages()?;
     let _ = std::fs::remove_dir_all(&folder);
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
 #[test]
 fn a_client_name_that_links_cannot_encode_is_rejected() -> TestResult {
-    // Why: such a client used to be accepted, after which the run could be neither shared nor restored.
+    // Why: a client name with a space used to be accepted, after which the run could be neither shared nor restored.
     let (browser, _site) = open_paused()?;
     click_tool(&browser, "Add")?;
     browser.wait_for("return !!one('heading', 'Add a producer')")?;

@@ -1,5 +1,5 @@
-//! Tests of the search "Can this lose my data?" on the page: by pointer and keyboard, in both languages, and stopped, resumed, replayed and
-//! shared.
+//! Tests of the search "Can this lose my data?" on the page. They use pointer and keyboard in both languages, and they stop, resume, replay
+//! and share a search.
 
 use super::compare::LOST_RECORD_SCENARIO;
 use super::runs::open_file;
@@ -25,7 +25,8 @@ fn open_search(browser: &Browser) -> TestResult {
 
 fn open_form(browser: &Browser) -> TestResult {
     open_search(browser)?;
-    browser.click("one('button', 'Change the options')")?;
+    // A result can arrive at any moment and move the button, so a click at its coordinates could miss.
+    browser.wait_for("const button = one('button', 'Change the options'); button?.click(); return !!button")?;
     browser.wait_for("return !!document.querySelector('input[name=promise]')").map(|_| ())
 }
 
@@ -44,8 +45,8 @@ fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
 
 #[test]
 fn leads_from_the_opening_scene_to_a_loss_and_back() -> TestResult {
-    // Why: this is the path that a newcomer takes. It needs no form, the scene stays at the instant that the result refers to, and closing
-    // the comparison returns to the result and to the searched run.
+    // Why: a newcomer must be able to search without filling in a form. The scene stays at the time that the result refers to. Closing the
+    // comparison returns to the result and to the searched run.
     let (browser, _site) = open_paused()?;
     browser.js("playground.play()")?;
     open_search(&browser)?;
@@ -124,8 +125,8 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> TestResult {
     browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
 }
 
-/// A JavaScript expression for the bar that counts a setting's runs with or without a lost record. The bar is only a button once its count
-/// is positive.
+/// A JavaScript expression for the chart bar that counts the runs with `setting` that did or did not lose a record. The bar is a button
+/// only once its count is positive.
 fn bar(setting: &str, loses: bool) -> String {
     format!("one('group', '{setting}')?.querySelector('button[data-loses={loses}]')")
 }
@@ -193,7 +194,7 @@ fn says_in_korean_that_no_run_lost_anything() -> TestResult {
 
 #[test]
 fn excluded_nodes_are_listed_and_can_be_searched_next() -> TestResult {
-    // Why: without the leader's faults nothing is lost, and the user must not mistake that for a complete result.
+    // Why: if the search excludes faults of the leader, it finds no loss, and the user must not mistake that for a complete result.
     let (browser, _site) = open_paused()?;
     start_small_cluster(&browser, "", "1")?;
     open_form(&browser)?;

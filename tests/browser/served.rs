@@ -61,17 +61,17 @@ fn other_sites_get_nothing_and_change_nothing() -> TestResult {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("another-site");
     fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join("index.html"), "<!doctype html>")).map_err(|e| e.to_string())?;
     let other = Site::serve(&folder)?;
-    browser.go(&other.address)?;
+    browser.navigate(&other.address)?;
     let got = browser.js_with(ATTACK, &[json!(cluster.page)])?;
     ensure(got == json!(["blocked", "blocked", "blocked"]), || format!("another site got {got}"))?;
 
     // Browsers resolve every subdomain of localhost to this machine, which simulates a DNS rebinding attack.
     let rebound = cluster.page.replace("127.0.0.1", "evil.localhost");
-    browser.go(&rebound)?;
+    browser.navigate(&rebound)?;
     let got = browser.js_with(ATTACK, &[json!(rebound)])?;
     ensure(got == json!([403, "blocked", 403]), || format!("a rebound name got {got}"))?;
 
-    browser.go(&cluster.page)?;
+    browser.navigate(&cluster.page)?;
     browser.wait_for(IS_READY_SCRIPT)?;
     let port = cluster.bootstrap.rsplit(':').next().unwrap_or_default();
     browser.wait_for(&format!("return hit('b/1').textContent.includes(':{port}')"))?;

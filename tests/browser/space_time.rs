@@ -19,11 +19,11 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
     // Why: two messages that cross are the reason for this loss, and only this view shows them.
     let (browser, site) = open_paused()?;
     let player = Player::open(LATE_REPLICATION_SCENARIO).map_err(|error| format!("{error}"))?;
-    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
+    browser.navigate(&format!("{}#{}", site.lab_url(), link::encode_link(&player.lab, "", "")))?;
     unfold(&browser, "Details")?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;
 
-    // Using only the keyboard: the lost record is selected, and its chain has the same numbers in the diagram and in the side panel.
+    // Select the lost record by keyboard. Its causal chain has the same step numbers in the diagram and in the side panel.
     browser.js("one('button', 'Space-time').focus()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for(&format!("return all('listitem', '', one('list', 'Why?')).length > 5 && {STEP_NUMBERS}.length > 5"))?;
@@ -34,7 +34,7 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
     browser.wait_for("return one('region', 'Space-time').textContent.includes('appends @7')")?;
     browser.wait_for("return !!one('button', 'Fetch response broker-1 → broker-2, orders-0@7, ignored: broker-2 leads now')")?;
 
-    // Arrow keys go from message to message, and W asks why one was sent.
+    // The arrow keys move from message to message, and the W key asks why the selected message was sent.
     browser.js("one('region', 'Space-time').querySelector('[data-line][tabindex=\"0\"]').focus()")?;
     let focused = "return document.activeElement.dataset.line ?? ''";
     let first = browser.js(focused)?;
@@ -62,13 +62,14 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
     ensure(browser.js(saved)? == json!(true), || "the picture can't be read, or lacks words".into())?;
     browser.click("one('button', 'Cluster view')")?;
     browser.wait_for("return !one('region', 'Space-time') && hits('b').length === 3")?;
-    let said = browser.console()?;
+    let said = browser.take_console_messages()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
-/// Sends a record, then repeatedly clicks the middle of the link to its leader until a click selects the Produce request.
+/// Sends a record, then repeatedly clicks the middle of the network link to the leader until a click selects the Produce request.
 fn select_produce_request(browser: &Browser) -> TestResult {
-    // A click that misses selects the link. Open the side panel first, so that this does not shift the scene.
+    // A click that misses the request selects the network link. Open the side panel first, so that such a selection does not shift the
+    // scene.
     unfold(browser, "Events")?;
     advance_seconds(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;
@@ -81,7 +82,7 @@ fn select_produce_request(browser: &Browser) -> TestResult {
         browser.js(&format!("playground.seek({at}); return new Promise((done) => setTimeout(done, 60))"))?;
         for kind in ["mousePressed", "mouseReleased"] {
             let event = json!({"type": kind, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1});
-            browser.cdp("Input.dispatchMouseEvent", &event)?;
+            browser.devtools_command("Input.dispatchMouseEvent", &event)?;
         }
         if browser.js("return new Promise((done) => setTimeout(() => done(!!one('heading', 'message Produce')), 60))")? == json!(true) {
             return Ok(());

@@ -22,7 +22,7 @@ fn options(lang: Lang) -> Options {
 /// Opens the site's root, which redirects a Korean browser to the Korean page.
 fn open(options: &Options) -> Result<(Browser, Site), String> {
     let (site, browser) = (Site::serve(&site())?, Browser::start(options)?);
-    browser.go(&site.address)?;
+    browser.navigate(&site.address)?;
     browser.wait_for(READY)?;
     Ok((browser, site))
 }
@@ -70,7 +70,7 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> TestResult {
 
 #[test]
 fn a_record_flows_and_survives_its_leader() -> TestResult {
-    // Why: this is the front page's main use case.
+    // Why: sending a record in the first figure is the front page's main use case.
     let (browser, _site) = open(&Options::default())?;
     press(&browser, "first", "send")?;
     wait(&browser, "said('first').startsWith('apple goes to broker 2.') && figure('first').querySelector('[data-lane=\"1\"]')")?;
@@ -83,14 +83,14 @@ fn a_record_flows_and_survives_its_leader() -> TestResult {
     wait(&browser, "said('first').startsWith('Broker 2 has gone silent.') && one('img', 'Controller waits') && one('button', 'Skip')")?;
     press(&browser, "first", "step")?;
     wait(&browser, "said('first').startsWith('Broker 3 takes over') && one('img', 'Broker 3').ariaLabel.includes('1, leader: apple')")?;
-    ensure(browser.console()?.is_empty(), || "the console is not empty".into())?;
+    ensure(browser.take_console_messages()?.is_empty(), || "the console is not empty".into())?;
 
     browser.click("one('a', 'Open this in the lab')")?;
     browser.wait_for(IS_READY_SCRIPT)?;
     browser.wait_for("const { playing, topics } = playground.state(); return !playing && topics.orders[1].leader === 3").map(|_| ())
 }
 
-/// Plays every figure by keyboard with reduced motion, and runs axe before, at each quiz, and after.
+/// Plays every figure by keyboard with reduced motion. Runs the axe accessibility checks at the start, at each quiz, and at the end.
 fn whole_story(lang: Lang, options: &Options) -> TestResult {
     // Each figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed for as long as they are offered.
     let figures: [(&str, &[&str], [&str; 2]); 9] = [
@@ -129,7 +129,7 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
         wait(&browser, &format!("said('{name}').includes('{}') && figure('{name}').contains(document.activeElement)", lang.pick(en, ko)))?;
     }
     broken.extend(axe::violations(&browser)?);
-    broken.extend(browser.console()?);
+    broken.extend(browser.take_console_messages()?);
     ensure(broken.is_empty(), || broken.join("\n"))
 }
 
@@ -147,11 +147,11 @@ fn the_whole_story_in_korean_on_a_dark_phone() -> TestResult {
 fn the_story_can_be_read_without_javascript() -> TestResult {
     // Why: search engines and readers who disable JavaScript get the text, the pictures, and each figure's captions.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
-    browser.cdp("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
+    browser.devtools_command("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
     for (address, title, caption) in
         [("", "How Kafka works", "plum is gone for good"), ("ko/", "Kafka는 어떻게", "plum은 완전히 사라졌습니다")]
     {
-        browser.go(&format!("{}{address}", site.address))?;
+        browser.navigate(&format!("{}{address}", site.address))?;
         let found = browser.js(&format!(
             "const pictures = [...document.querySelectorAll('figure')].filter((figure) => all('img', '', figure).length > 1);
              const preview = document.querySelector('[property=\"og:image\"]').content.endsWith(`preview-${{document.documentElement.lang}}.png`);
@@ -189,23 +189,23 @@ fn loading_shows_its_progress_and_keeps_a_press() -> TestResult {
     // Why: on a slow connection the page must not look broken, and an early click on Send must not be lost.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     let line = |bytes: i64| json!({"offline": false, "latency": 0, "downloadThroughput": bytes, "uploadThroughput": -1});
-    browser.cdp("Network.enable", &json!({}))?;
-    browser.cdp("Network.emulateNetworkConditions", &line(500_000))?;
-    browser.go(&site.address)?;
+    browser.devtools_command("Network.enable", &json!({}))?;
+    browser.devtools_command("Network.emulateNetworkConditions", &line(500_000))?;
+    browser.navigate(&site.address)?;
     wait(&browser, "/Loading [1-9]/.test(control('first', 'send')?.textContent) && figure('first').innerText.includes('on its way')")?;
     press(&browser, "first", "choose-2")?;
     press(&browser, "first", "send")?;
-    browser.cdp("Network.emulateNetworkConditions", &line(-1))?;
+    browser.devtools_command("Network.emulateNetworkConditions", &line(-1))?;
     wait(&browser, "one('img', 'Producer: fig') && document.activeElement === control('first', 'send')")
 }
 
 #[test]
 fn a_failed_load_shows_an_error_and_can_be_retried() -> TestResult {
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
-    browser.block("*.wasm")?;
-    browser.go(&site.address)?;
+    browser.block_urls("*.wasm")?;
+    browser.navigate(&site.address)?;
     wait(&browser, "figure('first').innerText.includes('could not be loaded')")?;
-    browser.block("nothing")?;
+    browser.block_urls("nothing")?;
     browser.click("one('button', 'Try again')")?;
     browser.wait_for(READY).map(|_| ())
 }
@@ -216,8 +216,8 @@ fn old_links_and_frames_lead_to_the_lab() -> TestResult {
     let (site, browser) = (Site::serve(&site())?, Browser::start(&options(Lang::Ko))?);
     let player = Player::open(&format!("{DEFAULT_SCENARIO}kill 2\nwait 12s\n")).map_err(|error| format!("{error}"))?;
     for query in ["", "?embed"] {
-        browser.go("about:blank")?;
-        browser.go(&format!("{}{query}#{}", site.address, link::link(&player.lab, "", "")))?;
+        browser.navigate("about:blank")?;
+        browser.navigate(&format!("{}{query}#{}", site.address, link::encode_link(&player.lab, "", "")))?;
         browser.wait_for(IS_READY_SCRIPT)?;
         browser.wait_for(&format!("return playground.state().topics.orders[1].leader === 3 && location.search === '{query}'"))?;
     }
@@ -228,11 +228,11 @@ fn old_links_and_frames_lead_to_the_lab() -> TestResult {
 fn the_front_page_caches_the_lab_for_offline_use() -> TestResult {
     let (browser, site) = open(&Options::default())?;
     browser.wait_for("return !!navigator.serviceWorker.controller")?;
-    let (korean, lab) = (format!("{}ko/", site.address), site.lab());
+    let (korean, lab) = (format!("{}ko/", site.address), site.lab_url());
     drop(site);
-    browser.go(&korean)?;
+    browser.navigate(&korean)?;
     browser.wait_for(&format!("{READY} && document.documentElement.lang === 'ko'"))?;
-    browser.go(&format!("{lab}?lang=ko"))?;
+    browser.navigate(&format!("{lab}?lang=ko"))?;
     browser.wait_for(IS_READY_SCRIPT).map(|_| ())
 }
 

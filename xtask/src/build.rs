@@ -15,9 +15,9 @@ pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub const SITE_PROFILE: &str = "site";
 /// The Cargo profile for the site in development and tests.
 pub const QUICK_PROFILE: &str = "quick";
-/// The native profile that compiles fastest.
+/// The Cargo profile that compiles native code fastest.
 pub const DEV_PROFILE: &str = "dev";
-/// The native profile of the tests, which is fast enough to run the server.
+/// The Cargo profile for native tests. Its code is fast enough to run the server.
 pub const TEST_PROFILE: &str = "test";
 /// Files that the page never loads itself. They are linked from elsewhere, so their names get no content hash.
 const UNHASHED_FILES: &[&str] =
@@ -29,10 +29,10 @@ const ON_DEMAND_FOLDERS: [&str; 2] = ["questions/", "samples/"];
 /// The recorded metadata logs that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// The size budget for everything that the front page loads before its Send button works, in gzipped bytes as GitHub Pages serves them.
-const FRONT_PAGE_BYTES: usize = 1_200_000;
-/// The same limit for the lab.
-const LAB_BYTES: usize = 2_439_000;
+/// The size limit for everything that the front page loads before its Send button works, in gzipped bytes as GitHub Pages serves them.
+const MAX_FRONT_PAGE_BYTES: usize = 1_200_000;
+/// The size limit for everything that the lab page loads, in gzipped bytes.
+const MAX_LAB_BYTES: usize = 2_439_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {
@@ -52,7 +52,7 @@ pub fn run(what: &str, command: &mut Command) -> Result<(), String> {
 }
 
 /// Installs the wasm target if it is missing.
-pub fn ensure_target() -> Result<(), String> {
+pub fn ensure_wasm_target() -> Result<(), String> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).current_dir(root()).output().map_err(|e| format!("rustc: {e}"))?;
     let sysroot = PathBuf::from(String::from_utf8_lossy(&sysroot.stdout).trim());
     if sysroot.join("lib/rustlib").join(WASM_TARGET).exists() {
@@ -71,15 +71,15 @@ pub fn quick_site_dir() -> PathBuf {
     root().join("target/page")
 }
 
-/// The folder in `target` for a native profile.
+/// The name of the folder in `target` that holds the native builds of a Cargo profile.
 pub fn profile_dir(profile: &str) -> &str {
     if [DEV_PROFILE, TEST_PROFILE].contains(&profile) { "debug" } else { profile }
 }
 
-/// Builds the site into a folder. `generator_profile` is for the native program that writes the stories: pass the profile of the native build
-/// that follows, if there is one, so that the libraries are compiled only once.
+/// Builds the site into the folder `site`. `generator_profile` is the Cargo profile of the native program that generates the story pages.
+/// If another native build follows, pass that build's profile, so that the libraries are compiled only once.
 pub fn site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
-    ensure_target()?;
+    ensure_wasm_target()?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
     // Panic messages contain the paths of dependencies. Remap them so that the local user name is not published.
@@ -156,7 +156,7 @@ fn files_in(folder: &Path) -> Result<Vec<String>, String> {
 pub fn dist() -> Result<(), String> {
     let dist = root().join("dist");
     site(&dist, SITE_PROFILE, DEV_PROFILE)?;
-    let sizes = [("index.html", FRONT_PAGE_BYTES), ("ko/index.html", FRONT_PAGE_BYTES), ("lab.html", LAB_BYTES)];
+    let sizes = [("index.html", MAX_FRONT_PAGE_BYTES), ("ko/index.html", MAX_FRONT_PAGE_BYTES), ("lab.html", MAX_LAB_BYTES)];
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
@@ -178,7 +178,7 @@ pub fn binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
 fn fill_service_worker(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !UNHASHED_FILES.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
-    // The pages refer to every other file, directly or through another, so their hash identifies the version.
+    // The HTML pages refer, directly or indirectly, to every other file by its hashed name, so a hash of the pages identifies the version.
     let pages = files.iter().filter(|file| file.ends_with(".html")).map(|page| with_path(site, fs::read(site.join(page))));
     let version = hash(&pages.collect::<Result<Vec<_>, _>>()?.concat());
     let worker = site.join("sw.js");
@@ -196,7 +196,8 @@ fn hash(bytes: &[u8]) -> String {
 fn hash_names(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !is_on_demand(file));
-    // Rename each file after the files that it refers to, because their new names change its content. `app.js` sorts before `boot.js`.
+    // Process each file later than the files that it refers to, because their new names change its content. `app.js` sorts before
+    // `boot.js`.
     files.sort_by_cached_key(|file| match file.rsplit('.').next() {
         Some("css" | "webmanifest") => 1,
         Some("js") => 2,
@@ -223,7 +224,7 @@ fn hash_names(site: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Prints the sizes of a page and of all files that it refers to, directly or through another, and fails if they exceed `limit` with gzip.
+/// Prints the sizes of a page and of all files that it refers to, directly or indirectly. Fails if their gzipped total exceeds `limit`.
 fn check_size(site: &Path, page: &str, limit: usize) -> Result<(), String> {
     // Hashed names are unique, so any occurrence of a name is a reference to that file.
     let mut others = files_in(site)?;

@@ -74,7 +74,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     let given = Arguments::read(&options, &["--kafka", "--failures", "--page", "--speed", "--franz-tests"], &["--bootstrap"])?;
     let cluster = if given.has("--kafka") { ClusterKind::Kafka } else { ClusterKind::Playground };
     if given.has("--failures") {
-        return failures::exactly_once(100_000).and_then(|()| failures::acks_one_data_loss());
+        return failures::check_exactly_once(100_000).and_then(|()| failures::check_acks_one_data_loss());
     } else if given.has("--page") {
         return page::run();
     } else if given.has("--speed") {
@@ -127,7 +127,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
 /// Runs one client's test program, and prints the result of each step when it finishes.
 fn run_client((name, language, program): &(&str, Language, &str), bootstrap: &str) -> Result<ClientTestResult, String> {
     language.install()?;
-    let log = languages::folder().join(format!("{name}.log"));
+    let log = languages::install_dir().join(format!("{name}.log"));
     let errors = File::create(&log).map_err(|e| format!("{}: {e}", log.display()))?;
     let mut process = language.command(program).arg(bootstrap).stdout(Stdio::piped()).stderr(errors).spawn().map_err(|e| e.to_string())?;
     let said = stdout_lines(&mut process);

@@ -5,7 +5,7 @@ use std::process::Command;
 
 const INSTALL_MDBOOK: &str = "cargo install mdbook --version 0.5.2 --locked";
 
-/// Builds the book. `cargo xtask dist` replaces all of `dist/`, so it has to run first.
+/// Builds the book. Run `cargo xtask dist` first, because it replaces all of `dist/`.
 pub fn run() -> Result<(), String> {
     if !Command::new("mdbook").arg("--version").output().is_ok_and(|output| output.status.success()) {
         return Err(format!("mdBook is missing; install it with: {INSTALL_MDBOOK}"));

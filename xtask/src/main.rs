@@ -1,5 +1,5 @@
 //! `cargo xtask`: builds, serves and tests Kafka Playground, and records the answers of real Kafka clusters.
-#![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
+#![allow(clippy::disallowed_methods)] // Only the simulation is forbidden to read the clock.
 
 mod build;
 mod clients;
@@ -76,7 +76,7 @@ fn record(files: &[String]) -> Result<(), String> {
     record::run(files)
 }
 
-/// The recorder needs the library, which takes long to compile, so only this command waits for it.
+/// Reruns xtask with the `record` feature. The feature is off by default because it needs the library, which is slow to compile.
 #[cfg(not(feature = "record"))]
 fn record(files: &[String]) -> Result<(), String> {
     let arguments = ["run", "--package", "xtask", "--features", "record", "--", "record"];
@@ -87,7 +87,7 @@ fn record(files: &[String]) -> Result<(), String> {
 fn run(given: &[String]) -> Result<(), String> {
     let Some((command, rest)) = given.split_first() else { return Err(format!("found no command, expected one of:\n{USAGE}")) };
     match command.as_str() {
-        // Each rebuild runs wasm-bindgen, which takes 15 s in an unoptimised xtask. Optimising it pays off only for repeated builds.
+        // Each rebuild runs wasm-bindgen, which takes 15 s in an unoptimised xtask. Optimising xtask pays off only for repeated builds.
         "serve" if cfg!(debug_assertions) && rest.iter().any(|word| word == "--watch") => {
             let arguments = ["run", "--package", "xtask", "--profile", build::QUICK_PROFILE, "--"];
             build::run("optimising xtask for repeated builds", std::process::Command::new("cargo").args(arguments).args(given))
@@ -103,7 +103,11 @@ fn run(given: &[String]) -> Result<(), String> {
                 watch: given.has("--watch"),
                 is_release: given.has("--release"),
             };
-            if given.has("--kafka") { serve::with_cluster(&options, more.get(1..).unwrap_or_default()) } else { serve::page_only(&options) }
+            if given.has("--kafka") {
+                serve::serve_with_cluster(&options, more.get(1..).unwrap_or_default())
+            } else {
+                serve::serve_without_cluster(&options)
+            }
         }
         "dist" => {
             let given = Arguments::read(rest, &["--page"], &[])?;

@@ -1,11 +1,11 @@
-//! Prerequisites of some commands besides Cargo: locally installed programs, and Kafka's jars.
+//! Prerequisites that some commands need in addition to Cargo: locally installed programs, and Kafka's jars.
 
 use crate::build;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// The Kafka version that recordings are made with, and whose tools are run against the simulated cluster.
+/// The Kafka version used to make recordings. This version's tools are also run against the simulated cluster.
 pub const KAFKA_VERSION: &str = "4.4.0";
 
 /// Takes pairs of a program and its package, and returns "program (package)" for each program that is not on the PATH.

@@ -1,4 +1,4 @@
-//! `cargo xtask pictures`: records the README's animation and the preview images from the top of the front page.
+//! `cargo xtask pictures`: captures the top of the front page to make the README's animation and the preview images.
 
 use crate::driver::{Browser, Options, Site};
 use crate::{build, needs, test};
@@ -28,7 +28,7 @@ pub fn run() -> Result<(), String> {
     if let Some(missing) = needs::missing_programs(&[("convert", "imagemagick")]).first() {
         return Err(format!("{missing} is missing; install it"));
     }
-    test::provide_browser()?;
+    test::ensure_browser()?;
     build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::DEV_PROFILE)?;
     let site = Site::serve(&build::quick_site_dir())?;
     let www = build::root().join("www");
@@ -64,7 +64,7 @@ pub fn run() -> Result<(), String> {
 
 fn open(address: &str, size: (u32, u32)) -> Result<Browser, String> {
     let browser = Browser::start(&Options { size, ..Options::default() })?;
-    browser.go(address)?;
+    browser.navigate(address)?;
     browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
     browser.js(FAKE_CLOCK_SCRIPT)?;
     Ok(browser)

@@ -48,11 +48,11 @@ impl Paths {
         Paths { scratch: root.join("target/record"), sources: root.join("tests/kafka/recorder"), archiving }
     }
 
-    pub(crate) fn classes(&self) -> PathBuf {
+    pub(crate) fn classes_dir(&self) -> PathBuf {
         self.scratch.join("classes")
     }
 
-    pub(crate) fn archives(&self) -> PathBuf {
+    pub(crate) fn archives_dir(&self) -> PathBuf {
         self.scratch.join(if self.archiving { "archives.new" } else { "archives" })
     }
 }
@@ -97,7 +97,7 @@ fn check_needs() -> Result<(), String> {
     if !cfg!(target_os = "linux") {
         missing.push("Linux (network namespaces)".to_string());
     }
-    if network::output("id", &["-u"]).is_ok_and(|id| id.trim() != "0") {
+    if network::run_for_output("id", &["-u"]).is_ok_and(|id| id.trim() != "0") {
         missing.push("root (to make network namespaces)".to_string());
     }
     let programs = [
@@ -109,7 +109,7 @@ fn check_needs() -> Result<(), String> {
         ("javac", "a JDK of 17 or later"),
     ];
     missing.extend(needs::missing_programs(&programs));
-    if let Ok(found) = network::output("javac", &["-version"]) {
+    if let Ok(found) = network::run_for_output("javac", &["-version"]) {
         let major = found.trim().trim_start_matches("javac ").split(['.', '-']).next().and_then(|n| n.parse::<u32>().ok());
         if major.is_none_or(|major| major < 17) {
             missing.push(format!("a JDK of 17 or later (found {})", found.trim()));
@@ -123,21 +123,21 @@ fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
     for version in [KAFKA_VERSION, VERSION_ZK].into_iter().take(if zookeeper { 2 } else { 1 }) {
         needs::ensure_kafka(version)?;
     }
-    let (source, class) = (paths.sources.join("Client.java"), paths.classes().join("Client.class"));
+    let (source, class) = (paths.sources.join("Client.java"), paths.classes_dir().join("Client.class"));
     let written = |file: &Path| file.metadata().and_then(|m| m.modified()).ok();
     if written(&class) < written(&source) {
         let jars = format!("{}/*", needs::kafka_folder(KAFKA_VERSION).display());
-        fs::create_dir_all(paths.classes()).map_err(|e| format!("{}: {e}", paths.classes().display()))?;
-        run_checked(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes()).arg(&source))?;
+        fs::create_dir_all(paths.classes_dir()).map_err(|e| format!("{}: {e}", paths.classes_dir().display()))?;
+        run_checked(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes_dir()).arg(&source))?;
     }
-    if !paths.archives().exists() {
+    if !paths.archives_dir().exists() {
         eprintln!("creating class-data archives so that nodes start faster");
         let new = paths.scratch.join("archives.new");
         fs::create_dir_all(&new).map_err(|e| format!("{}: {e}", new.display()))?;
         let scenario = paths.scratch.join("warm-up.txt");
         fs::write(&scenario, WARM_UP).map_err(|e| format!("{}: {e}", scenario.display()))?;
         run_checked(namespaced_command(&scenario, &paths.scratch.join("warm-up.out"))?.env("RECORD_ARCHIVES", "1"))?;
-        fs::rename(&new, paths.archives()).map_err(|e| format!("{}: {e}", new.display()))?;
+        fs::rename(&new, paths.archives_dir()).map_err(|e| format!("{}: {e}", new.display()))?;
     }
     Ok(())
 }

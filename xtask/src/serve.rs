@@ -35,7 +35,7 @@ impl ServeOptions {
 }
 
 /// Serves the page together with a simulated cluster, until the cluster is stopped.
-pub fn with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
+pub fn serve_with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
     options.build(build::TEST_PROFILE)?;
     let program = build::binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE })?;
     let mut serve = Command::new(&program);
@@ -54,8 +54,8 @@ pub fn with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), 
     if status.success() { Ok(()) } else { Err(format!("the cluster exited with {status}")) }
 }
 
-/// Serves the page until it is stopped.
-pub fn page_only(options: &ServeOptions) -> Result<(), String> {
+/// Serves the page without a cluster, until the process is stopped.
+pub fn serve_without_cluster(options: &ServeOptions) -> Result<(), String> {
     options.build(build::DEV_PROFILE)?;
     let port = options.port;
     let free = |p| TcpListener::bind(("127.0.0.1", p)).ok();

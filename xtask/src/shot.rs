@@ -14,14 +14,14 @@ const IN_FLIGHT_COUNTS: [u32; 3] = [100, 1_000, 10_000];
 
 /// Opens the lab from `dist/` in a browser. Builds `dist/` first if it is missing.
 pub fn open(options: &Options) -> Result<(Browser, Site), String> {
-    test::provide_browser()?;
+    test::ensure_browser()?;
     let dist = build::root().join("dist");
     if !dist.join("index.html").exists() {
         build::dist()?;
     }
     let site = Site::serve(&dist)?;
     let browser = Browser::start(options)?;
-    browser.go(&site.lab())?;
+    browser.navigate(&site.lab_url())?;
     browser.wait_for(IS_RENDERED_SCRIPT)?;
     Ok((browser, site))
 }
@@ -33,7 +33,7 @@ fn picture(browser: &Browser, out: &Path, name: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Takes screenshots of the lab after six seconds in every size, language and theme, and screenshots of a failover.
+/// Takes screenshots of the lab after six seconds, in every size, language and theme. Also takes screenshots of a failover.
 pub fn run(out: &Path) -> Result<(), String> {
     std::fs::create_dir_all(out).map_err(|e| format!("{}: {e}", out.display()))?;
     for (language, short) in [("en-US", "en"), ("ko-KR", "ko")] {
@@ -57,8 +57,9 @@ pub fn run(out: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// A script that runs the placeholder START, then measures each frame's script time for five seconds: the frame callback plus the
-/// microtasks in which Yew updates components. It returns the median, the 95th percentile and the frames per second.
+/// A script that runs the code substituted for `START`, then measures each frame's script time for five seconds. The script time includes
+/// the frame callback and the microtasks in which Yew updates components. Returns the median, the 95th percentile and the frames per
+/// second.
 const MEASURE_FRAMES_SCRIPT: &str = "
     const frame = window.requestAnimationFrame.bind(window);
     const spent = [];
@@ -116,7 +117,7 @@ pub fn bench() -> Result<(), String> {
         ))?;
         let flights = browser.js("return playground.state().messages.length")?;
         let page = measure(&browser, "playground.play();")?;
-        browser.go("about:blank")?;
+        browser.navigate("about:blank")?;
         let bare = measure(&browser, &BARE_CANVAS.replace("SQUARES", &flights.to_string()))?;
         println!("{flights:>8}   {page}   {bare}");
     }
@@ -128,7 +129,7 @@ pub fn bench() -> Result<(), String> {
 /// Measures frame times while the front page scrolls and its figures play.
 fn front_page() -> Result<(), String> {
     let (browser, site) = open(&Options::default())?;
-    browser.go(&site.address)?;
+    browser.navigate(&site.address)?;
     browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
     browser.js("for (const send of document.querySelectorAll('[data-press=send]')) if (send.checkVisibility()) send.click()")?;
     let scroll = "const scroll = () => (scrollBy({ top: 30, behavior: 'instant' }), frame(scroll)); scroll();";
@@ -136,7 +137,7 @@ fn front_page() -> Result<(), String> {
     Ok(())
 }
 
-/// Measures frame times with the opening scenario side by side with its `acks=1` twin.
+/// Measures frame times while the opening scenario is shown beside its `acks=1` twin.
 fn side_by_side() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.click("one('checkbox', 'Keep sending')")?;
@@ -146,7 +147,7 @@ fn side_by_side() -> Result<(), String> {
     Ok(())
 }
 
-/// Measures frame times with the opened view of a group of 198 consumers and 200 partitions, while records arrive.
+/// Measures frame times while records arrive and the page shows the view of a group with 198 consumers and 200 partitions.
 fn large_group() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.pause(); const field = document.getElementById('console'); \

@@ -1,4 +1,5 @@
-//! `cargo xtask test` and `cargo xtask lint`: native tests, the page in a real browser, and lints. Missing tools are installed or named.
+//! `cargo xtask test` and `cargo xtask lint`: run the native tests, the browser tests and the lints. A missing tool is installed or
+//! reported.
 
 use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run as step};
 use crate::driver::{Browser, Options};
@@ -15,8 +16,8 @@ fn is_there(program: &str) -> bool {
     Command::new(program).arg("--version").output().is_ok_and(|o| o.status.success())
 }
 
-/// Installs a missing tool. If that fails, the error says how to install it.
-fn provide(what: &str, is_there: bool, install: &[&str]) -> Result<(), String> {
+/// Runs the `install` command unless the tool is already there. If the command fails, the error says how to install the tool.
+fn ensure_tool(what: &str, is_there: bool, install: &[&str]) -> Result<(), String> {
     if is_there {
         return Ok(());
     }
@@ -29,12 +30,12 @@ fn provide(what: &str, is_there: bool, install: &[&str]) -> Result<(), String> {
 
 fn provide_linters() -> Result<(), String> {
     let has = |args: &[&str]| Command::new("cargo").args(args).output().is_ok_and(|o| o.status.success());
-    provide("rustfmt", has(&["fmt", "--version"]), &["rustup", "component", "add", "rustfmt"])?;
-    provide("clippy", has(&["clippy", "--version"]), &["rustup", "component", "add", "clippy"])
+    ensure_tool("rustfmt", has(&["fmt", "--version"]), &["rustup", "component", "add", "rustfmt"])?;
+    ensure_tool("clippy", has(&["clippy", "--version"]), &["rustup", "component", "add", "clippy"])
 }
 
 /// Makes sure that Chrome or Chromium can be driven, and can draw Korean text.
-pub fn provide_browser() -> Result<(), String> {
+pub fn ensure_browser() -> Result<(), String> {
     let browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     let apps = ["/Applications/Google Chrome.app", "/Applications/Chromium.app"];
     if env::var_os("CHROME").is_none() && !browsers.into_iter().any(is_there) && !apps.iter().any(|app| Path::new(app).exists()) {
@@ -53,8 +54,8 @@ pub fn provide_browser() -> Result<(), String> {
     })
 }
 
-/// Installs axe, with which the browser tests check accessibility.
-fn provide_axe() -> Result<(), String> {
+/// Installs axe, the accessibility checker that the browser tests use.
+fn ensure_axe() -> Result<(), String> {
     let folder = build::root().join("target/axe");
     if folder.join("node_modules/axe-core/axe.min.js").exists() {
         return Ok(());
@@ -65,7 +66,8 @@ fn provide_axe() -> Result<(), String> {
     step("installing axe", Command::new("npm").args(["install", "--no-audit", "--no-fund", "axe-core@4.14.1", "--prefix"]).arg(folder))
 }
 
-/// Installs Debian packages if this is root on Debian, as in a CI container. Otherwise the error has the command that installs them.
+/// Installs Debian packages when running as root on Debian, as in a CI container. Otherwise returns an error with the command that installs
+/// them.
 fn install(what: &str, packages: &[&str], on_macos: &str) -> Result<(), String> {
     let is_root = Command::new("id").arg("-u").output().is_ok_and(|o| o.stdout == b"0\n");
     if !is_root || !Path::new("/usr/bin/apt-get").exists() {
@@ -99,12 +101,13 @@ fn cargo(what: &'static str, arguments: &[&str]) -> Check {
     check(what, || step(what, Command::new("cargo").args(arguments)))
 }
 
-/// The seconds and the name of each test.
+/// Each test's duration in seconds, and its name.
 type Times = Mutex<Vec<(f64, String)>>;
 
 /// Runs tests, and notes how long each takes.
 fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
-    // On stable Rust, tests report their times only with this variable. It is set for the test programs alone, because it would trigger a full rebuild.
+    // On stable Rust, tests report their times only if `RUSTC_BOOTSTRAP` is set. Set it only for the test programs, because setting it for
+    // Cargo would trigger a full rebuild.
     const RUNNER: &str = r#"target."cfg(unix)".runner = ["env", "RUSTC_BOOTSTRAP=1"]"#;
     check(what, || {
         println!("· {what}");
@@ -113,7 +116,7 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
         let mut running = cargo.current_dir(build::root()).stdout(Stdio::piped()).spawn().map_err(|e| format!("cargo: {e}"))?;
         for line in running.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines().map_while(Result::ok)) {
             println!("{line}");
-            // test captions::some_name ... ok <1.234s>
+            // Parse lines such as `test captions::some_name ... ok <1.234s>`.
             let time = line.strip_suffix("s>").and_then(|line| line.rsplit_once(" <"));
             if let Some((test, seconds)) = time.and_then(|(test, seconds)| Some((test.strip_prefix("test ")?, seconds.parse().ok()?)))
                 && let Ok(mut times) = times.lock()
@@ -132,14 +135,14 @@ fn page(times: &Times) -> Vec<Check> {
         build::site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
         build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE).map(|_| ())
     });
-    // Without a new site, the tests would check an old one.
+    // Skip the tests if the build failed, because they would check an old site.
     let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));
     [site].into_iter().chain(tests).collect()
 }
 
-/// Checks the format, Clippy's lints for both targets, and the links in the API documentation.
+/// Checks the formatting, Clippy's lints for the native and wasm targets, and the links in the API documentation.
 pub fn lint() -> Result<(), String> {
-    build::ensure_target()?;
+    build::ensure_wasm_target()?;
     provide_linters()?;
     let for_the_pages = [
         "clippy",
@@ -170,11 +173,11 @@ pub fn lint() -> Result<(), String> {
     summarize(&checks)
 }
 
-/// Runs all tests, even if some fail, and prints the results at the end. `native` skips those that need a browser.
+/// Runs all tests, even if some fail, and prints the results at the end. If `native` is true, skips the tests that need a browser.
 pub fn run(native: bool) -> Result<(), String> {
     if !native {
-        provide_browser()?;
-        provide_axe()?;
+        ensure_browser()?;
+        ensure_axe()?;
     }
     let times = Times::default();
     // The page has its own build folders, so Cargo can build for both targets at once.

@@ -38,11 +38,11 @@ impl CompareArgs {
             [file] if Path::new(file).exists() || file.contains('#') => {
                 let Some(other) = open(file, &run::read_scenario(file)?) else { return Ok(EXIT_ERROR) };
                 if let Err(why) = Comparison::check_comparable([&lab, &other]) {
-                    eprintln!("{}", twin::nothing_in_common(Lang::En, &why).text());
+                    eprintln!("{}", twin::explain_nothing_in_common(Lang::En, &why).text());
                     return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: {file}\n", self.file)?;
-                let comparison = Comparison::new([&RunDigest::of(&lab), &RunDigest::of(&other)], &Default::default());
+                let comparison = Comparison::new([&RunDigest::from_run(&lab), &RunDigest::from_run(&other)], &Default::default());
                 print(&lab, &other, &comparison, out)
             }
             words => {
@@ -56,7 +56,7 @@ impl CompareArgs {
                 };
                 let Some(twin) = Twin::simulate_to_playhead(&lab, change) else { return Ok(EXIT_ERROR) };
                 if let Some(stopped) = &twin.stopped {
-                    eprintln!("{line}: {}", twin::not_repeated(Lang::En, stopped).text());
+                    eprintln!("{line}: {}", twin::explain_twin_stop(Lang::En, stopped).text());
                     return Ok(EXIT_ERROR);
                 }
                 writeln!(out, "A: {}\nB: the same run, {line}\n", self.file)?;
@@ -75,7 +75,7 @@ fn open(file: &str, text: &str) -> Option<Lab> {
 }
 
 fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io::Result<u8> {
-    for line in twin::comparison(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
+    for line in twin::comparison_lines(Lang::En, [a, b], comparison, MAX_EXTRA_DIFFERENCES) {
         writeln!(out, "{}", line.trim_end())?;
     }
     Ok(if comparison.differences.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
@@ -85,8 +85,8 @@ fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io:
 fn alternatives(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     let mut all = Alternatives::new(lab);
     while all.advance(usize::MAX) {}
-    writeln!(out, "This run: {}\n", twin::outcome(Lang::En, all.metrics()))?;
-    for row in twin::alternatives(Lang::En, &all.rows) {
+    writeln!(out, "This run: {}\n", twin::summarize_run(Lang::En, all.metrics()))?;
+    for row in twin::group_alternatives(Lang::En, &all.rows) {
         writeln!(out, "{}: {}", row.label, row.result.unwrap_or_default())?;
     }
     Ok(EXIT_SUCCESS)

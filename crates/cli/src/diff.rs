@@ -6,7 +6,7 @@ use kafka_playground::world::script::answer_matches;
 /// `found`.
 pub(crate) fn diff(expected: &[String], found: &[String]) -> Vec<String> {
     let same = |i: usize, j: usize| answer_matches(&expected[i..=i], &found[j..=j]);
-    // The length of the longest common subsequence from each position on.
+    // `longest[i][j]` is the length of the longest common subsequence of `expected[i..]` and `found[j..]`.
     let (n, m) = (expected.len(), found.len());
     let mut longest = vec![vec![0_usize; m + 1]; n + 1];
     for i in (0..n).rev() {

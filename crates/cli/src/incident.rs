@@ -34,25 +34,25 @@ impl IncidentArgs {
 
     fn text(&self) -> Result<String, String> {
         let lang = if self.korean { Lang::Ko } else { Lang::En };
-        let incident = reader::read(read_log_files(&self.path, lang)?).map_err(|refused| text::refused(lang, &refused))?;
+        let incident = reader::read(read_log_files(&self.path, lang)?).map_err(|refused| text::describe_read_error(lang, &refused))?;
         let report = || IncidentReport::new(&incident);
         match self.at {
             Some(offset) => {
                 state(&incident, offset, lang).map(|state| if self.json { json_state(&incident, offset, &state) } else { state })
             }
             None if self.json => Ok(json_report(&incident, &report())),
-            None => Ok(text::markdown(lang, &incident, &report())),
+            None => Ok(text::markdown_report(lang, &incident, &report())),
         }
     }
 }
 
-/// Converts the `describe` output in `state` to JSON, with the same `command` and `answer` keys as `run --json`.
+/// Converts `state`, the output of the `describe` commands, to JSON with the same `command` and `answer` keys as `run --json`.
 fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
     let answers = state.split("\n\n").filter_map(|answer| {
         let (command, lines) = answer.split_once("\n----\n")?;
         Some(json!({ "command": command, "answer": lines.lines().collect::<Vec<_>>() }))
     });
-    let time = incident.moments.get(incident.after_offset(offset).saturating_sub(1)).map(|moment| moment.time);
+    let time = incident.moments.get(incident.change_count_at_offset(offset).saturating_sub(1)).map(|moment| moment.time);
     format!("{}\n", json!({ "offset": offset, "time": time, "state": answers.collect::<Vec<_>>() }))
 }
 
@@ -61,7 +61,7 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
     let names =
         |ids: &[IndexedPartition]| ids.iter().map(|(topic, partition)| incident.partition_name(*topic, *partition)).collect::<Vec<_>>();
     let to = |span: &Period| span.ended.map(|_| span.to);
-    let outage = |outage: &Outage| json!({ "partitions": names(&outage.partitions), "from": outage.span.from, "to": to(&outage.span), "ms": outage.span.length() });
+    let outage = |outage: &Outage| json!({ "partitions": names(&outage.partitions), "from": outage.span.from, "to": to(&outage.span), "ms": outage.span.duration_ms() });
     let outages = |outages: &[Outage]| outages.iter().map(outage).collect::<Vec<_>>();
     let election = |election: &RiskyElection| {
         let (risk, from, to, all) = match election.risk {
@@ -73,7 +73,7 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
     let absence = |absence: &Absence| {
         let gone = format!("{:?}", absence.reason).to_lowercase();
         let span = &absence.span;
-        json!({ "broker": absence.broker, "from": span.from, "to": to(span), "ms": span.length(), "gone": gone, "sameProcess": absence.same_process })
+        json!({ "broker": absence.broker, "from": span.from, "to": to(span), "ms": span.duration_ms(), "gone": gone, "sameProcess": absence.same_process })
     };
     let handover = |change: &ControllerFailover| json!({ "from": change.from, "to": change.to, "time": change.time, "silentFrom": change.silent_since });
     let broken = |damage: &FileDamage| json!({ "file": &*damage.file, "byte": damage.byte, "fault": format!("{:?}", damage.fault), "after": damage.after });
@@ -96,8 +96,8 @@ fn json_report(incident: &Incident, report: &IncidentReport) -> String {
 
 fn state(incident: &Incident, offset: i64, lang: Lang) -> Result<String, String> {
     match incident.offsets {
-        Some((first, last)) if (first..=last).contains(&offset) => Ok(incident.describe(incident.after_offset(offset))),
-        Some((first, last)) => Err(text::unknown_offset(lang, offset, first, last)),
+        Some((first, last)) if (first..=last).contains(&offset) => Ok(incident.describe(incident.change_count_at_offset(offset))),
+        Some((first, last)) => Err(text::unknown_offset_error(lang, offset, first, last)),
         None => Ok(String::new()),
     }
 }
@@ -116,7 +116,11 @@ fn read_log_files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
     }
     let logs = find_log_directories(path, MAX_SEARCH_DEPTH).map_err(failed)?;
     if logs.len() > 1 {
-        return Err(text::several_logs(lang, &logs.iter().map(|log| log.to_string_lossy()).collect::<Vec<_>>().join(", "), logs.len()));
+        return Err(text::several_logs_error(
+            lang,
+            &logs.iter().map(|log| log.to_string_lossy()).collect::<Vec<_>>().join(", "),
+            logs.len(),
+        ));
     }
     let folder = logs.first().map_or(path, PathBuf::as_path);
     let entries = std::fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(failed)?;

@@ -1,4 +1,4 @@
-//! The command line: runs scenarios, questions and random faults natively, and reads the metadata logs of real clusters.
+//! The command line: runs scenarios, quiz questions and fault searches outside the browser, and reads the metadata logs of real clusters.
 #![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
 
 mod compare;

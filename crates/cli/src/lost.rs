@@ -3,7 +3,7 @@
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{WhyTarget, lost_at, why};
+use kafka_playground::lab::why::{WhyTarget, cause_chain, lost_at};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{self, Lang};
 use kafka_playground::world::error::ScenarioError;
@@ -21,7 +21,7 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
 
 /// Prints the lost records of a finished run with their causes, and returns the exit code.
 pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
-    let lost: Vec<_> = lab.world().ledger.lost().collect();
+    let lost: Vec<_> = lab.world().ledger.lost_after_ack().collect();
     // Group adjacent records: they were usually lost together, and their causal chains differ only in the time of the write.
     for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
         let [(partition, first), ..] = together else { continue };
@@ -36,9 +36,9 @@ pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<
     Ok(if lost.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }
 
-/// Prints the chain of events that caused `question`, one event per line.
+/// Prints the chain of events that led to the target `question`, one event per line.
 pub(crate) fn print_causes(lab: &Lab, question: &WhyTarget, out: &mut impl Write) -> io::Result<()> {
-    for moment in why(lab, question) {
+    for moment in cause_chain(lab, question) {
         let told = text::describe_cause_step(Lang::En, lab.world(), &moment);
         writeln!(out, "  {}  {} {}", text::clock(moment.at - EPOCH), told.who, told.said.text())?;
     }

@@ -2,7 +2,7 @@
 
 use crate::{EXIT_ERROR, EXIT_SUCCESS, print_result, run};
 use kafka_playground::question::index::{self, IndexEntry};
-use kafka_playground::question::{FILES, Question, QuestionError, QuestionFiles, QuestionRun, draft, lesson_link};
+use kafka_playground::question::{FILE_NAMES, Question, QuestionError, QuestionFiles, QuestionRun, draft_question, lesson_link};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, clock};
 use kafka_playground::world::error::ScenarioError;
@@ -78,7 +78,7 @@ fn join(paths: &[String]) -> Result<String, String> {
     let mut lesson = String::new();
     for path in paths.iter().map(Path::new) {
         for (name, texts) in read(path)? {
-            let wrong = |wrong: QuestionError| format!("{name}: {}", if path.is_file() { wrong.in_lesson() } else { wrong });
+            let wrong = |wrong: QuestionError| format!("{name}: {}", if path.is_file() { wrong.without_file_name() } else { wrong });
             Question::parse(&texts).and_then(|question| question.run()).map_err(wrong)?;
             lesson += &texts.to_string();
         }
@@ -86,11 +86,11 @@ fn join(paths: &[String]) -> Result<String, String> {
     Ok(lesson)
 }
 
-/// Reads the question in a folder, or all questions in a lesson file. Returns a display name and the texts for each.
+/// Reads the question in a folder, or all questions in a lesson file. Returns each question's display name and file contents.
 fn read(path: &Path) -> Result<Vec<(String, QuestionFiles)>, String> {
     let name = path.display();
     if path.is_dir() {
-        return Ok(vec![(name.to_string(), QuestionFiles(FILES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
+        return Ok(vec![(name.to_string(), QuestionFiles(FILE_NAMES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
     }
     let lesson = fs::read_to_string(path).map_err(|error| format!("{name}: {error}"))?;
     let questions = QuestionFiles::of_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
@@ -112,7 +112,7 @@ fn check_index(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<b
     let mut good = true;
     for entry in sections.iter().flat_map(|section| &section.entries) {
         let folder = folder.join(&entry.folder);
-        let texts = QuestionFiles(FILES.map(|file| fs::read_to_string(folder.join(file)).ok()));
+        let texts = QuestionFiles(FILE_NAMES.map(|file| fs::read_to_string(folder.join(file)).ok()));
         let Some((question, run)) = check_question(&folder.display().to_string(), &texts, false, out)? else {
             good = false;
             continue;
@@ -147,14 +147,14 @@ fn check_question(
                 let square = question.run_variant(choice)?;
                 let values = question.axes().iter().zip(choice).map(|(axis, value)| axis.values[value].as_str());
                 let right = square.option.map_or("none", option);
-                lines.push(format!("{}: `{right}`, {}", Vec::from_iter(values).join(", "), square.ending.text(Lang::En)));
+                lines.push(format!("{}: `{right}`, {}", Vec::from_iter(values).join(", "), square.ending.label(Lang::En)));
             }
         }
         Ok((question, run, lines.join("\n  ")))
     });
     match checked {
         Ok((question, run, lines)) => writeln!(out, "{name}: {lines}").map(|()| Some((question, run))),
-        Err(wrong) if is_in_lesson => writeln!(out, "{name}: {}", wrong.in_lesson()).map(|()| None),
+        Err(wrong) if is_in_lesson => writeln!(out, "{name}: {}", wrong.without_file_name()).map(|()| None),
         Err(wrong) => writeln!(out, "{name}/{wrong}").map(|()| None),
     }
 }
@@ -163,7 +163,7 @@ fn check_question(
 fn write_draft(file: &str, run: &str) -> Result<String, String> {
     let name = Path::new(file).file_stem().unwrap_or_default().to_string_lossy();
     let folder = Path::new(if file == "-" || file.contains('#') { "question" } else { &name });
-    let files = draft(run).map_err(|ScenarioError { line, cause: why }| format!("{file}:{line}: {why}"))?;
+    let files = draft_question(run).map_err(|ScenarioError { line, cause: why }| format!("{file}:{line}: {why}"))?;
     let in_folder = |error: io::Error| format!("{}: {error}", folder.display());
     fs::create_dir(folder).map_err(in_folder)?;
     for (name, text) in files {
@@ -176,8 +176,8 @@ fn write_draft(file: &str, run: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    // Learners trust the verdict. Every run, with every "Try it" value, must therefore reach an outcome that the question's goals cover, in
-    // both languages.
+    // Learners trust a question's verdict, so the question's goals must cover the outcome of every run. This is checked for every "Try it"
+    // value and in both languages.
     #[test]
     fn every_bundled_question_is_valid() {
         let shelf = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/questions").to_owned();

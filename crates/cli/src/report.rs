@@ -1,4 +1,4 @@
-//! Reports which promises a run kept or broke: as text, as JUnit XML, and as a link to the worst moment.
+//! Reports which promises a run kept or broke: as text, as JUnit XML, and as a URL that opens the run at its worst violation.
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
@@ -13,9 +13,9 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// Longer links are not printed, because many tools truncate them.
+/// The maximum length of a printed link to a run. Many tools truncate longer URLs.
 const MAX_LINK_BYTES: usize = 8_000;
-/// A longer scenario is not replayed to find the causes and build the link, because that could take minutes.
+/// The maximum size of a scenario that is replayed to find the causes and build the link. A larger one could take minutes.
 const MAX_REPLAY_SCENARIO_BYTES: usize = 3_000_000;
 
 /// Report which promises a run kept; exit with 1 if it broke one
@@ -43,7 +43,7 @@ impl ReportArgs {
         };
         let (review, world) = (player.lab.review(), player.lab.world());
         print(&review, world, out)?;
-        print_worst(&text, &review, out)?;
+        print_worst_violation(&text, &review, out)?;
         if let Some(junit) = &self.junit {
             write_junit(junit, &self.file, &review, world, None)?;
         }
@@ -52,35 +52,36 @@ impl ReportArgs {
 }
 
 pub(crate) fn print(review: &Review, world: &World, out: &mut impl Write) -> io::Result<()> {
-    out.write_all(promise::report(Lang::En, review, |node| world.name(node)).as_bytes())
+    out.write_all(promise::format_report(Lang::En, review, |node| world.name(node)).as_bytes())
 }
 
-/// Prints the cause of the first broken promise and a link that opens the run at that moment. Prints nothing for very long scenarios.
-pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> io::Result<()> {
+/// Prints the cause of the first broken promise, and a link that opens the run at the time of the violation. Prints nothing for very long
+/// scenarios.
+pub(crate) fn print_worst_violation(text: &str, review: &Review, out: &mut impl Write) -> io::Result<()> {
     if text.len() > MAX_REPLAY_SCENARIO_BYTES {
         return Ok(());
     }
     let Ok(mut player) = Player::open(text) else { return Ok(()) };
-    if let Some(worst) = review.worst() {
+    if let Some(worst) = review.first_timed_violation() {
         if let Some(question) = review.why_target(&worst.promise, [&World::new(), player.lab.world()]) {
             writeln!(out, "Cause of the first broken promise:")?;
             lost::print_causes(&player.lab, &question, out)?;
         }
-        worst.at().into_iter().for_each(|at| player.lab.seek(at));
+        worst.worst_case_time().into_iter().for_each(|at| player.lab.seek(at));
     }
     print_link_hint("To replay it", &player.lab, text, "", out)
 }
 
-/// Prints the link to a run, introduced by `why`, unless the link is too long. `text` is the run's scenario, and `view` is the page state
-/// that the link opens.
+/// Prints the phrase `why` followed by the link to a run, unless the link is too long. `text` is the run's scenario, and `view` is the page
+/// state that the link opens.
 pub(crate) fn print_link_hint(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
     let title = Script::parse(text).map(|script| script.title().to_owned()).unwrap_or_default();
-    let link = link::link(lab, &title, view);
+    let link = link::encode_link(lab, &title, view);
     if link.len() <= MAX_LINK_BYTES { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
 }
 
-/// Writes a JUnit XML report with one test case per promise. `command` adds a test case for the user's test command, with its failure
-/// message if any.
+/// Writes a JUnit XML report with one test case per promise. If `command` is given, the user's test command gets a test case too. `command`
+/// holds the command line and, if the command failed, the failure message.
 pub(crate) fn write_junit(
     file: &Path,
     name: &str,
@@ -103,8 +104,8 @@ pub(crate) fn write_junit(
         suite.add_test_case(case(command.to_owned(), wrong.map(|wrong| (wrong.clone(), wrong))));
     }
     for verdict in &review.verdicts {
-        let proof = || promise::proof(Lang::En, verdict, |node| world.name(node)).text();
-        let promised = promise::promise(Lang::En, &verdict.promise).text();
+        let proof = || promise::describe_evidence(Lang::En, verdict, |node| world.name(node)).text();
+        let promised = promise::describe_promise(Lang::En, &verdict.promise).text();
         let wrong = (!verdict.is_kept).then(|| (format!("Broken: {promised}"), proof()));
         suite.add_test_case(case(promised, wrong));
     }

@@ -63,18 +63,18 @@ impl RunArgs {
     }
 
     fn run_text(&self, file: &str, text: &str, out: &mut impl Write) -> io::Result<u8> {
-        let outcome = runner::run_within(self.steps, text);
+        let outcome = runner::run_with_budget(self.steps, text);
         let script = outcome.script.clone().unwrap_or_default();
         if self.trace {
             if let Ok(player) = Player::open(text) {
-                out.write_all(export::trace(&player.lab).as_bytes())?;
+                out.write_all(export::chrome_trace(&player.lab).as_bytes())?;
             }
         } else if self.facts {
             for entry in &outcome.facts {
                 if self.json {
                     out.write_all(export::json_line(&outcome.world, entry).as_bytes())?;
                 } else {
-                    writeln!(out, "{}", canon::line(&outcome.world, entry))?;
+                    writeln!(out, "{}", canon::format_entry(&outcome.world, entry))?;
                 }
             }
         } else if self.json {
@@ -127,7 +127,7 @@ pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
     match Player::open(&text) {
         Ok(player) => {
             let script = Script::parse(&text).unwrap_or_default();
-            writeln!(out, "#{}", link::link(&player.lab, script.title(), "")).map(|()| EXIT_SUCCESS)
+            writeln!(out, "#{}", link::encode_link(&player.lab, script.title(), "")).map(|()| EXIT_SUCCESS)
         }
         Err(ScenarioError { line, cause: why }) => {
             eprintln!("{file}:{line}: {why}");

@@ -18,7 +18,7 @@ use std::thread;
 
 /// How many simulation steps a thread runs before it checks whether another thread has found a violation.
 const STEPS_PER_SLICE: usize = 10_000;
-/// Each core gets several shards, because some shards take longer than others.
+/// The number of shards per CPU core. Several shards balance the load, because some shards take longer than others.
 const SHARDS_PER_CORE: usize = 4;
 
 /// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
@@ -66,7 +66,7 @@ pub(crate) struct SearchArgs {
     #[arg(long)]
     equal_states: bool,
     /// Search only the I-th of N equal shards, from 1/N to N/N
-    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
+    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = parse_shard)]
     shard: (u64, u64),
     /// Print the results as JSON, for `kafka-playground search merge`
     #[arg(long)]
@@ -171,7 +171,7 @@ fn format_error(file: &str, wrong: SearchError) -> String {
     }
 }
 
-/// Simulates `runs` rolling restarts on all cores. Returns their outcomes, and an `Odds` for analyzing one of them further.
+/// Simulates `runs` rolling restarts on all cores. Returns a sampler that can analyze a single run further, and the outcomes of all runs.
 fn odds(scenario: &str, runs: usize) -> Result<(OddsSampler, Vec<TrialOutcome>), SearchError> {
     let all = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL)?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
@@ -213,15 +213,15 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     Ok(EXIT_CHECK_FAILED)
 }
 
-/// Searches one shard on all cores, one level (number of faults) at a time. With `first`, stops at the first violation. Unless `silent`,
-/// prints progress after each level.
+/// Searches one shard on all cores, one level (number of faults) at a time. If `first` is true, stops at the first violation. Prints
+/// progress after each level unless `silent` is true.
 fn search(question: &SearchSpec, share: Shard, first: bool, silent: bool) -> Result<SearchReport, SearchError> {
     // Creating a search also fills in the defaults that the spec leaves unset.
     let question = search::FaultSearch::new(question.clone(), share)?.report().question.clone();
     // Commands and worlds are not `Send`, so threads exchange JSON, as the shards on separate machines do.
     let question = serde_json::to_string(&question).expect("a search can be written as JSON");
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let parts: Vec<Shard> = share.parts((cores * SHARDS_PER_CORE) as u64).collect();
+    let parts: Vec<Shard> = share.split((cores * SHARDS_PER_CORE) as u64).collect();
     let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<SearchLevel>::new()));
     let on_core = |core: usize| {
         let question: SearchSpec = serde_json::from_str(&question).expect("the JSON written above");
@@ -266,7 +266,7 @@ fn search(question: &SearchSpec, share: Shard, first: bool, silent: bool) -> Res
 fn print_level_progress(levels: &Mutex<Vec<SearchLevel>>, faults: usize) {
     let Ok(levels) = levels.lock() else { return };
     let of = levels.iter().filter(|level| level.faults == faults);
-    let (tried, lost) = of.fold((0, 0), |(tried, lost), level| (tried + level.tally.tried(), lost + level.tally.broken));
+    let (tried, lost) = of.fold((0, 0), |(tried, lost), level| (tried + level.tally.tried_count(), lost + level.tally.broken));
     if faults > 0 {
         eprintln!("{}", level_line(faults, tried, lost));
     }
@@ -323,12 +323,12 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     writeln!(out, "Meanwhile: {}", list(&question.meanwhile))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
-        writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried(), level.tally.broken))?;
+        writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;
     }
     if report.random.run > 0 {
         writeln!(out, "  {} random runs, {} break the promise", report.random.run, report.random.broken)?;
     }
-    if !report.is_whole() {
+    if !report.covers_all_shards() {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
@@ -348,14 +348,14 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     Ok(code)
 }
 
-/// Repeats the search for each candidate fix, with that one setting changed, and prints whether the promise then holds.
+/// Repeats the search once for each setting that might prevent the violation, and prints whether the promise holds with that setting.
 fn print_remedies(report: &SearchReport, share: Shard, out: &mut impl Write) -> io::Result<()> {
     let level = report.levels.last().map_or(0, |level| level.faults);
     writeln!(out, "Which setting would have prevented it?")?;
     for remedy in remedies(&report.question.scenario) {
         let question = SearchSpec { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
         let Ok(again) = search(&question, share, true, true) else { continue };
-        let tried = again.levels.last().map_or(0, |level| level.tally.tried());
+        let tried = again.levels.last().map_or(0, |level| level.tally.tried_count());
         match again.levels.iter().any(|level| level.tally.broken > 0) {
             true => writeln!(out, "  {}: still broken", remedy.setting)?,
             false => writeln!(out, "  {}: promise kept in {tried} cases with {}", remedy.setting, faults(level))?,
@@ -366,7 +366,7 @@ fn print_remedies(report: &SearchReport, share: Shard, out: &mut impl Write) -> 
 }
 
 /// Parses a shard argument of the form `I/N`, where `I` counts from 1.
-pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
+pub(crate) fn parse_shard(text: &str) -> Result<(u64, u64), String> {
     let parts = text.split_once('/').and_then(|(share, shares)| Some((share.parse().ok()?, shares.parse().ok()?)));
     parts.filter(|(share, shares)| (1..=*shares).contains(share)).ok_or_else(|| "expected I/N, from 1/N to N/N".into())
 }

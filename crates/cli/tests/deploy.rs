@@ -51,7 +51,7 @@ fn run(tasks: impl Iterator<Item = Command>) -> String {
     .collect()
 }
 
-/// Extracts the number of total and tried cases for each level, and the fault kinds found, from a JSON report.
+/// Extracts two things from a JSON report: each level's counts of total and tried cases, and the kinds of fault that were found.
 fn result(report: &str) -> (Vec<[u64; 2]>, Value) {
     let report: Value = serde_json::from_str(report).unwrap();
     let count = |level: &Value| {

@@ -1,6 +1,6 @@
 //! Checks the Markdown files of the repository: generated references, scenarios, commands and links.
 //!
-//! Why: readers copy the examples, and nothing else fails when the program changes and a document does not.
+//! Why: readers copy the examples, and no other test notices when a change to the program makes a document outdated.
 //! CONTRIBUTING.md describes how to mark an example. `UPDATE_DOCS=1` rewrites the generated references.
 #![cfg(unix)]
 #![allow(clippy::unwrap_used)]
@@ -12,18 +12,18 @@ use std::{env, fs};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_kafka-playground");
 const MAX_README_CHARS: usize = 6_000;
-/// Everything after this line of a reference is generated.
+/// The marker line in a reference document. Everything after the marker is generated.
 const GENERATED_MARKER: &str =
     "<!-- The rest of this file is generated. To update it: UPDATE_DOCS=1 cargo test -p kafka-playground-cli --test docs -->\n";
-/// These commands only exist with the feature `dev-tools`. The reference must not depend on that feature.
+/// The commands that exist only with the feature `dev-tools`. The generated reference must be the same with and without that feature.
 const DEV_TOOLS: [&str; 3] = ["fuzz", "storm", "generate-log"];
-/// GitHub resolves this link to a page that is not a file of the repository.
+/// The link to the latest release. It points to a GitHub page, not to a file in the repository.
 const RELEASES_LINK: &str = "../../releases/latest";
 
 /// The parts of a Markdown file that are checked.
 #[derive(Default)]
 struct Document {
-    /// Relative to the root of the repository.
+    /// The file's path, relative to the root of the repository.
     path: PathBuf,
     /// The tag and the text of each fenced code block.
     blocks: Vec<(String, String)>,
@@ -60,7 +60,7 @@ impl Document {
         document
     }
 
-    /// Creates the folder in which this document's examples run. It links to the parts of the repository that examples may name.
+    /// Creates the folder in which this document's examples run. The folder has symlinks to the repository paths that examples may use.
     fn create_folder(&self) -> PathBuf {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("docs").join(self.path.to_string_lossy().replace('/', "-"));
         _ = fs::remove_dir_all(&folder);
@@ -182,12 +182,13 @@ fn run_in(folder: &Path, arguments: &str) -> Output {
     Command::new("sh").args(["-c", &script]).env("PROGRAM", PROGRAM).current_dir(folder).stdin(Stdio::null()).output().unwrap()
 }
 
-/// Arguments that are parsed but not executed: `--help` ends the program after it has rejected unknown commands and options.
+/// Appends `--help` to the arguments, so that the program rejects unknown commands and options but executes nothing.
 fn parse_only(arguments: &str) -> String {
     format!("{} --help", arguments.split(" -- ").next().unwrap_or(arguments))
 }
 
-/// Adapts `serve`, the only command that cannot run as written: it needs the reader's test program, or else never ends.
+/// Rewrites the arguments of a `serve` example so that a test can run it. As written, `serve` either needs the reader's test program or
+/// never exits. Other commands are returned unchanged.
 fn runnable(arguments: &str) -> String {
     match arguments.split_once(" -- ") {
         Some((serve, _test_program)) => format!("{serve} --page 0 -- true"),
@@ -205,11 +206,11 @@ fn lines_match(expected: &[&str], actual: &[&str]) -> bool {
     }
 }
 
-/// Runs the examples of a document in order. Returns how many there are, and adds those that fail to `errors`.
+/// Runs the examples of a document in order, and adds the failures to `errors`. Returns the number of examples.
 fn run_examples(document: &Document, errors: &mut Vec<String>) -> usize {
     let folder = document.create_folder();
     let mut count = 0;
-    // Exit code 1 reports a finding, such as a lost record, and many examples are meant to have one.
+    // Exit code 1 is not a failure here: it reports a finding, such as a lost record, which many examples are meant to show.
     let mut run = |arguments: &str, exit_codes: &[i32], expected: &[&str]| {
         count += 1;
         let output = run_in(&folder, arguments);
@@ -235,7 +236,7 @@ fn run_examples(document: &Document, errors: &mut Vec<String>) -> usize {
                 let arguments = lines[0].strip_prefix("$ ").and_then(program_arguments).expect("`$ kafka-playground` in the first line");
                 run(&runnable(arguments), &[0, 1], &lines[1..]);
             }
-            // Generated help text.
+            // A `text` block holds generated help text, so there is nothing to run.
             "text" => {}
             _ => text.lines().filter_map(program_arguments).for_each(|arguments| run(&runnable(arguments), &[0, 1], &["…"])),
         }
@@ -249,7 +250,7 @@ fn run_examples(document: &Document, errors: &mut Vec<String>) -> usize {
 
 #[test]
 fn scenarios_and_commands_run_as_documented() {
-    // An example that fails is the first thing a new user sees of the program.
+    // New users start with the examples, so a failing example would be their first impression of the program.
     let mut errors = Vec::new();
     let count: usize = documents().iter().map(|document| run_examples(document, &mut errors)).sum();
     assert_no_errors(&errors);
@@ -258,7 +259,7 @@ fn scenarios_and_commands_run_as_documented() {
 
 #[test]
 fn every_xtask_command_exists() {
-    // These commands take minutes, so their names are looked up in the usage text instead.
+    // The `cargo xtask` commands take minutes to run, so this test only checks that their names appear in the usage text.
     let usage = fs::read_to_string(root().join("xtask/src/main.rs")).unwrap();
     let mut errors = Vec::new();
     for document in documents() {
@@ -316,7 +317,7 @@ fn the_book_includes_every_page() {
 
 #[test]
 fn the_readmes_are_short() {
-    // Details belong in `docs/`, where they can be searched.
+    // The READMEs must stay short. Details belong in `docs/`, where they can be searched.
     for file in ["README.md", "README.ko.md"] {
         let length = fs::read_to_string(root().join(file)).unwrap().chars().count();
         assert!(length <= MAX_README_CHARS, "{file} has {length} characters, of at most {MAX_README_CHARS}");

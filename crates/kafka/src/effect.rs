@@ -10,12 +10,12 @@ use crate::timer::Timer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// Which connection to a peer a request uses. Each is one TCP connection, which returns responses in order.
+/// Selects one of a node's connections to a peer. Each channel is a separate TCP connection, which returns responses in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Channel {
-    /// A client's connection to a broker, and a replica fetcher's to a leader.
+    /// The connection from a client to a broker, or from a replica fetcher to a leader.
     Data,
-    /// A consumer's connection to its group coordinator, and a broker's for AlterPartition and forwarded requests.
+    /// The connection from a consumer to its group coordinator. Brokers use this channel for AlterPartition and for forwarded requests.
     Control,
     /// A broker's heartbeats to the controller.
     Heartbeat,
@@ -44,7 +44,7 @@ pub struct Incoming {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Reply {
     pub call: CallId,
-    /// The peer that was called.
+    /// The peer that the request was sent to.
     pub from: NodeId,
     pub request: Rc<Request>,
     /// The response, or the connection error.
@@ -52,8 +52,8 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// Returns the response if it is a group coordinator's.
-    pub(crate) fn group(&self) -> Option<&GroupResponse> {
+    /// Returns the response if it is a group coordinator's response, and `None` otherwise.
+    pub(crate) fn group_response(&self) -> Option<&GroupResponse> {
         match &self.result {
             Ok(Response::Group(answer)) => Some(answer),
             _ => None,
@@ -70,7 +70,8 @@ pub enum Effect {
     SendOneWay { call: CallId, to: NodeId, channel: Channel, request: Rc<Request> },
     /// Respond to a request.
     Respond { ticket: Ticket, response: Response },
-    /// End a request without a response. With `close`, also close its connection, which is how a broker rejects a request with acks=0.
+    /// End a request without a response. If `close` is true, also close the connection, which is how a broker rejects a request with
+    /// acks=0.
     EndWithoutResponse { ticket: Ticket, close: bool },
     /// Close the connection to a peer; its in-flight calls fail.
     Disconnect { to: NodeId, channel: Channel },
@@ -82,7 +83,7 @@ pub enum Effect {
     Exit,
 }
 
-/// Collects the effects of one handler, and is its source of randomness.
+/// Collects the effects of one handler call, and provides the handler with random numbers.
 pub struct Effects<'a> {
     /// The node's random number generator.
     pub(crate) rng: &'a mut Rng,
@@ -120,7 +121,7 @@ impl<'a> Effects<'a> {
         self.list.push(Effect::Respond { ticket, response });
     }
 
-    /// Ends a request without a response. With `close`, also closes its connection.
+    /// Ends a request without a response. If `close` is true, also closes the request's connection.
     pub(crate) fn end_without_response(&mut self, ticket: Ticket, close: bool) {
         self.list.push(Effect::EndWithoutResponse { ticket, close });
     }
@@ -146,7 +147,7 @@ impl<'a> Effects<'a> {
     }
 
     /// Returns the collected effects in the order in which they were added.
-    pub fn into_list(self) -> Vec<Effect> {
+    pub fn into_vec(self) -> Vec<Effect> {
         self.list
     }
 }

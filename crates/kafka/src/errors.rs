@@ -147,7 +147,8 @@ impl ErrorCode {
         Self::ALL.iter().copied().find(|error| error.name() == name)
     }
 
-    /// The exception that the application sees. UNKNOWN_SERVER_ERROR is reported by its exception class name instead of its code.
+    /// Converts the error code to the exception that the application sees. Only UNKNOWN_SERVER_ERROR is shown under the name of its
+    /// exception class.
     pub(crate) fn to_exception(self) -> Exception {
         if self == ErrorCode::UnknownServerError { Exception::UnknownServer } else { self.into() }
     }
@@ -210,7 +211,7 @@ impl fmt::Display for ErrorCode {
     }
 }
 
-/// An exception that a client throws: either a protocol error or an exception that has no error code.
+/// An exception that a client throws. It either wraps a protocol error code, or is a client-side exception without a code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Exception {
     Error(ErrorCode),

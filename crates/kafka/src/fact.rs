@@ -17,9 +17,9 @@ use strum::{IntoStaticStr, VariantNames};
 /// How a record's partition was chosen (KafkaProducer.partition).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum PartitionChoice {
-    /// The record named its partition.
+    /// The application specified the record's partition.
     Explicit,
-    /// By the murmur2 hash of the key, made positive, modulo the number of partitions.
+    /// The partition is the murmur2 hash of the key, made positive, modulo the number of partitions.
     Key { hash: i32, partitions: i32 },
     /// The sticky partition (KIP-794).
     Sticky,
@@ -105,13 +105,13 @@ pub enum Fact {
     // ---- consumers
     /// A consumer received records.
     RecordsRead { partition: TopicPartition, first_offset: i64, last_offset: i64, records: i32 },
-    /// A consumer skipped offsets that hold no records for it: transaction markers, and aborted or compacted records.
+    /// A consumer skipped offsets that have no readable record: transaction markers, aborted records, or records removed by compaction.
     OffsetsSkipped { partition: TopicPartition, from: i64, to: i64 },
     /// A consumer's position was set by `auto.offset.reset`, or after it detected a truncation.
     PositionReset { partition: TopicPartition, offset: i64 },
-    /// A consumer lost partitions.
+    /// Partitions were revoked from a consumer.
     PartitionsRevoked { group: Rc<str>, partitions: Vec<TopicPartition> },
-    /// A consumer got partitions.
+    /// Partitions were assigned to a consumer.
     PartitionsAssigned { group: Rc<str>, generation: i32, partitions: Vec<TopicPartition> },
     /// The application no longer calls `poll()`.
     PollingStopped,
@@ -134,11 +134,11 @@ pub enum Fact {
     TargetAssigned { group: Rc<str>, epoch: i32, assignor: Rc<str> },
     /// A group switched protocol, to `classic` or `consumer`.
     ProtocolChanged { group: Rc<str>, protocol: Cow<'static, str> },
-    /// A group prepares a rebalance.
+    /// A group began to prepare a rebalance.
     RebalanceStarted { group: Rc<str>, generation: i32 },
-    /// Every member has its assignment.
+    /// A group became stable: every member has received its assignment.
     GroupStable { group: Rc<str>, generation: i32, protocol: Rc<str>, members: i32 },
-    /// The last member left.
+    /// A group became empty because its last member left.
     GroupEmpty { group: Rc<str> },
     /// Offsets were committed.
     OffsetsCommitted { group: Rc<str>, offsets: Vec<(TopicPartition, i64)> },
@@ -174,7 +174,7 @@ pub enum Fact {
     DuplicateFound { partition: TopicPartition, base_offset: i64 },
     /// A leader refused a batch.
     ProduceRefused { partition: TopicPartition, error: ErrorCode },
-    /// A follower copied batches.
+    /// A follower copied batches from the leader.
     Replicated { partition: TopicPartition, base_offset: i64, last_offset: i64 },
     /// A follower discarded the records of a stale fetch response (`AbstractFetcherThread.processFetchRequest`). `leads` is true if the
     /// replica has become the leader in the meantime.
@@ -200,7 +200,7 @@ pub enum Fact {
     // ---- brokers
     /// A broker began to serve requests.
     BrokerRunning { broker: i32 },
-    /// A broker found no controller to register with, and gave up.
+    /// A broker gave up registering because it found no controller in time.
     RegistrationTimedOut { broker: i32 },
     // ---- the controllers' quorum
     /// A voter started an election in a new epoch of the quorum.
@@ -275,7 +275,7 @@ pub enum Fact {
     Paused,
     /// A process was resumed.
     Resumed,
-    /// Two nodes can't reach each other.
+    /// The network link between two nodes was cut, in one direction or in both.
     LinkCut { from: NodeId, to: NodeId, both_ways: bool },
     /// The latency between two nodes changed.
     LinkSlowed { from: NodeId, to: NodeId, latency: Micros },
@@ -308,7 +308,7 @@ pub enum FactKind {
     Fault,
     /// A controller election, or a controller's decision about leaders, ISRs or cluster membership.
     Decision,
-    /// Anything else that changes the cluster, its clients or its groups.
+    /// A change to the cluster, its clients or its groups that is neither a fault nor a controller decision.
     Cluster,
     /// Something happened to records.
     Records,
@@ -317,7 +317,7 @@ pub enum FactKind {
 }
 
 impl Fact {
-    /// The entity that the fact is about, or `None` if that is the node that reported it.
+    /// The entity that the fact is about, or `None` if the fact is about the reporting node itself.
     pub fn subject(&self) -> Option<FactSubject<'_>> {
         self.subject_and_kind().0
     }
@@ -344,7 +344,7 @@ impl Fact {
         }
     }
 
-    /// Whether the fact is about the record at `offset` in partition `of`.
+    /// Whether the fact is about the record at `offset` in the given partition.
     pub fn is_about_record(&self, of: &TopicPartition, offset: i64) -> bool {
         matches!(self.subject(), Some(FactSubject::Records(partition, offsets)) if partition == of && offsets.contains(&offset))
     }

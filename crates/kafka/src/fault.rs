@@ -20,15 +20,15 @@ pub enum CallPart {
 pub enum RequestFault {
     /// The server responds with this error without processing the request.
     Error(ErrorCode),
-    /// The message is delayed by this duration.
+    /// The request or the response is delayed by this duration.
     Delay(CallPart, Micros),
     /// The connection breaks instead of delivering the message. A client that gets no response doesn't know whether the request took
     /// effect.
     Lose(CallPart),
 }
 
-/// The errors with which a server can reject a request of this API, as listed in Kafka's response classes. Errors that occur after the
-/// request has taken effect, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND, are excluded.
+/// The errors that can be injected into a request of this API, as listed in Kafka's response classes. The list omits errors that occur
+/// after the request has taken effect, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND.
 pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     use ErrorCode as E;
     let coordinator = [E::CoordinatorLoadInProgress, E::CoordinatorNotAvailable, E::NotCoordinator];
@@ -163,8 +163,8 @@ pub fn partition_matches_name(partition: &TopicPartition, name: &str) -> bool {
     number.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-').is_some_and(|number| number.parse() == Ok(partition.partition)))
 }
 
-/// Whether a request names this topic, partition, group or transactional id. Incremental fetches omit unchanged partitions, so they don't
-/// match those.
+/// Whether a request mentions the topic, partition, group or transactional id called `name`. An incremental fetch does not mention its
+/// unchanged partitions.
 pub fn request_mentions(request: &Request, name: &str) -> bool {
     let is_called = |partition: &TopicPartition| partition_matches_name(partition, name);
     match request {

@@ -9,14 +9,15 @@ use std::cmp::Ordering;
 /// The client side of a fetch session (`FetchSessionHandler`). Tracks the partitions that the broker has cached.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct FetchSessionHandler {
-    /// The epoch of the next request; 0 begins a session.
+    /// The session epoch of the next request. Epoch 0 starts a new session.
     epoch: i32,
     partitions: Vec<FetchPartition>,
 }
 
 impl FetchSessionHandler {
-    /// Fills `request` with the changes since the last request. `wanted` lists all partitions to fetch, sorted.
-    pub fn fill(&mut self, request: &mut FetchRequest, wanted: impl Iterator<Item = FetchPartition>) {
+    /// Adds the partitions that have changed since the last request to `request`. `wanted` must list all partitions to fetch, in sorted
+    /// order.
+    pub fn fill_request(&mut self, request: &mut FetchRequest, wanted: impl Iterator<Item = FetchPartition>) {
         let mut at = 0;
         for partition in wanted {
             loop {
@@ -80,7 +81,7 @@ impl CachedPartition {
         CachedPartition { requested: asked, high_watermark: -1, log_start_offset: -1 }
     }
 
-    /// Whether these are the offsets last sent to the client.
+    /// Whether the given high watermark and log start offset equal the ones last sent to the client.
     pub(crate) fn has_sent_offsets(&self, high_watermark: i64, log_start_offset: i64) -> bool {
         (self.high_watermark, self.log_start_offset) == (high_watermark, log_start_offset)
     }
@@ -122,8 +123,8 @@ impl FetchSession {
         self.partitions.get(at)
     }
 
-    /// Records the offsets sent in a response, which must be sorted by partition. A partition with an error is sent again in the next
-    /// response.
+    /// Remembers the offsets that a response sent to the client. `answer` must be sorted by partition. A partition that had an error is
+    /// included again in the next response.
     pub(crate) fn record_response(&mut self, answer: &[FetchedPartition]) {
         let mut partitions = self.partitions.iter_mut();
         for told in answer {

@@ -21,18 +21,18 @@ pub fn abs(number: i32) -> u32 {
     if number == i32::MIN { 0 } else { number.unsigned_abs() }
 }
 
-/// `Utils.toPositive`: the number without its sign bit, which isn't the absolute value.
+/// `Utils.toPositive`: clears the sign bit. For a negative number, the result differs from the absolute value.
 pub fn to_positive(number: i32) -> u32 {
     (number as u32) & 0x7fff_ffff
 }
 
-/// `String.compareTo`: by UTF-16 code units, which differs from Rust's order beyond the basic multilingual plane.
+/// `String.compareTo`: compares by UTF-16 code units. The order differs from Rust's for characters outside the Basic Multilingual Plane.
 pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     a.encode_utf16().cmp(b.encode_utf16())
 }
 
-/// The number of buckets of a `HashMap` created for `initial_capacity` entries once it holds `entries`: a power of two, doubled when more
-/// than ¾ full.
+/// The number of buckets in a Java `HashMap` that was created with `initial_capacity` and now holds `entries` entries. The number is a
+/// power of two, and doubles when the map is more than ¾ full.
 pub(crate) fn table_size(initial_capacity: usize, entries: usize) -> usize {
     let mut size = initial_capacity.max(1).next_power_of_two();
     while entries.saturating_mul(4) > size.saturating_mul(3) {
@@ -67,9 +67,9 @@ pub fn string_key_order<S: AsRef<str>>(keys: impl IntoIterator<Item = S>) -> Vec
 }
 
 /// `UUID.randomUUID`.
-pub(crate) fn uuid(rng: &mut Rng) -> String {
-    let high = rng.draw() & !0xf000 | 0x4000;
-    let low = rng.draw() & !(0b11 << 62) | (0b10 << 62);
+pub(crate) fn random_uuid(rng: &mut Rng) -> String {
+    let high = rng.next_u64() & !0xf000 | 0x4000;
+    let low = rng.next_u64() & !(0b11 << 62) | (0b10 << 62);
     let node = low & 0xffff_ffff_ffff;
     format!("{:08x}-{:04x}-{:04x}-{:04x}-{node:012x}", high >> 32, high >> 16 & 0xffff, high & 0xffff, low >> 48)
 }

@@ -5,7 +5,7 @@ use crate::sim::network::Ticket;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// Tracks when a repeatedly set timer will fire, so that a node doesn't set it redundantly.
+/// Tracks the pending firing times of one timer, so that a node sets the timer only when no pending firing is early enough.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(crate) struct Alarm {
     /// The pending firing times, latest first.
@@ -13,7 +13,8 @@ pub(crate) struct Alarm {
 }
 
 impl Alarm {
-    /// Requests a wake-up by `at`. Returns true if the caller must set the timer, because no pending one fires by then.
+    /// Requests a wake-up no later than `at`. Returns true if the caller must set the timer, or false if a pending timer fires early
+    /// enough.
     pub(crate) fn set(&mut self, at: Micros) -> bool {
         let needed = self.set_for.back().is_none_or(|next| at < *next);
         if needed {
@@ -42,7 +43,7 @@ pub enum Timer {
 /// A broker's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum BrokerTimer {
-    /// Register or send the next heartbeat. The number distinguishes the current timer from stale ones.
+    /// Send the broker's registration or its next heartbeat. The number distinguishes the current timer from stale ones.
     Lifecycle(u32),
     /// The controller should have registered the broker by now.
     RegistrationDeadline,
@@ -85,9 +86,9 @@ pub enum BrokerTimer {
 /// A group coordinator's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupTimer {
-    /// The session of a member, or of a member id that was assigned but never used, may have expired.
+    /// A member's session may have expired. This timer also expires a member id that was assigned but never used.
     Session { group: u32, member: u32 },
-    /// The join phase ends, or the initial delay is over.
+    /// The join phase of a rebalance has timed out, or the group's initial rebalance delay is over.
     Join { group: u32, stamp: u32 },
     /// Every member of the generation should have synced by now.
     Sync { group: u32, generation: i32 },
@@ -115,9 +116,9 @@ pub enum ZkTimer {
     Connect(u32),
     /// Retry the write whose response was lost.
     Write,
-    /// Check for leaders that are not the preferred ones; set by the controller of this epoch.
+    /// Check for partitions that are not led by their preferred replica. Holds the controller epoch in which the timer was set.
     Balance(i32),
-    /// Retry the controller's request to this broker.
+    /// Retry the controller's request to the broker with this id.
     Send(i32),
     /// Retry the ControlledShutdown request.
     Shutdown,
@@ -138,7 +139,7 @@ pub enum ControllerTimer {
     FetchDue(Ticket),
     /// This voter's election or fetch timeout may have expired. Holds the time that the timer was set for.
     Quorum(Micros),
-    /// Send BeginQuorumEpoch again to the voters that do not fetch yet.
+    /// Resend BeginQuorumEpoch to the voters that have not started fetching yet.
     BeginQuorumEpoch(i32),
     /// Fetch again from the leader of this epoch.
     Fetch(i32),

@@ -3,7 +3,7 @@
 use crate::effect::{Effects, Incoming};
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
-use crate::metadata::znodes::{ZkWrite, registration};
+use crate::metadata::znodes::{ZkWrite, broker_registration};
 use crate::protocol::zk::{WatchedZxids, ZkRequest, ZkResponse};
 use crate::protocol::{Request, Response};
 use crate::record::Topic;
@@ -25,7 +25,7 @@ pub struct ZkSession {
     pub(crate) id: u64,
     pub client: NodeId,
     pub timeout: Micros,
-    /// When the session expires unless the client sends a request first.
+    /// The time at which the session expires unless the client sends a request first.
     pub expires_at: Micros,
 }
 
@@ -43,7 +43,7 @@ pub struct ZooKeeper {
     pub(crate) running: bool,
     /// Brokers, topics, partition states and configurations.
     pub image: Rc<MetadataImage>,
-    /// The broker that owns `/controller`, and its session.
+    /// The id of the broker that owns `/controller`, and the id of that broker's session.
     pub controller: Option<(i32, u64)>,
     /// `/controller_epoch`.
     pub controller_epoch: i32,
@@ -202,7 +202,7 @@ impl ZooKeeper {
         }
         for waiting in std::mem::take(&mut self.pending_pings) {
             if waiting.session == session {
-                // The client learns that its session ended when it reconnects.
+                // Close the connection. The client finds out that its session has ended when it reconnects.
                 out.end_without_response(waiting.ticket, true);
             } else {
                 self.pending_pings.push(waiting);
@@ -217,7 +217,7 @@ impl ZooKeeper {
             None => {
                 self.zxid += 1;
                 self.seen.brokers = self.zxid;
-                Rc::make_mut(&mut self.image).brokers.insert(broker, registration(session, self.zxid, rack));
+                Rc::make_mut(&mut self.image).brokers.insert(broker, broker_registration(session, self.zxid, rack));
                 out.fact(Fact::BrokerRegistered { broker, epoch: self.zxid });
             }
         }
@@ -250,7 +250,7 @@ impl ZooKeeper {
             return ZkResponse::ControllerMoved;
         }
         if self.last_writes.as_ref() == Some(writes) {
-            // The response was lost, and the client repeats its request.
+            // This request is a retry after a lost response, and its writes have already been applied.
             return ZkResponse::Written;
         }
         let mut image = self.image.clone();

@@ -1,6 +1,6 @@
 //! Tests that configurations have the same validation and defaults as in Kafka.
 
-use kafka_sim::config::nearest::{distance, nearest};
+use kafka_sim::config::nearest::{edit_distance, nearest};
 use kafka_sim::config::{
     Config, ConfigError, ConfigType, Configs, EffectiveProducer, Scope, UpdateMode, check, check_broker, check_consumer, check_producer,
     keys, lookup,
@@ -37,7 +37,7 @@ fn defaults_match_kafka() {
     assert_eq!(Config::defaults(Scope::Admin).int("default.api.timeout.ms"), 60_000);
 }
 
-// Users copy defaults from the panel: each must pass its own check.
+// Users copy default values from the configuration panel, so each default must pass validation.
 #[test]
 fn every_default_is_valid() {
     let mut seen = 0;
@@ -164,18 +164,18 @@ fn conflicting_broker_settings_are_rejected() {
     assert!(!refused("broker.heartbeat.interval.ms", "9000"));
 }
 
-// A topic without its own value inherits the broker's, in the finest unit that is set.
+// A topic without its own value inherits the broker's value. If the broker sets it in several units, the finest unit wins.
 #[test]
 fn a_topic_inherits_broker_defaults() {
     let broker = Config::new(Scope::Broker, &configs(&[("log.retention.hours", "2"), ("min.insync.replicas", "2")])).expect("valid");
-    let topic = Config::of_topic(&SortedMap::new(), &broker);
+    let topic = Config::for_topic(&SortedMap::new(), &broker);
     assert_eq!((topic.long("retention.ms"), topic.int("min.insync.replicas")), (7_200_000, 2));
     assert_eq!(topic.long("segment.ms"), 604_800_000);
     let set = SortedMap::from_iter([(Rc::from("retention.ms"), Rc::from("5"))]);
-    assert_eq!(Config::of_topic(&set, &broker).long("retention.ms"), 5);
+    assert_eq!(Config::for_topic(&set, &broker).long("retention.ms"), 5);
 }
 
-// Settings that the simulation ignores must be marked, or users would trust results that those settings should have changed.
+// Settings that the simulation ignores must be marked. Otherwise users would assume that the results reflect those settings.
 #[test]
 fn settings_that_are_not_simulated_are_marked() {
     assert!(lookup(Scope::Topic, "min.insync.replicas").is_some_and(|key| key.simulated));
@@ -184,7 +184,7 @@ fn settings_that_are_not_simulated_are_marked() {
     assert_eq!(lookup(Scope::Broker, "min.insync.replicas").map(|key| key.update), Some(UpdateMode::ClusterWide));
     assert_eq!(lookup(Scope::Broker, "min.insync"), None);
     let config = Config::new(Scope::Producer, &configs(&[("acks", "1"), ("ssl.protocol", "TLSv1.3")])).expect("valid");
-    assert_eq!(config.not_simulated().collect::<Vec<_>>(), ["ssl.protocol"]);
+    assert_eq!(config.unsimulated_names().collect::<Vec<_>>(), ["ssl.protocol"]);
 }
 
 // A suggestion that is very different from the input is worse than no suggestion.
@@ -203,7 +203,7 @@ fn only_similar_names_are_suggested() {
 // Swapped letters are the most common typo.
 #[test]
 fn a_swap_is_one_edit() {
-    assert_eq!(distance("acsk", "acks"), 1);
-    assert_eq!(distance("acks", "acks"), 0);
-    assert_eq!(distance("", "acks"), 4);
+    assert_eq!(edit_distance("acsk", "acks"), 1);
+    assert_eq!(edit_distance("acks", "acks"), 0);
+    assert_eq!(edit_distance("", "acks"), 4);
 }

@@ -1,6 +1,6 @@
 //! Checks the rules of the core against facts recorded from Apache Kafka's own classes.
 //!
-//! The facts are the `*.json` files in `CONFORMANCE_DIR`, by default `tests/facts`. The test prints how many cases of each file hold.
+//! The facts are the `*.json` files in `CONFORMANCE_DIR`, by default `tests/facts`. The test prints how many cases pass in each file.
 
 mod assignors;
 mod controller;
@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 /// One test case: the result recorded from Kafka and the result of our implementation.
 pub(crate) struct Case {
-    /// The array and index in the file, and the source that the file cites.
+    /// Where the case comes from: its array and index in the JSON file, and the source that the file cites.
     pub(crate) location: String,
     pub(crate) expected: Value,
     pub(crate) found: Value,

@@ -69,7 +69,7 @@ impl ConsumerHarness {
     fn act(&mut self, act: impl FnOnce(&mut Consumer, Micros, &mut Effects)) {
         let mut out = Effects::new(&mut self.rng, &mut self.next_call, Vec::new());
         act(&mut self.consumer, self.now, &mut out);
-        for effect in out.into_list() {
+        for effect in out.into_vec() {
             match effect {
                 Effect::Call { call, to, channel, request, .. } => self.calls.push((call, to, channel, request)),
                 Effect::Exit => self.exited = true,
@@ -275,7 +275,7 @@ fn truncation_is_noticed() {
     assert_eq!(play.positions(), [(0, Some(3))]);
 }
 
-/// An eager member commits its positions and revokes everything before it joins again, and then continues where it was.
+/// An eager member commits its positions and revokes all partitions before it rejoins. Afterwards it resumes from the same positions.
 #[test]
 fn a_rebalance_commits_and_revokes_first() {
     let mut play = ConsumerHarness::of_group();
@@ -342,7 +342,7 @@ fn new_partitions_are_assigned() {
     assert_eq!(play.positions().len(), 3);
 }
 
-/// The page may run overnight with no caller taking the consumed records, so their buffer must be bounded.
+/// The page may run overnight while nothing collects the consumed records, so the buffer that holds them must be bounded.
 #[test]
 fn unread_records_are_bounded() {
     let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
@@ -351,7 +351,7 @@ fn unread_records_are_bounded() {
     for _ in 0..11 {
         play.respond_to_fetch(1000, ErrorCode::None);
     }
-    assert_eq!(play.consumer.received().dropped(), 1000);
+    assert_eq!(play.consumer.received().dropped_count(), 1000);
     assert_eq!(play.consumer.take_records().len(), 10_000);
 }
 

@@ -45,7 +45,7 @@ fn the_broker_always_knows_what_its_client_fetches() {
     for _ in 0..1_000 {
         let wanted = random_partitions(&mut rng);
         let mut request = request();
-        handler.fill(&mut request, wanted.iter().cloned());
+        handler.fill_request(&mut request, wanted.iter().cloned());
         assert_eq!(session.update(&request), Ok(()));
         let known: Vec<_> = session.partitions().iter().map(|cached| cached.requested.clone()).collect();
         assert_eq!(known, wanted);
@@ -62,7 +62,7 @@ fn a_broker_without_the_session_rejects_incremental_fetches() {
     let mut handler = FetchSessionHandler::default();
     let mut next = |handler: &mut FetchSessionHandler| {
         let mut request = request();
-        handler.fill(&mut request, random_partitions(&mut rng).into_iter());
+        handler.fill_request(&mut request, random_partitions(&mut rng).into_iter());
         request
     };
     next(&mut handler);

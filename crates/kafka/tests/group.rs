@@ -264,7 +264,7 @@ impl CoordinatorHarness {
 
 #[test]
 fn a_new_group_waits_longer_while_members_keep_joining() {
-    // This is the three-second delay that surprises users when their first consumer starts.
+    // The initial rebalance delay of three seconds surprises users when their first consumer starts.
     let mut bench = CoordinatorHarness::new();
     let (_, first) = bench.join_new_member("c1");
     bench.run(3 * SECOND - 1);
@@ -278,7 +278,7 @@ fn a_new_group_waits_longer_while_members_keep_joining() {
     let (_, second) = bench.join_new_member("c2");
     bench.run(3 * SECOND);
     assert!(!bench.answers.contains_key(&first), "a member joined during the delay, which adds 3 s");
-    let progress = bench.coordinator.group(GROUP).unwrap().rebalance().unwrap();
+    let progress = bench.coordinator.group(GROUP).unwrap().rebalance_progress().unwrap();
     assert!(progress.initial_delay && progress.missing.is_empty());
     assert_eq!(progress.deadline, Some(EPOCH + 6 * SECOND));
     bench.run(SECOND);
@@ -335,7 +335,7 @@ fn a_third_member_makes_everyone_rejoin() {
     assert_eq!(error_of(&bench.ask(&heartbeat(&first, 1))), ErrorCode::RebalanceInProgress);
     assert_eq!(error_of(&bench.ask(&commit(&first, 1, 7))), ErrorCode::None, "commits are accepted until the generation ends");
     let first_join = bench.send(&join(&first, None, "c1", &["range"]));
-    let progress = bench.coordinator.group(GROUP).unwrap().rebalance().unwrap();
+    let progress = bench.coordinator.group(GROUP).unwrap().rebalance_progress().unwrap();
     assert_eq!(progress.missing, std::slice::from_ref(&second));
     assert_eq!(progress.deadline, Some(bench.now + 300 * SECOND));
     let second_join = bench.send(&join(&second, None, "c2", &["range"]));
@@ -356,7 +356,7 @@ fn a_third_member_makes_everyone_rejoin() {
 
 #[test]
 fn a_member_that_does_not_rejoin_is_removed_after_the_rebalance_timeout() {
-    // A stuck consumer blocks the whole group for `max.poll.interval.ms`, but no longer, even if its heartbeats go on.
+    // A stuck consumer that keeps sending heartbeats blocks the whole group, but for at most `max.poll.interval.ms`.
     let mut bench = CoordinatorHarness::new();
     let (first, second) = bench.two_members();
     let first_join = bench.send(&join(&first, None, "c1", &["range"]));
@@ -395,7 +395,7 @@ fn a_silent_member_expires_and_a_leaving_member_is_removed_immediately() {
 
 #[test]
 fn members_that_never_sync_are_removed_and_the_others_rebalance() {
-    // Without this deadline, a member that dies between JoinGroup and SyncGroup would block its generation forever.
+    // Without a deadline for SyncGroup, a member that dies between JoinGroup and SyncGroup would block its generation forever.
     let mut bench = CoordinatorHarness::new();
     let (first, _) = bench.join_new_member("c1");
     let (second, _) = bench.join_new_member("c2");
@@ -440,7 +440,8 @@ fn rejoining_without_a_change_triggers_a_rebalance_only_for_the_leader() {
 
 #[test]
 fn a_static_member_that_restarts_gets_its_partitions_back_without_a_rebalance() {
-    // This is what `group.instance.id` is for. The previous process must be fenced, or both would read the same partitions.
+    // `group.instance.id` lets a member restart without a rebalance. The previous process must be fenced, or both processes would read the
+    // same partitions.
     let mut bench = CoordinatorHarness::new();
     let first_join = bench.send(&join("", Some("i1"), "c1", &["range"]));
     let second_join = bench.send(&join("", Some("i2"), "c2", &["range"]));
@@ -503,7 +504,8 @@ fn a_new_coordinator_continues_where_the_previous_one_stopped() {
 
 #[test]
 fn loading_emits_no_facts_for_old_commits() {
-    // Why: observers of the facts would mistake old commits for new ones. After an hour of transactions there are thousands.
+    // Why: loading the log must emit no facts, or observers would mistake old commits for new ones. An hour of transactions leaves
+    // thousands of old commits.
     let mut bench = CoordinatorHarness::new();
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
     let committed = CommittedOffset { offset: 42, leader_epoch: 0, metadata: None, timestamp_ms: 0, expires_at_ms: None };
@@ -519,7 +521,7 @@ fn loading_emits_no_facts_for_old_commits() {
 
 #[test]
 fn offsets_are_visible_once_they_are_written() {
-    // A failover could revert an offset that was visible before it was replicated.
+    // An offset must not be visible before it is replicated, because a failover could still revert it.
     let mut bench = CoordinatorHarness::new();
     bench.hold = true;
     let ticket = bench.send(&commit("", -1, 5));
@@ -538,7 +540,7 @@ fn offsets_are_visible_once_they_are_written() {
 
 #[test]
 fn a_commit_without_a_generation_is_refused_while_the_group_has_members() {
-    // Otherwise a simple consumer with the group's name would overwrite the members' commits.
+    // Commits need a valid member id and generation. Otherwise a non-member that uses the group's id could overwrite the members' commits.
     let mut bench = CoordinatorHarness::new();
     let (first, _) = bench.two_members();
     assert_eq!(error_of(&bench.ask(&commit("", -1, 5))), ErrorCode::UnknownMemberId);
@@ -566,7 +568,7 @@ fn invalid_join_requests_are_rejected() {
 
 #[test]
 fn the_members_vote_for_an_assignor_that_all_of_them_support() {
-    // Changing `partition.assignment.strategy` in a rolling restart depends on this vote.
+    // Changing `partition.assignment.strategy` in a rolling restart depends on the members' vote for an assignor.
     let mut bench = CoordinatorHarness::new();
     let tickets = [["range", "sticky"], ["sticky", "range"], ["sticky", "range"]]
         .map(|protocols| bench.send(&join("", Some(&format!("i-{}", bench.tickets)), "c", &protocols)));
@@ -601,7 +603,7 @@ fn the_offsets_of_an_empty_group_expire_and_then_the_group() {
 
 #[test]
 fn a_static_rejoin_that_cannot_be_written_is_reverted() {
-    // The log may still hold the previous member id, so the new process must retry with an empty member id.
+    // After a failed write the log may still hold the previous member id, so the new process must retry with an empty member id.
     let mut bench = CoordinatorHarness::new();
     let ticket = bench.send(&join("", Some("i1"), "c1", &["range"]));
     bench.run(3 * SECOND);
@@ -675,7 +677,8 @@ fn the_restarted_leader_of_an_old_client_does_not_learn_that_it_leads() {
 
 #[test]
 fn static_members_leave_by_their_instance_ids() {
-    // Why: admin clients and franz-go remove static members this way (KIP-345). Otherwise the group waits for their sessions to expire.
+    // Why: admin clients and franz-go remove static members by instance id (KIP-345). Otherwise the group waits for their sessions to
+    // expire.
     let mut bench = CoordinatorHarness::new();
     for instance in ["i1", "i2"] {
         bench.send(&join("", Some(instance), "c", &["range"]));

@@ -18,7 +18,7 @@ struct Host {
     network: Network<u64, u64>,
     queue: Queue<NetworkEvent>,
     up: BTreeSet<NodeId>,
-    /// The caller of each call, while its process is up.
+    /// The node that made each call. Entries are removed when that node's process dies.
     callers: BTreeMap<u64, NodeId>,
     reached: BTreeMap<u64, u32>,
     ended: BTreeMap<u64, u32>,
@@ -69,7 +69,7 @@ fn storm(seed: u64) -> (usize, usize) {
     let mut host = Host::default();
     let node = |rng: &mut Rng| NodeId(1 + rng.below(NODES) as i32);
     for id in 1..=NODES as i32 {
-        host.network.set_up(EPOCH, NodeId(id));
+        host.network.mark_running(EPOCH, NodeId(id));
         host.up.insert(NodeId(id));
     }
     let mut now = EPOCH;
@@ -85,12 +85,12 @@ fn storm(seed: u64) -> (usize, usize) {
                 if rng.ratio(1, 2) {
                     host.network.lose_power(a);
                 } else {
-                    host.network.set_down(now, &mut chance, a);
+                    host.network.mark_stopped(now, &mut chance, a);
                 }
                 // The calls of a dead process end without a reply.
                 host.callers.retain(|_, caller| *caller != a);
             }
-            5..=7 if host.up.insert(a) => host.network.set_up(now, a),
+            5..=7 if host.up.insert(a) => host.network.mark_running(now, a),
             8 if !host.held.is_empty() => {
                 let (ticket, request) = host.held.swap_remove(rng.below(host.held.len() as u64) as usize);
                 host.network.respond(now, &mut chance, ticket, request);

@@ -57,7 +57,7 @@ impl ProducerHarness {
     fn act(&mut self, act: impl FnOnce(&mut Producer, Micros, &mut Effects)) {
         let mut out = Effects::new(&mut self.rng, &mut self.next_call, Vec::new());
         act(&mut self.producer, self.now, &mut out);
-        for effect in out.into_list() {
+        for effect in out.into_vec() {
             match effect {
                 Effect::Call { call, to, channel, request, .. } | Effect::SendOneWay { call, to, channel, request } => {
                     assert_eq!(channel, Channel::Data);
@@ -244,7 +244,7 @@ fn a_failed_batch_bumps_the_epoch() {
     assert_eq!(play.outcomes[1], (1, SendResult::Failed { error: "MESSAGE_TOO_LARGE" }));
 }
 
-/// If the first of two requests is lost, the broker refuses the second because of the gap.
+/// If the first of two requests is lost, the broker refuses the second because of the gap in the sequence numbers.
 #[test]
 fn batches_are_sent_again_in_order_of_their_sequences() {
     let mut play = ProducerHarness::new(ProducerConfig { linger: 0, ..ProducerConfig::default() }, 1);
@@ -296,7 +296,8 @@ fn sends_time_out() {
     assert_eq!(play.outcomes[1], (0, SendResult::Failed { error: "TIMED_OUT" }));
 }
 
-/// When the only broker is gone, the client forgets the cluster, so sends block for `max.block.ms` whatever `delivery.timeout.ms` is.
+/// When the only broker is gone, the client discards its metadata. Sends then block for `max.block.ms`, regardless of
+/// `delivery.timeout.ms`.
 #[test]
 fn a_lost_cluster_is_forgotten() {
     let mut play = ProducerHarness::new(ProducerConfig { delivery_timeout: 31 * SECOND, ..ProducerConfig::default() }, 1);
@@ -346,7 +347,7 @@ fn a_large_batch_is_split() {
     let call = play.take_produce_request();
     assert_eq!(batches(&call.2)[0].1.records.len(), 2);
     play.refuse(call, ErrorCode::MessageTooLarge);
-    // `batch.size` has room for both records, so the first split keeps them together. The next one separates them.
+    // `batch.size` has room for both records, so the first split keeps them together. The second split separates them.
     let call = play.take_produce_request();
     play.refuse(call, ErrorCode::MessageTooLarge);
     let first = play.take_produce_request();

@@ -50,7 +50,7 @@ fn a_segment_is_flushed_when_the_next_one_begins() {
     let bytes = i64::from(batch(0, 0).size_bytes());
     // Two batches fill a segment, so the third and the fifth begin new ones.
     assert_eq!(log_with_records(5, FlushPolicy { segment_bytes: 2 * bytes, ..NEVER }).flushed_to, 4);
-    // Records come every 10 ms, so the one at 30 ms is too late for the first segment.
+    // A record is appended every 10 ms, so the record at 30 ms starts a new segment.
     assert_eq!(log_with_records(5, FlushPolicy { segment_ms: 25, ..NEVER }).flushed_to, 3);
 }
 

@@ -151,8 +151,8 @@ fn leaders_verify_what_older_producers_have_added() {
 
 #[test]
 fn a_producer_keeps_its_id_after_an_error() {
-    // Why: the producer sends its current id and epoch, so that it can neither fence a newer instance nor be fenced by its own retry
-    // (KIP-360).
+    // Why: the producer sends its current id and epoch (KIP-360). This stops it from fencing a newer instance, and from being fenced by its
+    // own retry.
     let mut bench = TransactionHarness::new();
     let first = bench.producer(&init(None)).expect("an id");
     let second = bench.producer(&init(Some(first))).expect("the next epoch");
@@ -182,8 +182,8 @@ fn a_transaction_may_not_last_longer_than_the_broker_allows() {
 
 #[test]
 fn a_log_accepts_markers_without_an_epoch_bump_only_for_older_producers() {
-    // Why: since 4.2 a marker in its transaction's epoch is rejected as late (KIP-1228), but the markers of older producers always have
-    // that epoch.
+    // Why: since 4.2, a marker that has the same epoch as its transaction is rejected as late (KIP-1228). Older producers never bump the
+    // epoch, so their markers must still be accepted.
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
     let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None };
     let batch =

@@ -1,7 +1,7 @@
 //! Measures the core: events and requests per second, seeks in a long history, and the cost of a snapshot.
 //!
-//! `cargo bench --bench core -- instructions` counts instructions per event under valgrind instead, which other load on the machine doesn't
-//! disturb.
+//! `cargo bench --bench core -- instructions` instead counts instructions per event under valgrind. Other load on the machine doesn't
+//! affect that count.
 #![allow(clippy::disallowed_methods, clippy::manual_checked_ops)] // a benchmark measures real time, and prints no ratio when the budget is 0
 
 use bytes::Bytes;
@@ -37,7 +37,7 @@ fn loads() -> Vec<Load> {
         }
         text
     };
-    // Consumers without a group avoid `__consumer_offsets`, whose 50 partitions would be in every follower's fetch.
+    // These consumers have no group. A group would create `__consumer_offsets`, whose 50 partitions would be in every follower's fetch.
     let plain = "producer p1\nproducer p2 acks=1\nconsumer c1 assign=t-0,t-1,t-2,t-3\nconsumer c2 assign=t-0,t-1\n\
                  rate p1 t 200/s key=a,b,c,d\nrate p2 t 200/s key=e,f,g,h\n";
     let scenario = |brokers: i32, partitions: i32, more: String| {
@@ -185,13 +185,13 @@ fn seeks() {
     println!("random seek: p50 {} µs, p99 {} µs", percentile(&mut times, 50).as_micros(), percentile(&mut times, 99).as_micros());
     lab.seek(end);
     let mut pair = TwinPair::new(&lab, Change::setting("acks=all")).unwrap_or_else(|| panic!("no producer"));
-    while pair.follow(&lab, usize::MAX) {}
+    while pair.catch_up(&lab, usize::MAX) {}
     let mut times: Vec<Duration> = (0..200)
         .map(|_| {
             let at = EPOCH + rng.up_to(end - EPOCH);
             let began = Instant::now();
             lab.seek(at);
-            pair.follow(&lab, usize::MAX);
+            pair.catch_up(&lab, usize::MAX);
             began.elapsed()
         })
         .collect();

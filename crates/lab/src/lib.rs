@@ -30,7 +30,8 @@
 //! - A [`Lab`] records a world, so that it can be rewound. A [`Player`] plays a lab in real time.
 //! - A world shares data through `Rc`, so it is not `Send`. Create one in each thread.
 //!
-//! The types exported here are the supported interface. The modules are public for the page and the command line, and change with them.
+//! The types exported here are the supported interface. The modules are public only for the web page and the command-line program, and may
+//! change whenever those do.
 #![forbid(unsafe_code)]
 
 pub mod incident;

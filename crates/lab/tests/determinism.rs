@@ -1,6 +1,6 @@
 //! Tests that the same inputs give the same run: natively and in a browser, live and replayed, and after any seeking.
 //!
-//! Rewinding, shared links and failing seeds all depend on this.
+//! Rewinding, shared URLs and reproducing a failure from its seed all depend on this.
 
 use kafka_lab::lab::player::{Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
@@ -21,7 +21,7 @@ fn hash(world: &World) -> u64 {
     canon::fnv1a(format!("{world:?}").as_bytes())
 }
 
-/// A lab that has run for 30 seconds, with load, a crash, a cut and a rebalance.
+/// A lab that has run for 30 seconds, with traffic, a crash, a cut network link and a rebalance.
 fn busy_lab() -> Lab {
     let mut lab = Lab::new();
     let lines = [
@@ -79,7 +79,7 @@ fn the_fingerprint_changes_with_a_step() {
     assert_ne!(before, canon::fingerprint(lab.world()));
 }
 
-// Seeking must show what happened at that instant, wherever the playhead was before.
+// Seeking to an instant must give the same state regardless of where the playhead was before.
 #[test]
 fn seeking_anywhere_equals_a_replay() {
     let mut lab = busy_lab();
@@ -89,7 +89,7 @@ fn seeking_anywhere_equals_a_replay() {
         lab.seek(at);
         let fresh = replayed(&lab, at);
         assert_eq!(lab.now(), at);
-        assert_eq!((lab.world().step, lab.applied()), (fresh.world().step, fresh.applied()), "at {at}");
+        assert_eq!((lab.world().step, lab.applied_count()), (fresh.world().step, fresh.applied_count()), "at {at}");
         assert_eq!(hash(lab.world()), hash(fresh.world()), "the world at {at}");
         assert!(lab.all_facts().iter().take(lab.fact_count_at_playhead()).eq(fresh.all_facts()), "the facts up to {at}");
     }
@@ -105,22 +105,22 @@ fn stepping_back_undoes_a_step_forward() {
     lab.seek(EPOCH + 12_010 * MILLISECOND);
     let mut seen = Vec::new();
     for _ in 0..300 {
-        seen.push((lab.world().step, lab.applied(), hash(lab.world())));
+        seen.push((lab.world().step, lab.applied_count(), hash(lab.world())));
         assert!(lab.step());
     }
     for (step, applied, expected) in seen.iter().rev() {
         lab.step_back();
-        assert_eq!((lab.world().step, lab.applied()), (*step, *applied));
+        assert_eq!((lab.world().step, lab.applied_count()), (*step, *applied));
         if *step != seen[0].0 {
             assert_eq!(hash(lab.world()), *expected, "step {step}");
         }
     }
     lab.seek(EPOCH + 8 * SECOND);
-    let (applied, step) = (lab.applied(), lab.world().step);
+    let (applied, step) = (lab.applied_count(), lab.world().step);
     lab.step_back();
-    assert_eq!((lab.applied(), lab.world().step), (applied - 1, step), "a command counts as a step of its own");
+    assert_eq!((lab.applied_count(), lab.world().step), (applied - 1, step), "a command counts as a step of its own");
     assert!(lab.step());
-    assert_eq!((lab.applied(), lab.world().step), (applied, step));
+    assert_eq!((lab.applied_count(), lab.world().step), (applied, step));
 }
 
 // A command applied in the past must discard the recorded future, while a clone taken earlier keeps all of it.
@@ -185,7 +185,7 @@ fn undo_reverts_all_commands_of_one_act() {
     assert_eq!(lab.undo(0).as_deref(), Some(&command("resume 3")), "earlier commands are acts of their own");
 }
 
-// The search detects revisited states by the state hash, and side-by-side runs are compared by it.
+// The search uses the state hash to detect states that it has already visited. Side-by-side runs are compared by that hash too.
 #[test]
 fn equal_clusters_have_the_same_hash_whenever_they_started() {
     const LATER: Micros = 100 * 24 * 3_600 * SECOND;
@@ -233,11 +233,11 @@ fn frame_length_does_not_change_the_run() {
     let mut slow = Player::open(include_str!("../../../tests/busy.txt")).expect("a scene with traffic");
     let mut fast = slow.clone();
     for _ in 0..600 {
-        slow.frame(16_667, REAL_TIME);
+        slow.advance_frame(16_667, REAL_TIME);
     }
     while fast.lab.now() < slow.lab.now() {
         let left = slow.lab.now() - fast.lab.now();
-        fast.frame(left.min(100_000), REAL_TIME);
+        fast.advance_frame(left.min(100_000), REAL_TIME);
     }
     assert_eq!(slow.lab.fact_count_at_playhead(), fast.lab.fact_count_at_playhead());
     assert_eq!(slow.lab.world().step, fast.lab.world().step);

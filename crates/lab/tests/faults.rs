@@ -12,7 +12,7 @@ use kafka_lab::kafka::protocol::Response;
 use kafka_lab::lab::link;
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::{ScenarioResult, run};
-use kafka_lab::lab::why::{CauseKind, WhyTarget, why};
+use kafka_lab::lab::why::{CauseKind, WhyTarget, cause_chain};
 use kafka_lab::sim::{MILLISECOND, SECOND};
 use kafka_lab::world::command::Command;
 use kafka_lab::world::{OutsideReply, canon};
@@ -297,11 +297,11 @@ fn why_traces_an_injected_error_to_its_command() {
     let line = "on Produce orders-0 error INVALID_RECORD";
     let player = Player::open(&format!("{SCENE}{line}\nproduce p1 orders partition=0 value=a")).expect("a run");
     let (failed, _) = player.lab.facts().since(0).find(|(_, entry)| matches!(entry.fact, Fact::RecordFailed { .. })).expect("a failure");
-    let told: Vec<String> = why(&player.lab, &WhyTarget::Fact(failed))
+    let told: Vec<String> = cause_chain(&player.lab, &WhyTarget::Fact(failed))
         .iter()
         .map(|moment| match &moment.what {
             CauseKind::Command(command) => command.to_string(),
-            CauseKind::Fact(entry) => canon::fact(player.lab.world(), &entry.fact),
+            CauseKind::Fact(entry) => canon::format_fact(player.lab.world(), &entry.fact),
             other => format!("{other:?}"),
         })
         .collect();
@@ -309,7 +309,7 @@ fn why_traces_an_injected_error_to_its_command() {
     assert!(told.iter().any(|told| told == "FaultInjected error INVALID_RECORD api=Produce client=p1"), "{told:?}");
 }
 
-// Why: a shared link must show the same run that its sender saw.
+// Why: the recipient of a shared URL must see the same run as the sender.
 #[test]
 fn a_run_with_faults_replays_from_its_text_and_its_link() {
     let lines = "on Produce orders-0 nth=2 lose response
@@ -324,7 +324,7 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     assert_eq!(again.stopped, None);
     let state = player.lab.world().state_hash();
     assert_eq!(again.world.state_hash(), state);
-    let opened = link::open(&link::link(&player.lab, "", "")).expect("a link");
+    let opened = link::open(&link::encode_link(&player.lab, "", "")).expect("a link");
     assert_eq!((opened.ends_as_linked, opened.player.lab.world().state_hash()), (true, state));
     let mut back = player.clone();
     back.lab.seek(player.lab.now() - 15 * SECOND);
@@ -332,7 +332,8 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     assert_eq!(back.lab.world().state_hash(), state, "a snapshot includes the pending triggers");
 }
 
-// Why: `on` can't wait for a request that is missing from `APIS`, and it must accept every error that a client can get for that request.
+// Why: `on` can only wait for requests listed in `APIS`, so that list must be complete. `on` must also accept every error that a client can
+// get for each request.
 #[test]
 fn every_request_can_be_waited_for() {
     let outcome = run(&format!(
@@ -346,7 +347,7 @@ fn every_request_can_be_waited_for() {
         world.step();
         names.extend(world.messages().map(|(_, request, _)| request.api().name()));
     }
-    assert!(names.len() >= 6 && names.iter().all(|name| Api::awaitable_named(name).is_some()), "{names:?}");
+    assert!(names.len() >= 6 && names.iter().all(|name| Api::find_awaitable(name).is_some()), "{names:?}");
     for api in Api::awaitable() {
         for error in injectable_errors(api) {
             assert!(Command::parse(&format!("on {api} error {error}")).is_ok(), "{api} {error}");

@@ -1,4 +1,4 @@
-//! Tests following a run that another program records, as the page follows the cluster of `kafka-playground serve`.
+//! Tests mirroring a run live while another program records it, as the page does with the cluster of `kafka-playground serve`.
 
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;
@@ -10,7 +10,7 @@ use kafka_lab::world::script::Script;
 /// A recorded run with stock clients, in which the leader is cut off.
 const RUN: &str = include_str!("../../../tests/clients/cut-off.txt");
 
-/// The data that a server streams for a run: the initial scenario, then an update every fixed number of steps.
+/// The data that a server streams for a run: the initial scenario, followed by updates at a fixed interval of simulation steps.
 struct ServerStream {
     initial: String,
     updates: Vec<String>,
@@ -47,7 +47,7 @@ impl ServerStream {
 }
 
 fn follow(stream: &ServerStream) -> Player {
-    Player::follow(&stream.initial).expect("a scenario")
+    Player::from_remote_run(&stream.initial).expect("a scenario")
 }
 
 fn assert_same_run(lab: &Lab, recorded: &Lab) {
@@ -68,7 +68,7 @@ fn a_followed_run_equals_the_recording_wherever_the_playhead_is() {
         |player, piece| player.lab.seek(EPOCH + piece as Micros * 97 * MILLISECOND),
         |player, _| {
             player.lab.step_back();
-            player.frame(20 * MILLISECOND, 1_000_000);
+            player.advance_frame(20 * MILLISECOND, 1_000_000);
         },
     ];
     for go in moves {
@@ -90,7 +90,8 @@ fn a_followed_run_equals_the_recording_wherever_the_playhead_is() {
 
 #[test]
 fn the_playhead_stays_at_the_end_or_in_the_past() {
-    // Why: in live mode the playhead follows the end of the run, but when paused in the past it must stay there as updates arrive.
+    // Why: in live mode the playhead stays at the end of the run. If the user pauses at an earlier time, new updates must not move the
+    // playhead.
     let stream = ServerStream::of(RUN, 40);
     let mut player = follow(&stream);
     let (first, rest) = stream.updates.split_at(stream.updates.len() / 2);
@@ -111,7 +112,7 @@ fn the_playhead_stays_at_the_end_or_in_the_past() {
     // Playback from here stops at the latest instant that the server has reached.
     player.playing = true;
     for _ in 0..200 {
-        player.frame(SECOND / 10, 10_000_000);
+        player.advance_frame(SECOND / 10, 10_000_000);
     }
     assert!(player.is_live());
     assert_eq!(player.lab.now(), stream.world.now);
@@ -121,7 +122,7 @@ fn the_playhead_stays_at_the_end_or_in_the_past() {
 
 #[test]
 fn a_state_hash_mismatch_is_detected() {
-    // Why: the page must report it if its state differs from the server's cluster.
+    // Why: the page must report any difference between its own state and the server's cluster.
     let stream = ServerStream::of(RUN, 40);
     let (end, hash) = (stream.world.when(), stream.world.state_hash());
     for (line, differs) in [(format!("{end} {hash:016x}"), false), (format!("{end} {:016x}", hash ^ 1), true), ("nonsense".into(), true)] {
@@ -129,13 +130,13 @@ fn a_state_hash_mismatch_is_detected() {
         stream.updates.iter().for_each(|lines| player.lab.on_remote_lines(lines));
         player.lab.on_remote_state_hash(&line);
         player.catch_up(usize::MAX);
-        assert_eq!(player.lab.differs_since().is_some(), differs, "{line}");
+        assert_eq!(player.lab.diverged_at().is_some(), differs, "{line}");
     }
 }
 
 #[test]
 fn a_long_run_forgets_its_beginning() {
-    // Why: a page that follows a busy cluster for days must discard old client requests, and still keep following correctly.
+    // Why: a page that mirrors a busy cluster for days must discard old client requests and still stay in sync.
     let (run, _) = RUN.trim_end().rsplit_once('\n').expect("the last line says where it ends");
     let stream = ServerStream::of(&format!("{run}\n@120\n"), 40);
     let mut player = follow(&stream);
@@ -170,7 +171,7 @@ fn acting_forks_the_run_and_disconnects_stock_clients() {
     let (at, open) = (player.lab.now(), player.lab.world().connections());
     assert!(!open.is_empty());
     player.lab.apply(&Command::parse("kill 1").expect("a command")).expect("a broker that runs");
-    assert!(!player.lab.is_followed() && !player.lab.is_in_past());
+    assert!(!player.lab.is_remote() && !player.lab.is_in_past());
     assert!(player.lab.world().connections().is_empty());
     let given = |command: &&Command| matches!(command, Command::Outside(Outside::Close { .. }));
     let since = player.lab.commands().iter().filter(|recorded| recorded.when.at == at).map(|recorded| &*recorded.command);

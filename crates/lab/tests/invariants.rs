@@ -42,11 +42,11 @@ fn a_storms_scenario_replays_it() {
 #[test]
 fn the_checker_sees_a_lost_record() {
     let mut storm = Storm::new(1).unwrap_or_else(|e| panic!("{e}"));
-    storm.command("wait 5s").unwrap_or_else(|e| panic!("{e}"));
-    let leads = |(_, r): &(&TopicPartition, &mut Replica)| r.leader().is_some() && r.high_watermark > 0 && &*r.partition.topic == "t";
+    storm.run_command("wait 5s").unwrap_or_else(|e| panic!("{e}"));
+    let leads = |(_, r): &(&TopicPartition, &mut Replica)| r.leader_state().is_some() && r.high_watermark > 0 && &*r.partition.topic == "t";
     let replica = storm.world.cluster.brokers.iter_mut().flat_map(|(_, broker)| &mut broker.replicas).find(leads);
     replica.expect("a leader that has committed something").1.log.truncate_to(0);
-    let seen = (0..20).find_map(|_| storm.command("wait 1s").err());
+    let seen = (0..20).find_map(|_| storm.run_command("wait 1s").err());
     assert!(seen.is_some(), "the checker must notice that a replica has lost its log");
 }
 
@@ -54,13 +54,13 @@ fn the_checker_sees_a_lost_record() {
 fn the_checker_sees_a_committed_offset_beyond_the_log() {
     let mut storm = Storm::new(0).unwrap_or_else(|e| panic!("{e}"));
     for line in ["wait 10s", "seek c1 t-0 99999"] {
-        storm.command(line).unwrap_or_else(|e| panic!("{e}"));
+        storm.run_command(line).unwrap_or_else(|e| panic!("{e}"));
     }
-    let seen = storm.command("commit c1");
+    let seen = storm.run_command("commit c1");
     assert!(seen.as_ref().is_err_and(|why| why.contains("OffsetWithinLog")), "{seen:?}");
 }
 
-// Anything can be pasted into the console.
+// Users can paste arbitrary text into the console, so the parser must never panic.
 #[test]
 fn no_bytes_make_the_grammar_panic() {
     let mut rng = Rng::stream(1, "bytes");

@@ -1,4 +1,4 @@
-//! Tests that a run that is printed, linked or saved opens to the same world, at whatever instants the user applied commands.
+//! Tests that a run reopens to the same world after it is printed, saved or shared as a URL, no matter when the user applied its commands.
 
 use kafka_lab::lab::player::{DEFAULT_SCENARIO, Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
@@ -32,7 +32,8 @@ fn open(text: &str) -> Lab {
     Player::open(text).unwrap_or_else(|error| panic!("{error}\n{text}")).lab
 }
 
-/// Generates a run whose commands are applied while other commands are pending, between the steps of one instant, and in the past.
+/// Generates a run with awkward command timing: some commands are applied while others are pending, some between two steps of the same
+/// instant, and some after rewinding.
 fn random_run(seed: u64) -> Lab {
     let mut storm = Storm::new(seed).expect("a set-up");
     let mut lab = open(&storm.script);
@@ -46,14 +47,14 @@ fn random_run(seed: u64) -> Lab {
             _ => _ = lab.undo(lab.setup_len()),
         }
         for _ in 0..rng.below(3) {
-            let line = if rng.ratio(1, 4) { "produce all t value=x count=3".to_owned() } else { storm.fault() };
+            let line = if rng.ratio(1, 4) { "produce all t value=x count=3".to_owned() } else { storm.random_command() };
             let _ = lab.apply(&Command::parse(&line).expect("a command"));
         }
     }
     lab
 }
 
-// Links, files and autosave all rely on this.
+// Shared URLs, saved files and autosave all rely on reopening a run from its text.
 #[test]
 fn any_run_opens_from_its_text_to_the_same_world() {
     let mut within_an_instant = 0;
@@ -75,7 +76,7 @@ fn any_run_opens_from_its_text_to_the_same_world() {
     assert!(within_an_instant > 2, "only {within_an_instant} commands came between the steps of an instant");
 }
 
-// A command applied during the setup keeps the setup commands before it and discards the rest.
+// If the user rewinds into the setup and applies a command, the earlier setup commands are kept and the later ones are discarded.
 #[test]
 fn a_branch_in_the_set_up_keeps_its_beginning() {
     let mut lab = open(DEFAULT_SCENARIO);
@@ -93,7 +94,7 @@ fn run_of_clicks(acts: u64) -> Lab {
     let mut player = Player::open(DEFAULT_SCENARIO).expect("the opening scene");
     let mut rng = Rng::stream(7, "clicks");
     for number in 1..=acts {
-        (0..10 + rng.below(180)).for_each(|_| _ = player.frame(16_667, REAL_TIME));
+        (0..10 + rng.below(180)).for_each(|_| _ = player.advance_frame(16_667, REAL_TIME));
         let lab = &mut player.lab;
         let broker = 1 + rng.below(3);
         let is_up = lab.world().is_up(NodeId(broker as i32));
@@ -109,33 +110,33 @@ fn run_of_clicks(acts: u64) -> Lab {
     player.lab
 }
 
-// A link must fit into a chat message.
+// A shared URL must fit into a chat message.
 #[test]
 fn links_are_short() {
     for (acts, most) in [(0, 120), (20, 320), (100, 1_100)] {
         let lab = run_of_clicks(acts);
-        let link = link::link(&lab, "", "");
+        let link = link::encode_link(&lab, "", "");
         println!("{acts} acts: {} characters, {} of text", link.len(), lab.scenario().len());
         assert!(link.len() <= most, "{acts} acts: {} characters", link.len());
     }
 }
 
-// The recipient of a link must see the same step of the run as its sender.
+// The recipient of a shared URL must see the same step of the run as the sender.
 #[test]
 fn a_link_opens_where_its_playhead_was() {
     let mut lab = random_run(3);
     for back in [0, 1, 2, 15] {
         (0..back).for_each(|_| lab.step_back());
-        let link = link::link(&lab, "Lecture 3", "broker-1");
+        let link = link::encode_link(&lab, "Lecture 3", "broker-1");
         let opened = link::open(&link).unwrap_or_else(|error| panic!("{back} back: {error}"));
         let again = opened.player.lab;
         assert_eq!(difference(&state(again.world().clone()), &state(lab.world().clone())), None, "{back} back");
-        assert_eq!((again.playhead_position(), again.applied()), (lab.playhead_position(), lab.applied()));
-        assert!(opened.ends_as_linked && link::link(&again, &opened.title, &opened.view) == link, "{back} back");
+        assert_eq!((again.playhead_position(), again.applied_count()), (lab.playhead_position(), lab.applied_count()));
+        assert!(opened.ends_as_linked && link::encode_link(&again, &opened.title, &opened.view) == link, "{back} back");
     }
 }
 
-// Links are kept in lessons, tickets and chats, so every old link must keep opening the same scenario.
+// Shared URLs are kept in lessons, tickets and chats, so every old URL must keep opening the same scenario.
 #[test]
 fn every_link_ever_made_opens() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/links");
@@ -153,10 +154,10 @@ fn every_link_ever_made_opens() {
     assert!(files >= 4);
 }
 
-// Chats and mail programs cut links short or add to them.
+// Chat and mail programs sometimes truncate a URL or append characters to it.
 #[test]
 fn a_broken_link_reports_the_position_of_the_damage() {
-    let link = link::link(&run_of_clicks(20), "", "");
+    let link = link::encode_link(&run_of_clicks(20), "", "");
     let error = |link: &str| link::open(link).expect_err("it is broken").to_string();
     assert_eq!(error("7.5.abc"), "It has version \"7\", but this page reads version \"1\".");
     assert_eq!(link::read(&format!("{link}).")), link::read(&link));
@@ -171,13 +172,13 @@ fn a_broken_link_reports_the_position_of_the_damage() {
     assert_eq!(error(&changed), "It was changed after it was created.");
 }
 
-// Repeated lines compress well, so a short link can request a lot of work. Opening it may fail, but must not block the page or exhaust
-// memory.
+// Repeated lines compress well, so a short URL can request a lot of work. Opening such a URL may fail, but must not block the page or
+// exhaust memory.
 #[test]
 fn a_link_cannot_ask_for_endless_work() {
     let set_up = "cluster brokers=1\ntopic t partitions=1\nproducer p1\n";
     for line in ["@9 wait 9999h\n", "@9 send p1 t count=10000\n"] {
-        let outcome = runner::run_within(100_000, &format!("{set_up}{}@9999\n", line.repeat(2_000)));
+        let outcome = runner::run_with_budget(100_000, &format!("{set_up}{}@9999\n", line.repeat(2_000)));
         assert!(matches!(outcome.stopped, Some(ScenarioError { cause: LineError::NoAnswer { .. }, .. })), "{line}");
         assert!(outcome.world.step < 100_000 && outcome.world.fact_count < 100_000, "{line}");
     }
@@ -188,7 +189,7 @@ fn a_link_cannot_ask_for_endless_work() {
 fn a_trace_follows_the_format() {
     let mut lab = run_of_clicks(5);
     lab.seek(lab.now() + SECOND);
-    let trace: Value = serde_json::from_str(&export::trace(&lab)).expect("JSON");
+    let trace: Value = serde_json::from_str(&export::chrome_trace(&lab)).expect("JSON");
     let events = trace["traceEvents"].as_array().expect("a list of events");
     let named = |event: &&Value| event["ph"] == "M";
     let threads: BTreeSet<u64> = events.iter().filter(named).filter_map(|event| event["tid"].as_u64()).collect();

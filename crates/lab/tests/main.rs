@@ -1,4 +1,4 @@
-//! Tests of whole clusters, linked as one program because linking is slow.
+//! Tests of whole clusters. They are built as a single test binary, because linking is slow.
 
 mod determinism;
 mod faults;

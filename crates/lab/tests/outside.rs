@@ -1,7 +1,7 @@
 //! Tests stock clients: real programs that a server connects to the simulated cluster.
 //!
-//! A stock client must see the behaviour of a real cluster: everything it has sent takes effect, a closed connection is reported
-//! immediately, and an unreachable machine is never reported. Every replay must reproduce the client's actions.
+//! A stock client must see the behaviour of a real cluster. Everything that it has sent takes effect. It is notified at once when a
+//! connection closes, but never when a machine is unreachable. Every replay must reproduce the client's actions.
 
 use crate::stock_clients::{
     API_VERSIONS_REQUEST, TestServer, batch, compressed, fetch, fetch_all, log, partition, produce, produce_to, seal,
@@ -17,7 +17,7 @@ use kafka_lab::kafka::protocol::{AdminRequest, AlterConfigOp, Request, Response}
 use kafka_lab::kafka::record::format::HEADER_BYTES;
 use kafka_lab::kafka::record::{RecordBatch, RecordsUnavailable, TopicPartition};
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::why::{CauseKind, CauseStep, WhyTarget, why};
+use kafka_lab::lab::why::{CauseKind, CauseStep, WhyTarget, cause_chain};
 use kafka_lab::sim::rng::Rng;
 use kafka_lab::sim::{MILLISECOND, NodeId, SECOND};
 use kafka_lab::world::command::{Command, Library, Outside};
@@ -44,7 +44,7 @@ fn responses_come_in_request_order_on_a_connection() {
     assert_eq!((read[0].error, read[0].batches.len(), read[0].high_watermark), (ErrorCode::None, 1, 2));
 }
 
-// Why: a client that expects no response would mistake one for the response to its next request.
+// Why: with acks=0 the client expects no response. If it got one, it would mistake it for the response to its next request.
 #[test]
 fn a_produce_request_with_acks_0_gets_no_response() {
     let mut server = TestServer::new();
@@ -123,7 +123,7 @@ fn a_cut_link_affects_one_client() {
     assert_eq!(server.take_reply_summary(), "1:2");
 }
 
-// Why: these are the client faults that a user can inject from the page, without touching the client's process.
+// Why: the page lets a user freeze or kill a stock client without touching the client's real process.
 #[test]
 fn a_client_can_be_frozen_and_killed() {
     let mut server = TestServer::new();
@@ -237,8 +237,8 @@ fn share_groups_can_be_deleted_once_they_are_empty() {
     assert_eq!(delete(&mut server, None), ErrorCode::GroupIdNotFound);
 }
 
-// Why: once a static member has joined, franz-go sends only its member id. The group must still know which member a restarted instance
-// replaces.
+// Why: once a static member has joined, franz-go sends only its member id and omits its instance id. The group must still know which member
+// a restarted instance replaces.
 #[test]
 fn a_static_member_need_not_repeat_its_instance() {
     let mut server = TestServer::new();
@@ -383,7 +383,7 @@ fn damaged_batches_are_refused_and_never_break_anything() {
             let mut batch = good.clone();
             for _ in 0..1 + rng.below(4) {
                 let at = HEADER_BYTES + rng.below((batch.len() - HEADER_BYTES) as u64) as usize;
-                batch[at] = rng.draw() as u8;
+                batch[at] = rng.next_u64() as u8;
             }
             batch[22] = codec;
             seal(&mut batch);
@@ -485,7 +485,7 @@ fn a_retry_is_recognized_even_if_the_client_disconnected_in_between() {
         let lab = server.open_recording();
         let again = lab.all_facts().iter().rposition(|entry| matches!(entry.fact, Fact::Appended { .. })).expect("it is stored again");
         let fact = |step: CauseStep| if let CauseKind::Fact(entry) = step.what { Some(entry.fact.clone()) } else { None };
-        why(&lab, &WhyTarget::Fact(again as u64)).into_iter().filter_map(fact).collect::<Vec<_>>()
+        cause_chain(&lab, &WhyTarget::Fact(again as u64)).into_iter().filter_map(fact).collect::<Vec<_>>()
     };
     let stayed = reasons(false);
     assert!(matches!(stayed[..], [Fact::FaultInjected { .. }, Fact::BatchRetried { .. }, Fact::Appended { .. }]), "{stayed:?}");
@@ -497,14 +497,14 @@ fn a_retry_is_recognized_even_if_the_client_disconnected_in_between() {
 fn a_client_reads_for_the_group_that_assigned_it_partitions() {
     let player = Player::open(include_str!("../../../tests/clients/cut-off.txt")).expect("a run that reaches its end");
     let world = player.lab.world();
-    let billing = world.outside().find(|(_, client)| &*client.name == "billing").expect("the consumer").1;
+    let billing = world.outside_clients().find(|(_, client)| &*client.name == "billing").expect("the consumer").1;
     assert_eq!((billing.group.as_deref(), billing.members.len()), (Some("billing"), 0), "it has left");
     assert_eq!(billing.reads.get(&partition()).and_then(|read| read.next), Some(5));
     let assigned = player.lab.all_facts().iter().filter(|entry| matches!(entry.fact, Fact::PartitionsAssigned { .. })).count();
     assert_eq!(assigned, 1);
 }
 
-// Why: links are untrusted input, and no link may crash the page.
+// Why: shared URLs are untrusted input, and must never crash the page.
 #[test]
 fn damaged_requests_in_a_recording_are_errors() {
     let request = Outside::Request { connection: 1, call: 1, request: Rc::new(produce(1, &["a=1", "b=2"])) };
@@ -516,7 +516,7 @@ fn damaged_requests_in_a_recording_are_errors() {
         let mut bytes = URL_SAFE_NO_PAD.decode(data).expect("base64");
         for _ in 0..1 + rng.below(3) {
             let at = rng.below(bytes.len() as u64) as usize;
-            bytes[at] = rng.draw() as u8;
+            bytes[at] = rng.next_u64() as u8;
         }
         if let Ok(command) = Command::parse(&format!("{start} {}", URL_SAFE_NO_PAD.encode(bytes))) {
             assert!(Command::parse(&command.to_string()).is_ok());
@@ -531,8 +531,8 @@ fn damaged_requests_in_a_recording_are_errors() {
     assert!(Command::parse(&format!("{start} {}", URL_SAFE_NO_PAD.encode(deep))).is_err());
 }
 
-// Why: a consumer of several partitions with large backlogs must get records from all of them. Clients rotate the order of the partitions
-// in their requests, and a response may have room only for the first.
+// Why: a consumer of several partitions with large backlogs must get records from all of them. A response may have room only for the first
+// requested partition, so clients rotate the order of the partitions in their requests.
 #[test]
 fn no_partition_starves_when_a_response_is_full() {
     let mut server = TestServer::new();

@@ -24,7 +24,7 @@ fn verdict_for(promise: &str, scenario: &str) -> PromiseVerdict {
 
 #[test]
 fn acknowledged_records_that_are_lost_break_a_promise() {
-    // Why: most users assume this guarantee without realizing it, and `acks=1` breaks it.
+    // Why: most users take it for granted that an acknowledged record is never lost, but `acks=1` does not guarantee that.
     let scenario = |acks: &str| {
         format!(
             "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3 min.insync.replicas=2
@@ -35,7 +35,7 @@ fn acknowledged_records_that_are_lost_break_a_promise() {
     let broken = verdict_for("nothing-lost", &scenario("1"));
     let worst = broken.worst.as_ref().expect("a record");
     assert_eq!((broken.is_kept, broken.records, worst.offset), (false, 2, 1), "{broken:?}");
-    assert!(broken.fact().is_some());
+    assert!(broken.worst_case_fact().is_some());
     let kept = verdict_for("nothing-lost", &scenario("all"));
     assert_eq!((kept.is_kept, kept.records, kept.worst), (true, 3, None));
 }
@@ -52,7 +52,7 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
     };
     let broken = verdict_for("stored-once", &scenario("false"));
     assert!(!broken.is_kept && broken.records > 0, "{broken:?}");
-    assert!(broken.worst.as_ref().is_some_and(|worst| worst.offset > 1) && broken.fact().is_some(), "{broken:?}");
+    assert!(broken.worst.as_ref().is_some_and(|worst| worst.offset > 1) && broken.worst_case_fact().is_some(), "{broken:?}");
     let kept = verdict_for("stored-once", &scenario("true"));
     assert!(kept.is_kept && kept.records > 0, "it was sent again, and stored once: {kept:?}");
 }
@@ -70,13 +70,14 @@ fn reordered_records_of_a_key_break_a_promise() {
         )
     };
     let (broken, kept) = (verdict_for("key-order", &scenario(5)), verdict_for("key-order", &scenario(1)));
-    assert!(!broken.is_kept && broken.at().is_some(), "{broken:?}");
+    assert!(!broken.is_kept && broken.worst_case_time().is_some(), "{broken:?}");
     assert!(kept.is_kept, "{kept:?}");
 }
 
 #[test]
 fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
-    // Why: "paid" without "created" is not reordered, but still wrong. However, a record that timed out may have been stored anyway.
+    // Why: if "paid" is stored but the earlier "created" is missing, nothing is reordered, yet the key's history is wrong. A record that
+    // timed out is not always missing, because it may have been stored anyway.
     let scenario = |fault: &str, key: &str, apart: &str| {
         format!(
             "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
@@ -86,7 +87,7 @@ fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
     };
     let refused = "error NOT_ENOUGH_REPLICAS";
     let broken = verdict_for("key-order", &scenario(refused, "apple", "10ms"));
-    assert!(!broken.is_kept && broken.has_holes && broken.fact().is_some(), "{broken:?}");
+    assert!(!broken.is_kept && broken.has_holes && broken.worst_case_fact().is_some(), "{broken:?}");
     assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
     assert!(verdict_for("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
     assert!(verdict_for("key-order", &scenario(refused, "apple", "1s")).is_kept, "the failure was reported before the next send");
@@ -95,8 +96,8 @@ fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
 
 #[test]
 fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
-    // Why: a consumer has already acted on the record, so a later read of the topic gives a different result. This can happen even without
-    // an ack.
+    // Why: if a record is lost after a consumer has acted on it, a later read of the topic gives a different result. This can happen even
+    // to a record that was never acknowledged.
     let scenario = |unclean: bool| {
         format!(
             "cluster brokers=2 broker.session.timeout.ms=3000\ntopic orders replicas=1,2 unclean.leader.election.enable={unclean}
@@ -104,7 +105,7 @@ fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
         )
     };
     let broken = verdict_for("nothing-read-lost", &scenario(true));
-    assert!(!broken.is_kept && broken.records == 1 && broken.fact().is_some(), "{broken:?}");
+    assert!(!broken.is_kept && broken.records == 1 && broken.worst_case_fact().is_some(), "{broken:?}");
     assert!(verdict_for("nothing-lost", &scenario(true)).is_kept);
     assert!(verdict_for("nothing-read-lost", &scenario(false)).is_kept);
 }
@@ -203,8 +204,8 @@ fn duplicates_from_stock_clients_are_detected() {
     server.run(SECOND);
     server.request(2, 2, third);
     server.run(SECOND);
-    let (live, opened) = (server.world.ledger.stored_again().count(), server.open_recording());
-    assert_eq!((live, opened.world().ledger.stored_again().count()), (1, 1), "the recording says the same");
+    let (live, opened) = (server.world.ledger.extra_copies().count(), server.open_recording());
+    assert_eq!((live, opened.world().ledger.extra_copies().count()), (1, 1), "the recording says the same");
     let review = opened.review();
     let broken: Vec<String> =
         review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();
@@ -229,7 +230,10 @@ fn a_stock_clients_retry_after_later_records_breaks_key_order() {
         server.open_recording().review()
     };
     let (broken, kept) = (run("apple=shipped"), run("lemon=shipped"));
-    assert_eq!(broken.worst().map(|verdict| (verdict.promise.to_string(), verdict.records)), Some(("promise key-order".to_owned(), 1)));
+    assert_eq!(
+        broken.first_timed_violation().map(|verdict| (verdict.promise.to_string(), verdict.records)),
+        Some(("promise key-order".to_owned(), 1))
+    );
     assert!(kept.is_passed(), "they share no key: {kept:?}");
 }
 
@@ -259,6 +263,6 @@ fn a_stock_consumer_that_stops_fetching_is_detected() {
     assert!(server.open_recording().review().is_passed());
     server.run(17 * SECOND);
     let review = server.open_recording().review();
-    let worst = review.worst().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");
+    let worst = review.first_timed_violation().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");
     assert_eq!((worst.offset, worst.duration() / SECOND), (0, 20), "{review:?}");
 }

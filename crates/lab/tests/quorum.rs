@@ -1,7 +1,7 @@
 //! Tests the internal state of the controller quorum: its leader, its epoch and its log.
 //!
-//! Recordings can't check this state. Brokers see the same metadata whichever controller leads, so a wrong election would surface only
-//! rarely, as a lost metadata change.
+//! Recordings of real clusters can't check this state. Brokers see the same metadata regardless of which controller leads, so a wrong
+//! election would show only rarely, as a lost metadata change.
 
 use kafka_lab::kafka::controller::quorum::QuorumRole;
 use kafka_lab::kafka::fact::Fact;
@@ -66,14 +66,14 @@ impl QuorumHarness {
     fn assert_voters_agree(&mut self) {
         let ends: Vec<i64> = self.world.controllers.values().map(|c| c.log().end_offset()).collect();
         assert!(ends.iter().all(|end| *end == ends[0]), "{ends:?}");
-        let images: Vec<_> = self.world.controllers.values().map(|c| c.committed()).collect();
+        let images: Vec<_> = self.world.controllers.values().map(|c| c.committed_image()).collect();
         assert!(images.iter().all(|image| *image == images[0]), "every voter must have the same image");
         let epochs: Vec<i32> = self.world.controllers.values().map(|c| c.quorum.epoch).collect();
         assert!(epochs.iter().all(|epoch| *epoch == epochs[0]), "{epochs:?}");
     }
 }
 
-// With pre-vote (KIP-996), a voter that was cut off for long comes back without a newer epoch.
+// With pre-vote (KIP-996), a voter does not bump its epoch while it is cut off, so its return causes no election.
 #[test]
 fn a_returning_voter_does_not_disrupt_the_leader() {
     for seed in 1..6 {

@@ -24,7 +24,7 @@ fn uneven(scenario: &str, seed: u64) -> String {
     text
 }
 
-/// Returns the output from the last `describe topic` on: the leaders, the ISRs and the contents of every log.
+/// Returns the output of the last `describe topic` and all later commands: the leaders, the ISRs and the contents of every log.
 fn final_state(text: &str) -> &str {
     text[text.rfind("describe topic").expect("a description at the end")..].trim()
 }

@@ -10,7 +10,7 @@ use kafka_lab::world::World;
 /// Applies the routine's commands one after another, and calls `look` after each step. Returns the commands as text.
 fn apply_routine(player: &mut Player, mut routine: Routine, mut look: impl FnMut(&World)) -> Vec<String> {
     let mut given = Vec::new();
-    while let Some(command) = routine.next(player.lab.world()) {
+    while let Some(command) = routine.next_command(player.lab.world()) {
         given.push(command.to_string());
         let id = player.lab.apply(&command).expect("an accepted command");
         while player.lab.take_answer(id).is_none() {
@@ -56,13 +56,14 @@ fn a_static_configuration_restarts_its_broker_alone() {
 
 #[test]
 fn a_rack_that_fails_comes_back() {
-    // Why: "fail this rack for two minutes" includes the recovery, which must also happen in a link that is created during the outage.
+    // Why: "fail this rack for two minutes" includes restarting the rack. A URL that is shared during the outage must include that restart
+    // too.
     let mut player = run("cluster brokers=6 racks=a,b,c\ntopic orders partitions=6 replication=3\nwait 5s\n");
     let routine = Routine::rack_outage(player.lab.world(), "b", 120 * SECOND);
     let given = apply_routine(&mut player, routine, |_| {});
     assert_eq!(given, ["kill 2", "kill 5", "after 2m start 2", "after 2m start 5"]);
     let running = |player: &Player| (1..=6).filter(|id| player.lab.world().is_up(NodeId(*id))).collect::<Vec<_>>();
-    let mut linked = link::open(&link::link(&player.lab, "", "")).expect("a link").player;
+    let mut linked = link::open(&link::encode_link(&player.lab, "", "")).expect("a link").player;
     for player in [&mut player, &mut linked] {
         assert_eq!(running(player), [1, 3, 4, 6]);
         player.lab.seek(player.lab.now() + 121 * SECOND);

@@ -1,7 +1,7 @@
-//! Tests the rules of the core that the facts recorded from Kafka's classes don't cover.
+//! Tests the Kafka rules of the simulation core that are not covered by the results recorded from Kafka's Java classes.
 
 use kafka_lab::kafka::clients::consumer::assignor::{AssignmentByMember, Assignor, Subscriber, TopicRacks, sticky};
-use kafka_lab::kafka::clients::producer::partitioner::available_order;
+use kafka_lab::kafka::clients::producer::partitioner::order_available_partitions;
 use kafka_lab::kafka::controller::partition_change::{
     self, ElectionRules, IsrProposal, broker_fenced, broker_unfenced, broker_unregistered, check_alter_partition,
 };
@@ -87,7 +87,7 @@ fn reordering_the_replicas_keeps_leader_and_leader_epoch() {
 
 #[test]
 fn events_change_only_the_partitions_they_concern() {
-    // The controller passes every partition to these rules.
+    // The controller applies these rules to every partition, so they must leave unaffected partitions unchanged.
     let mut partition = led_by_first(&[1, 2, 3]);
     partition.isr = vec![1, 2];
     assert_eq!(broker_fenced(&partition, 3, &RULES, &all_active), None);
@@ -127,9 +127,9 @@ fn alter_partition_is_refused_in_kafkas_order() {
 #[test]
 fn available_partitions_come_in_the_order_of_javas_map() {
     // Java's `HashMap` decides the order, so round robin over a whole topic doesn't start at partition 0.
-    assert_eq!(available_order("t", &[0, 1], 2), [1, 0]);
-    assert_eq!(available_order("t", &[0, 1, 2], 3), [1, 0, 2]);
-    assert_eq!(available_order("t", &[0, 1, 2, 3], 4), [3, 2, 1, 0]);
+    assert_eq!(order_available_partitions("t", &[0, 1], 2), [1, 0]);
+    assert_eq!(order_available_partitions("t", &[0, 1, 2], 3), [1, 0, 2]);
+    assert_eq!(order_available_partitions("t", &[0, 1, 2, 3], 4), [3, 2, 1, 0]);
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn manual_assignments_are_checked_as_kafka_checks_them() {
 
 #[test]
 fn every_cluster_gets_complete_placements() {
-    // A placer that loses count after a shuffle would loop forever or return too few replicas.
+    // A replica placer that miscounts brokers after shuffling them would loop forever or return too few replicas.
     let mut chance = SeededRandom(Rng::stream(1, "placement"));
     for round in 0..300 {
         let count = 1 + chance.below(9) as i32;
@@ -265,8 +265,8 @@ fn every_assignor_gives_each_partition_once_and_becomes_stable() {
     }
 }
 
-/// With two of three replicas dead, Kafka versions differ in whether an ISR shrink bumps the leader epoch, whether the high watermark
-/// advances while the ISR is below `min.insync.replicas`, and whether there is an ELR.
+/// Kills two of three replicas and checks three differences between Kafka versions: whether an ISR shrink bumps the leader epoch, whether
+/// the high watermark advances while the ISR is below `min.insync.replicas`, and whether there is an ELR.
 #[test]
 fn profiles_differ_as_kafkas_versions_did() {
     for (profile, leader_epoch, high_watermark, elr) in [
@@ -292,8 +292,8 @@ fn profiles_differ_as_kafkas_versions_did() {
 
 #[test]
 fn librdkafkas_default_partitioner_treats_an_empty_key_as_no_key() {
-    // Why: Java's partitioner sends all records with an empty key to one partition. A user who migrates a producer must see that librdkafka
-    // spread them.
+    // Why: Java's partitioner sends all records with an empty key to one partition, whereas librdkafka spreads them. A user who migrates a
+    // producer must be able to see this difference.
     let partitions = |partitioner: &str, key: &str| {
         let produce = format!("wait 1s\nproduce p1 t {key} value=x\n").repeat(6);
         let outcome = runner::run(&format!(
@@ -324,8 +324,8 @@ fn subscriptions_and_assignments_are_encoded_as_in_kafka() {
     assert_eq!(read("0001", &owned[..owned.len() - 8]), Some(Subscription { rack: None, generation: -1, ..all.clone() }));
     assert_eq!(read("0000", ""), Some(Subscription { rack: None, generation: -1, owned: Vec::new(), ..all }));
     assert_eq!(read("0001", ""), None, "cut off");
-    assert_eq!(sticky::user_data(&(sorted.clone(), 7)), bytes(owned));
-    assert_eq!(sticky::last_assignment(&bytes(owned), &[]), Some((sorted, 7)));
+    assert_eq!(sticky::encode_user_data(&(sorted.clone(), 7)), bytes(owned));
+    assert_eq!(sticky::decode_user_data(&bytes(owned), &[]), Some((sorted, 7)));
 
     let assigned = vec![TopicPartition::new(&orders, 0), TopicPartition::new(&orders, 2), TopicPartition::new(&clicks, 1)];
     let assignment = "000000020006 6f7264657273 00000002 00000000 00000002 0006 636c69636b73 00000001 00000001 ffffffff".replace(' ', "");

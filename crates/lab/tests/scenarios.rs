@@ -1,5 +1,5 @@
-//! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. `SCENARIO_DIR` selects another
-//! folder.
+//! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. Set `SCENARIO_DIR` to read the
+//! scenarios from another folder.
 
 use kafka_lab::lab::runner::{self, Runner, ScenarioTarget};
 use kafka_lab::sim::Micros;
@@ -61,7 +61,7 @@ impl ScenarioTarget for CheckedWorld {
     }
 }
 
-/// Runs a scenario. Describes the first mismatch in its output or the first violated invariant, or returns `None` if there is neither.
+/// Runs a scenario and returns a description of the first output mismatch or violated invariant. Returns `None` if the scenario passes.
 fn first_mismatch(text: &str) -> Option<String> {
     let script = match Script::parse(text) {
         Ok(script) => script,
@@ -101,7 +101,8 @@ fn recorded_scenarios_hold() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The lesson scenario covers the page's main use case, and each trap scenario covers a behaviour that simple simulators get wrong.
+/// Runs the hand-written scenarios. The lesson covers the page's main use case. Each "trap" covers a behaviour that simple simulators get
+/// wrong.
 #[test]
 fn own_scenarios_hold() {
     for folder in ["../../tests/lessons", "../../tests/kafka/traps"] {
@@ -116,8 +117,7 @@ fn own_scenarios_hold() {
     }
 }
 
-/// Any of three controllers may be the active one, and a real cluster's output doesn't depend on which. So the output must match for any
-/// seed.
+/// A real cluster gives the same output whichever of its three controllers is active, so the simulated output must match for every seed.
 #[test]
 fn quorum_scenarios_hold_whichever_controller_is_active() {
     for file in recorded() {

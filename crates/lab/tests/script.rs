@@ -3,7 +3,7 @@
 use kafka_lab::kafka::record::is_internal;
 use kafka_lab::lab::draft::{ClusterDraft, DraftTopic};
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::runner::run_within;
+use kafka_lab::lab::runner::run_with_budget;
 use kafka_lab::world::command::When;
 use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, answer_matches};
@@ -35,7 +35,7 @@ fn prints_new_answers_into_the_same_layout() {
     assert_eq!(script.steps[0].comment.as_deref(), Some("Why."));
     assert_eq!(script.steps[2].expected, Some(lines(&["1 fenced"])));
     assert_eq!(script.steps[3].line_no, 9);
-    assert_eq!(script.print(&script.expected()), text);
+    assert_eq!(script.print(&script.expected_answers()), text);
     let answers = [vec![], lines(&["TIMED_OUT"]), lines(&["1 active"]), vec![]];
     assert_eq!(
         script.print(&answers),
@@ -49,7 +49,7 @@ fn an_empty_answer_is_kept() {
     let text = "heal\n----\n\nwait 1s\n";
     let script = Script::parse(text).expect("reads");
     assert_eq!(script.steps[0].expected, Some(vec![]));
-    assert_eq!(script.print(&script.expected()), text);
+    assert_eq!(script.print(&script.expected_answers()), text);
 }
 
 // A misplaced separator must be an error, and must not turn the next command into expected output.
@@ -61,7 +61,7 @@ fn a_parse_error_names_its_line() {
     assert_eq!(line, 1);
 }
 
-// Saved runs and links use this syntax, in which `@` gives the instant of a command.
+// Saved runs and shared URLs use this syntax, in which `@` gives the time of a command.
 #[test]
 fn a_command_may_have_an_instant() {
     let text = "cluster brokers=1\n@9.427123+2 kill 1\n@9.5\n# later\nstart 1\n@12 # the end\n";
@@ -69,7 +69,7 @@ fn a_command_may_have_an_instant() {
     let when = |when: Option<When>| when.map(|when| when.to_string()).unwrap_or_default();
     let whens: Vec<String> = script.steps.iter().map(|step| when(step.when)).collect();
     assert_eq!((whens, when(script.end).as_str()), (lines(&["", "@9.427123+2", "@9.5"]), "@12"));
-    assert_eq!(script.print(&script.expected()), text);
+    assert_eq!(script.print(&script.expected_answers()), text);
     for (text, line, message) in [
         ("@9. kill 1", 1, "column 1: Found \"@9.\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
         ("@9.1234567", 1, "column 1: Found \"@9.1234567\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
@@ -84,7 +84,7 @@ fn a_command_may_have_an_instant() {
 // The page runs scenarios on its only thread, so an endless scenario would hang the tab.
 #[test]
 fn a_run_without_an_end_is_stopped() {
-    let outcome = run_within(10_000, "cluster brokers=1\nwait 1s\nwait 999999999s\n");
+    let outcome = run_with_budget(10_000, "cluster brokers=1\nwait 1s\nwait 999999999s\n");
     assert_eq!(outcome.answers.len(), 2);
     let ScenarioError { line, cause: why } = outcome.stopped.expect("an end");
     assert_eq!((line, why.to_string().as_str()), (3, "It did not finish within 10000 simulation steps."));
@@ -92,7 +92,7 @@ fn a_run_without_an_end_is_stopped() {
 
 #[test]
 fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
-    // Why: a user who fills in the form can't know which numbers are compatible, and has no scenario text to correct.
+    // Why: a user of the "new cluster" form can't know which numbers are compatible, and has no scenario text in which to correct them.
     let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
     let drafts = [
         ClusterDraft::default(),

@@ -1,4 +1,4 @@
-//! Tests exporting a run as shell scripts: each block either reproduces its command on a real cluster, or notes that no script can.
+//! Tests exporting a run as shell scripts. Each command becomes either a script for a real cluster or a note that no such script exists.
 
 use kafka_lab::world::command::Command;
 use kafka_lab::world::grammar::COMMANDS;
@@ -6,7 +6,7 @@ use kafka_lab::world::shell_scripts::{ExportNote, ShellBlock, ShellScripts};
 
 fn blocks(lines: &[&str]) -> Vec<ShellBlock> {
     let mut scripts = ShellScripts::default();
-    lines.iter().filter_map(|line| scripts.block(0, &Command::parse(line).unwrap_or_else(|e| panic!("{line}: {e}")))).collect()
+    lines.iter().filter_map(|line| scripts.export(0, &Command::parse(line).unwrap_or_else(|e| panic!("{line}: {e}")))).collect()
 }
 
 fn last_block(lines: &[&str]) -> (String, ExportNote) {
@@ -14,7 +14,8 @@ fn last_block(lines: &[&str]) -> (String, ExportNote) {
     (block.to_text(), block.note)
 }
 
-// Creating, configuring and reassigning were run against a real 4.1.1 cluster; the other options are spelled as in the scripts' `--help`.
+// The scripts that create, configure and reassign were tested on a real 4.1.1 cluster. The other options are taken from each script's
+// `--help`.
 #[test]
 fn scripts_use_kafkas_options() {
     let cases = [
@@ -64,7 +65,7 @@ fn a_record_keeps_its_key_value_and_configuration() {
     assert_eq!((text.as_str(), note), ("produce p1 orders partition=2 value=1", ExportNote::Nothing), "no script can choose a partition");
 }
 
-// Values that only the user knows must be marked, because a script that looks complete but isn't would do harm.
+// A script must mark the values that the user has to fill in, because an incomplete script that looks complete would do harm.
 #[test]
 fn commands_without_a_script_say_so() {
     let block = blocks(&["kill 1"]).remove(0);

@@ -1,6 +1,6 @@
 //! A test driver that sends the requests of stock clients to a world, as the server does.
 
-use kafka_lab::kafka::protocol::{FetchPartition, FetchRequest, Inquiry, Isolation, Request};
+use kafka_lab::kafka::protocol::{FetchPartition, FetchRequest, Isolation, ReadOnlyApi, Request};
 use kafka_lab::kafka::record::format::HEADER_BYTES;
 use kafka_lab::kafka::record::{Record, RecordBatch, TopicPartition};
 use kafka_lab::lab::Lab;
@@ -66,8 +66,8 @@ impl TestServer {
         self.world.idle_to(until);
     }
 
-    /// Takes the replies since the last call, as text: `7:1` is a response to request 1 on connection 7, and `7:closed` is the closing of
-    /// connection 7.
+    /// Takes the replies received since the last call and formats them as text. `7:1` is the response to request 1 on connection 7.
+    /// `7:closed` means that connection 7 was closed.
     pub(crate) fn take_reply_summary(&mut self) -> String {
         let one = |reply: OutsideReply| match reply {
             OutsideReply::Response { connection, call, .. } => format!("{connection}:{call}"),
@@ -182,4 +182,4 @@ pub(crate) fn log(world: &mut World, topic: &str) -> String {
     lines[0].split_once('|').expect("records").1.trim().to_owned()
 }
 
-pub(crate) const API_VERSIONS_REQUEST: Request = Request::Inquiry(Inquiry::ApiVersions);
+pub(crate) const API_VERSIONS_REQUEST: Request = Request::Inquiry(ReadOnlyApi::ApiVersions);

@@ -1,4 +1,4 @@
-//! Tests runs that begin with a stored world, which lets a long-running server keep only its last minutes of history.
+//! Tests runs that begin with a snapshot of a world. Snapshots let a long-running server keep only its last minutes of history.
 
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run;
@@ -77,7 +77,7 @@ fn a_restored_world_continues_like_the_original() {
     }
 }
 
-// Why: the page must rewind, link and save such a run like any other.
+// Why: the page must be able to rewind, share and save a run that begins with a snapshot, like any other run.
 #[test]
 fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     let before = run(SCENARIO);
@@ -87,15 +87,15 @@ fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     player.lab.advance_to(began + 2 * SECOND, usize::MAX);
     player.execute_line("kill 1").expect("a command");
     player.lab.advance_to(began + 60 * SECOND, usize::MAX);
-    let end = canon::state(player.lab.world());
+    let end = canon::format_state(player.lab.world());
     player.lab.seek(began + SECOND);
     assert!(player.lab.world().is_up(NodeId(1)));
     player.lab.seek(EPOCH);
     assert_eq!(player.lab.now(), began, "there is no history before the stored world");
     player.lab.seek(began + 60 * SECOND);
-    assert_eq!(canon::state(player.lab.world()), end);
+    assert_eq!(canon::format_state(player.lab.world()), end);
     let again = Player::open(&player.lab.scenario()).expect("the same run");
-    assert_eq!(canon::state(again.lab.world()), end);
+    assert_eq!(canon::format_state(again.lab.world()), end);
     assert_eq!(again.lab.all_facts(), player.lab.all_facts());
 }
 
@@ -110,7 +110,7 @@ fn a_damaged_world_is_refused() {
         assert_eq!(refused(&whole[..at]), Refusal::World(LoadWorldError::Damaged), "cut at {at}");
     }
     assert_eq!(refused("world DATA"), Refusal::World(LoadWorldError::Damaged));
-    assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at(2)));
+    assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at_line(2)));
 }
 
 // Why: a world that was stored by a build with different state types must be rejected instead of being misread.

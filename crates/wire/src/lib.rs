@@ -27,8 +27,8 @@ pub struct RequestHeader {
 }
 
 impl RequestHeader {
-    /// Decodes the header from a frame without its length prefix, and advances `frame` to the body. An unsupported version is accepted,
-    /// because Kafka still answers such an ApiVersions request, in version 0.
+    /// Decodes the header from a frame without its length prefix, and advances `frame` to the body. Unsupported versions are accepted here,
+    /// because Kafka answers an ApiVersions request of an unsupported version with a version 0 response.
     ///
     /// # Errors
     /// Fails if the API key is unknown or the frame is truncated.
@@ -63,7 +63,7 @@ impl Request {
             header.correlation_id.encode(to);
             header.client_id.encode(to);
             to.flexible = header.api.is_flexible(header.version);
-            to.no_tags();
+            to.write_empty_tags();
             self.encode_body(to);
         })
     }
@@ -94,7 +94,7 @@ impl Response {
             // An ApiVersions response header has no tagged fields, because the client does not know yet whether the broker supports them
             // (KIP-511).
             if self.api() != ApiKey::ApiVersions {
-                to.no_tags();
+                to.write_empty_tags();
             }
             self.encode_body(to);
         })

@@ -41,8 +41,8 @@ impl std::error::Error for Error {}
 
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// The memory limit for a frame's decoded arrays. One byte in a frame can decode to a hundred in memory, and no real client needs a million
-/// elements.
+/// The memory limit for the arrays decoded from one frame. A single byte on the wire can take a hundred bytes in memory once decoded. The
+/// limit still allows more elements than real clients send.
 const MAX_DECODED_BYTES: usize = 64 << 20;
 
 pub(crate) struct Reader {
@@ -99,7 +99,7 @@ impl Reader {
     }
 
     /// Calls `field` with the tag and a reader for each tagged field. The callback may ignore a field.
-    pub(crate) fn tags(&mut self, field: &mut dyn FnMut(u32, &mut Reader) -> Result<()>) -> Result<()> {
+    pub(crate) fn read_tags(&mut self, field: &mut dyn FnMut(u32, &mut Reader) -> Result<()>) -> Result<()> {
         let count = if self.flexible { self.varint()? } else { 0 };
         for _ in 0..count {
             let (tag, length) = (self.varint()?, self.varint()?);
@@ -112,7 +112,7 @@ impl Reader {
     }
 
     pub(crate) fn skip_tags(&mut self) -> Result<()> {
-        self.tags(&mut |_, _| Ok(()))
+        self.read_tags(&mut |_, _| Ok(()))
     }
 }
 
@@ -139,7 +139,7 @@ impl Writer {
         }
     }
 
-    /// Starts the tagged fields of a struct. Returns the position of their count, which `tag` increments.
+    /// Starts the tagged fields of a struct. Returns the buffer position of the field count, which `tag` increments.
     pub(crate) fn begin_tags(&mut self) -> usize {
         self.bytes.push(0);
         self.bytes.len() - 1
@@ -154,7 +154,7 @@ impl Writer {
         self.bytes.extend(field.bytes);
     }
 
-    pub(crate) fn no_tags(&mut self) {
+    pub(crate) fn write_empty_tags(&mut self) {
         if self.flexible {
             self.begin_tags();
         }
@@ -205,7 +205,7 @@ impl Value for bool {
 
 /// A length-prefixed value: a string, bytes or an array. A special length encodes null.
 pub(crate) trait Sequence: Sized {
-    /// Whether the length is an `i16` (strings) rather than an `i32`, in versions that are not flexible.
+    /// Whether non-flexible versions encode the length as an `i16`, as they do for strings. Otherwise it is an `i32`.
     const SHORT: bool = false;
     fn length(&self) -> usize;
     fn decode_items(length: usize, from: &mut Reader) -> Result<Self>;

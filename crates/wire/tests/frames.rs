@@ -33,7 +33,7 @@ fn frames_from_kafka_round_trip_byte_for_byte() {
 
 #[test]
 fn any_message_can_be_written_in_any_version() {
-    // Why: the server fills in every field, and a client that uses an old version must still get a valid response.
+    // Why: the server fills in the fields of all versions, and a client that uses an old version must still get a valid response.
     for frame in frames() {
         for version in frame.header.api.versions() {
             let bytes = rewrite(&frame, version);
@@ -56,7 +56,8 @@ fn trailing_bytes_are_ignored() {
 
 #[test]
 fn the_header_of_an_unsupported_version_is_decoded() {
-    // Why: Kafka answers an ApiVersions request of an unknown version in version 0, and needs the correlation id to do so.
+    // Why: Kafka answers an ApiVersions request of an unknown version with a version 0 response, and needs the request's correlation id to
+    // do so.
     let newer = header(ApiKey::ApiVersions, 99);
     let mut frame = Bytes::from(Request::from(MetadataRequest::default()).encode(&newer)).slice(4..);
     assert_eq!(RequestHeader::decode(&mut frame), Ok(newer.clone()));

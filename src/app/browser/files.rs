@@ -35,8 +35,8 @@ pub(crate) fn save(name: &str, text: &str) -> Option<()> {
     Url::revoke_object_url(&address).ok()
 }
 
-/// Opens a file according to its content: a log dump from Kafka's tool as an incident, a lesson at its first question, and anything else as
-/// a run.
+/// Opens a file according to its content. A log dump from Kafka's tool opens as an incident. A lesson opens at its first question. Any
+/// other file opens as a run.
 pub(crate) fn open(file: File, on: Callback<Act>) {
     spawn_local(async move {
         let text = JsFuture::from(file.text()).await.ok().and_then(|text| text.as_string());

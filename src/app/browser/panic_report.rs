@@ -3,15 +3,17 @@
 
 use crate::app::browser::storage;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::{CommandPrefix, RecordedCommand, scenario_of};
+use kafka_playground::lab::{CommandPrefix, RecordedCommand, format_scenario};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::world::command::When;
 use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
-/// How far the replay continues past the playhead. A frame lasts at most 100 ms, and playback runs at most 100 times as fast as real time.
+/// How far a crash replay runs past the saved playhead. This covers one frame: a frame lasts at most 100 ms, and playback is at most 100
+/// times as fast as real time.
 const REPLAY_EXTRA_DURATION: Micros = 10 * SECOND;
-/// A session storage key that is set from when a run is opened until the run has proved not to crash the program.
+/// The session storage key that marks a run as a possible cause of a crash. It is set when the run is opened, and removed once the run has
+/// been open for a while without a panic.
 const SUSPECT_RUN_KEY: &str = "doubt";
 
 /// A copy of the run from before the current frame or action. The session itself can't be read after a panic, because the code that
@@ -30,8 +32,8 @@ thread_local! {
 }
 
 /// Saves the commands and the playhead needed to replay the player's run.
-pub(crate) fn remember(player: &Player) {
-    let commands = &player.lab.commands()[..player.lab.applied()];
+pub(crate) fn remember_run(player: &Player) {
+    let commands = &player.lab.commands()[..player.lab.applied_count()];
     LAST_RUN.with_borrow_mut(|last| {
         // Copy only the new commands: stock clients add hundreds per second.
         let known = last.commands.len().min(commands.len());
@@ -82,13 +84,13 @@ pub(crate) fn install_hook() {
 fn replay() -> String {
     LAST_RUN.with(|last| {
         let Ok(last) = last.try_borrow() else { return String::new() };
-        let script = scenario_of(&last.commands, last.in_turn);
+        let script = format_scenario(&last.commands, last.in_turn);
         let given = last.pending_line.as_ref().map(|line| format!("{} {line}\n", last.playhead)).unwrap_or_default();
         format!("{script}{given}{}\n", When { at: last.playhead.at + REPLAY_EXTRA_DURATION, steps: None })
     })
 }
 
-/// Shows the first panic, with the scenario that replays it.
+/// Shows the panic message `why` and a scenario that reproduces the panic. Only the first call has an effect.
 #[wasm_bindgen]
 pub fn trouble(why: &str) {
     if IS_SHOWN.replace(true) {

@@ -18,7 +18,7 @@ pub(crate) fn set(name: &str, value: &str) -> bool {
 }
 
 /// Reads a boolean that [`set_flag`] stored.
-pub(crate) fn is_on(name: &str, default: bool) -> bool {
+pub(crate) fn read_flag(name: &str, default: bool) -> bool {
     get(name).map_or(default, |value| value == "on")
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn read<T: DeserializeOwned>(name: &str) -> Option<T> {
 
 /// Stores a value as JSON. Returns false if the browser refuses.
 pub(crate) fn write<T: Serialize>(name: &str, value: &T) -> bool {
-    json(value).is_some_and(|text| set(name, &text))
+    to_json(value).is_some_and(|text| set(name, &text))
 }
 
 /// Reads a value stored by [`write_for_tab`]. Prefers this tab's value and falls back to the last value from any tab.
@@ -59,7 +59,7 @@ pub(crate) fn read_for_tab<T: DeserializeOwned>(name: &str) -> Option<T> {
 
 /// Stores a value in this tab's session storage, and in local storage as the default for new tabs.
 pub(crate) fn write_for_tab<T: Serialize>(name: &str, value: &T) -> bool {
-    let Some(text) = json(value) else { return false };
+    let Some(text) = to_json(value) else { return false };
     if let Some(storage) = session_storage() {
         let _ = storage.set_item(name, &text);
     }
@@ -75,7 +75,7 @@ pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Option<T> {
     serde_wasm_bindgen::from_value(js_sys::JSON::parse(text).ok()?).ok()
 }
 
-pub(crate) fn json<T: Serialize>(value: &T) -> Option<String> {
+pub(crate) fn to_json<T: Serialize>(value: &T) -> Option<String> {
     let json = value.serialize(&serde_wasm_bindgen::Serializer::json_compatible()).ok()?;
     js_sys::JSON::stringify(&json).ok()?.as_string()
 }

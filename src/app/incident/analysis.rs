@@ -11,7 +11,8 @@ use kafka_playground::text::incident::{self as text, IncidentSection};
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 
-/// The width of a collapsed idle period in timeline units, regardless of its duration. All gaps together take at most 2/7 of the timeline.
+/// The width of a collapsed idle period in timeline units, regardless of its duration. All idle periods together take at most 2/7 of the
+/// timeline.
 const GAP_WIDTH: u32 = 500;
 
 pub(super) struct Analysis {
@@ -23,14 +24,14 @@ pub(super) struct Analysis {
     pub(super) axis: TimeAxis,
     /// Collapsed idle periods: start x, end x, and duration in milliseconds.
     pub(super) gaps: Vec<(u32, u32, i64)>,
-    /// The cluster's health after each batch, with the number of moments up to that point.
+    /// The cluster's health after each metadata batch, paired with the number of metadata changes up to that batch.
     health_history: Rc<Vec<(usize, ClusterHealth)>>,
     /// The report in each language.
     sections: [OnceCell<Rc<Vec<IncidentSection>>>; 2],
     timeline: RefCell<Option<(Lang, Rc<TimelineView>)>>,
 }
 
-/// An analysis as a component property. It is compared by pointer, because the same log is never read twice.
+/// An `Analysis` wrapped for use as a Yew property. Comparing by pointer is enough, because the same log is never read twice.
 #[derive(Clone)]
 pub(super) struct SharedAnalysis(pub(super) Rc<Analysis>);
 
@@ -86,30 +87,31 @@ impl Analysis {
         }
     }
 
-    pub(super) fn x(&self, time: i64) -> u32 {
-        self.axis.x(us(time))
+    pub(super) fn x_at_time(&self, time: i64) -> u32 {
+        self.axis.x_at(us(time))
     }
 
-    /// The x position on the timeline after the first `after` moments.
+    /// The x position on the timeline after the first `after` metadata changes.
     pub(super) fn x_after(&self, after: usize) -> u32 {
         let last = after.checked_sub(1).and_then(|last| self.incident.moments.get(last));
-        self.x(last.map_or(self.incident.times.0, |moment| moment.time))
+        self.x_at_time(last.map_or(self.incident.times.0, |moment| moment.time))
     }
 
-    /// The number of moments up to the x position on the timeline.
-    pub(super) fn moments_at_x(&self, x: u32) -> usize {
-        self.incident.at_time(self.axis.at(x).div_euclid(1_000)).max(self.incident.initial_moments)
+    /// The number of metadata changes up to position `x` on the timeline.
+    pub(super) fn change_count_at_x(&self, x: u32) -> usize {
+        self.incident.change_count_at_time(self.axis.time_at(x).div_euclid(1_000)).max(self.incident.initial_moments)
     }
 
     /// The timestamp at the playhead, in milliseconds.
-    pub(super) fn time(&self, after: usize, head: u32) -> i64 {
+    pub(super) fn playhead_time_ms(&self, after: usize, head: u32) -> i64 {
         let last = after.checked_sub(1).and_then(|last| self.incident.moments.get(last)).map(|moment| moment.time);
-        self.axis.at(head).div_euclid(1_000).max(last.unwrap_or(self.incident.times.0))
+        self.axis.time_at(head).div_euclid(1_000).max(last.unwrap_or(self.incident.times.0))
     }
 
     /// Whether the log contains a broker failure that a simulation can repeat.
-    pub(super) fn can_try_again(&self) -> bool {
-        !self.report.failures(self.report.worst().map(|(_, time)| time)).is_empty() && !self.incident.topics.is_empty()
+    pub(super) fn has_repeatable_failure(&self) -> bool {
+        !self.report.absences_leading_up_to(self.report.worst_partition().map(|(_, time)| time)).is_empty()
+            && !self.incident.topics.is_empty()
     }
 
     /// The report's text in `lang`, cached.
@@ -121,7 +123,7 @@ impl Analysis {
     pub(super) fn timeline(&self, lang: Lang, track: u32) -> Rc<TimelineView> {
         let mut kept = self.timeline.borrow_mut();
         match &*kept {
-            Some((of, view)) if *of == lang && view.track == track => view.clone(),
+            Some((of, view)) if *of == lang && view.width_px == track => view.clone(),
             _ => kept.insert((lang, Rc::new(super::dock::timeline_view(lang, self, track)))).1.clone(),
         }
     }
@@ -131,14 +133,16 @@ impl Analysis {
         known.checked_sub(1).and_then(|known| self.health_history.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
     }
 
-    /// The number of moments up to the point when the most partitions had no leader, or else up to the first problem.
-    pub(super) fn worst(&self) -> usize {
+    /// The number of metadata changes up to the time at which the most partitions were leaderless. If none ever was, counts up to the first
+    /// other problem.
+    pub(super) fn change_count_at_worst_point(&self) -> usize {
         let outages = &self.report.offline;
         let without_leader = |time: i64| -> usize {
             let now = outages.iter().filter(|outage| outage.span.from <= time && time < outage.span.to);
             now.map(|outage| outage.partitions.len()).sum()
         };
-        let began = |began: Option<usize>| began.map_or(self.incident.initial_moments, |moment| self.incident.batch(moment).end);
+        let began =
+            |began: Option<usize>| began.map_or(self.incident.initial_moments, |moment| self.incident.changes_in_same_batch(moment).end);
         let worst = outages.iter().take(1_000).max_by_key(|outage| (without_leader(outage.span.from), -outage.span.from));
         let first =
             self.report.under_min_isr.first().map(|outage| outage.span).or(self.report.absences.first().map(|absence| absence.span));
@@ -146,7 +150,7 @@ impl Analysis {
     }
 }
 
-/// Builds an axis on which all events have the same width, as do all idle periods. Also returns the gaps.
+/// Builds a time axis on which every event has the same width and every idle period has the same width. Also returns the idle periods.
 fn collapsed_axis(incident: &Incident, events: &[IncidentEvent]) -> (TimeAxis, Vec<(u32, u32, i64)>) {
     let (from, to) = incident.times;
     let leads = events.first().is_some_and(|event| event.times.0 > from);

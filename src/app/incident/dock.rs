@@ -5,56 +5,56 @@ use super::analysis::Analysis;
 use crate::app::act::{Act, TimeAct};
 use crate::app::timeline::charts::ChartsView;
 use crate::app::timeline::mark_symbol;
-use crate::app::timeline::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
+use crate::app::timeline::read::{Interval, Mark, MarkKind, TimelineView, ValueBar, X};
 use crate::app::timeline::view::Timeline;
-use crate::app::ui::{Ui, aria, icon};
+use crate::app::ui::{Ui, aria_bool, icon};
 use js_sys::Date;
 use kafka_playground::incident::events::{BrokerEvent, IncidentEvent};
-use kafka_playground::incident::why::why;
+use kafka_playground::incident::why::explain_partition_state;
 use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::text::{Lang, Word, duration_from_ms, incident as text, local_time, time_of_day};
+use kafka_playground::text::{Lang, Word, format_duration_ms, incident as text, local_time, time_of_day};
 use std::rc::Rc;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
-/// The width of two letters on the timeline, and of a mark with its number.
+/// The width of two letters of a timeline label.
 const TWO_LETTERS_PX: u32 = 11;
 const MARK_WIDTH_PX: u32 = 30;
 
 pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
     let LoadedIncident { analysis, after, head, is_playing, .. } = shown;
-    let now = analysis.time(*after, *head);
+    let now = analysis.playhead_time_ms(*after, *head);
     let clock: Rc<str> = time_of_day(now).into();
-    // An engineer's other logs are often in local time.
+    // Also show local time, because the user's other logs often use it.
     let here = local_time(now, -Date::new(&JsValue::from_f64(now as f64)).get_timezone_offset() as i64);
     let (name, play) = if *is_playing { ("pause", Word::Pause) } else { ("play", Word::Play) };
     let time = |name: &'static str, word: Word, time: TimeAct| ui.icon_button(name, word, Act::Time(time));
     let axis = |word: Word, is_on: bool, time: TimeAct| {
-        html! { <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={ui.act(Act::Time(time))}>{ ui.say(word) }</button> }
+        html! { <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria_bool(is_on)} onclick={ui.callback(Act::Time(time))}>{ ui.translate(word) }</button> }
     };
     let steps = match shown.panel {
-        super::IncidentPanel::Why(id) => why(&analysis.incident, id, *after),
+        super::IncidentPanel::Why(id) => explain_partition_state(&analysis.incident, id, *after),
         super::IncidentPanel::Report => Vec::new(),
     };
-    let why: Rc<Vec<(X, bool)>> = Rc::new(steps.iter().map(|step| (analysis.x(step.time), true)).collect());
+    let why: Rc<Vec<(X, bool)>> = Rc::new(steps.iter().map(|step| (analysis.x_at_time(step.time), true)).collect());
     let track = if window < 560.0 { window - 24.0 } else { window - 112.0 }.max(200.0) as u32;
     html! {
         <footer class="dock incident-dock">
             <div class="transport">
-                <div class="transport-steps" role="group" aria-label={ui.say(Word::Transport)}>
+                <div class="transport-steps" role="group" aria-label={ui.translate(Word::Transport)}>
                     { time("prev", Word::PrevMark, TimeAct::PreviousMark) }
                     { time("stepb", Word::StepBack, TimeAct::Steps(-1)) }
-                    <button type="button" class="transport-play" aria-label={ui.say(play)} title={ui.say(play)} onclick={ui.act(Act::Time(TimeAct::Toggle))}>{ icon(name) }</button>
+                    <button type="button" class="transport-play" aria-label={ui.translate(play)} title={ui.translate(play)} onclick={ui.callback(Act::Time(TimeAct::Toggle))}>{ icon(name) }</button>
                     { time("stepf", Word::Step, TimeAct::Steps(1)) }
                     { time("next", Word::NextMark, TimeAct::NextMark) }
                 </div>
-                <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.say(Word::Clock)}>{ &*clock }<small>{ "UTC" }</small></div>
+                <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.translate(Word::Clock)}>{ &*clock }<small>{ "UTC" }</small></div>
                 <div class="pace">
-                    <div class="segmented" role="group" aria-label={ui.say(Word::Pacing)}>
+                    <div class="segmented" role="group" aria-label={ui.translate(Word::Pacing)}>
                         { axis(Word::Director, !analysis.is_linear, TimeAct::Director) }
                         { axis(Word::Fixed, analysis.is_linear, TimeAct::Fixed(1)) }
                     </div>
-                    <span class="pace-why dim">{ ui.say(if analysis.is_linear { Word::RealTime } else { Word::QuietFolded }) }</span>
+                    <span class="pace-why dim">{ ui.translate(if analysis.is_linear { Word::RealTime } else { Word::QuietFolded }) }</span>
                     if let Some(here) = here {
                         <span class="dim num">{ here }</span>
                     }
@@ -86,7 +86,7 @@ pub(super) fn legend(ui: &Ui) -> Html {
     ];
     html! {
         <ul class="legend">
-            { for signs.map(|(kind, word)| html! { <li class="legend-entry"><svg class="incident-sign" viewBox="-7 37 14 14" aria-hidden="true">{ mark_symbol(kind) }</svg>{ ui.say(word) }</li> }) }
+            { for signs.map(|(kind, word)| html! { <li class="legend-entry"><svg class="incident-sign" viewBox="-7 37 14 14" aria-hidden="true">{ mark_symbol(kind) }</svg>{ ui.translate(word) }</li> }) }
         </ul>
     }
 }
@@ -96,8 +96,8 @@ pub(super) fn timeline_view(lang: Lang, analysis: &Analysis, track: u32) -> Time
     let pixels = |count: u32| count * WIDTH / track;
     let words =
         |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { TWO_LETTERS_PX } else { TWO_LETTERS_PX * 2 }).sum::<u32>() / 2 + 6);
-    let mut view = TimelineView { track, simulated_until: WIDTH, ..TimelineView::default() };
-    let starts: Vec<X> = analysis.events.iter().map(|event| analysis.x(event.times.0)).collect();
+    let mut view = TimelineView { width_px: track, simulated_until: WIDTH, ..TimelineView::default() };
+    let starts: Vec<X> = analysis.events.iter().map(|event| analysis.x_at_time(event.times.0)).collect();
     let mut free = [0; 3];
     for (number, (event, &x)) in analysis.events.iter().zip(&starts).enumerate() {
         let end = starts.get(number + 1).copied().unwrap_or(WIDTH);
@@ -126,24 +126,24 @@ pub(super) fn timeline_view(lang: Lang, analysis: &Analysis, track: u32) -> Time
         .gaps
         .iter()
         .map(|(from, to, length)| {
-            let length = duration_from_ms(*length, lang);
+            let length = format_duration_ms(*length, lang);
             Interval { from: *from, to: *to, label: if words(&length) <= to - from + pixels(10) { length.into() } else { Rc::default() } }
         })
         .collect();
-    view.brokers = analysis
+    view.broker_downtimes = analysis
         .incident
         .brokers
         .keys()
         .map(|id| {
             let absences = analysis.report.absences.iter().filter(|absence| absence.broker == *id);
-            absences.map(|absence| (analysis.x(absence.span.from), analysis.x(absence.span.to))).collect()
+            absences.map(|absence| (analysis.x_at_time(absence.span.from), analysis.x_at_time(absence.span.to))).collect()
         })
         .collect();
     view.levels = levels(analysis);
     view
 }
 
-/// The marks of an event with their counts, most severe first.
+/// Returns the kinds of timeline marks that an event has, each with its count, most severe first.
 fn marks(event: &IncidentEvent) -> Vec<(MarkKind, usize)> {
     let brokers = |is: &[BrokerEvent]| event.brokers.iter().filter(|(_, event, _)| is.contains(event)).count();
     let counts = &event.counts;
@@ -159,7 +159,7 @@ fn marks(event: &IncidentEvent) -> Vec<(MarkKind, usize)> {
 }
 
 /// The number of leaderless partitions over time.
-fn levels(analysis: &Analysis) -> Vec<Level> {
+fn levels(analysis: &Analysis) -> Vec<ValueBar> {
     let mut changes: Vec<(i64, i64)> = Vec::new();
     for outage in &analysis.report.offline {
         let count = outage.partitions.len() as i64;
@@ -174,8 +174,8 @@ fn levels(analysis: &Analysis) -> Vec<Level> {
     }
     let most = steps.iter().map(|(_, count)| *count).max().unwrap_or(1).max(1);
     let level = |pair: &[(i64, i64)]| {
-        let (from, to, count) = (analysis.x(pair[0].0), analysis.x(pair[1].0), pair[0].1);
-        (count > 0).then(|| Level {
+        let (from, to, count) = (analysis.x_at_time(pair[0].0), analysis.x_at_time(pair[1].0), pair[0].1);
+        (count > 0).then(|| ValueBar {
             from,
             to,
             share: (count * 100 / most) as u32,

@@ -15,33 +15,33 @@ pub(super) fn view(ui: &Ui, reading: Option<&(Rc<str>, MetadataLogReader)>, refu
     html! {
         <div class="view incident-drop">
             <section class="view-part" aria-labelledby="in-title">
-                <header><h2 id="in-title">{ ui.say(Word::SeeYourOutage) }</h2><span class="grow" />{ ui.icon_button("x", Word::Close, Act::Go(MainView::Cluster)) }</header>
-                <p class="dim">{ ui.say(Word::OutageWhy) }</p>
-                <p class="incident-stays">{ icon("shield") }<span><b>{ ui.say(Word::NothingLeaves) }</b>{ " " }{ ui.say(Word::NothingLeavesWhy) }</span></p>
+                <header><h2 id="in-title">{ ui.translate(Word::SeeYourOutage) }</h2><span class="grow" />{ ui.icon_button("x", Word::Close, Act::ShowView(MainView::Cluster)) }</header>
+                <p class="dim">{ ui.translate(Word::OutageWhy) }</p>
+                <p class="incident-stays">{ icon("shield") }<span><b>{ ui.translate(Word::NothingLeaves) }</b>{ " " }{ ui.translate(Word::NothingLeavesWhy) }</span></p>
                 if let Some(refused) = refused {
                     <p class="verdict" role="alert">{ refused }</p>
                 }
-                <h3><b class="incident-step">{ "1" }</b>{ ui.say(Word::FetchFolder) }</h3>
+                <h3><b class="incident-step">{ "1" }</b>{ ui.translate(Word::FetchFolder) }</h3>
                 <ol class="incident-fetch"><li>
                     <pre class="mono">{ text::FETCH_COMMAND }</pre>
-                    <button type="button" class="text-button" data-copy="" onclick={ui.act(Act::Say(ui.say(Word::CopiedText)))}>
-                        { icon("copy") }{ ui.say(Word::Copy) }
+                    <button type="button" class="text-button" data-copy="" onclick={ui.callback(Act::Announce(ui.translate(Word::CopiedText)))}>
+                        { icon("copy") }{ ui.translate(Word::Copy) }
                     </button>
                 </li></ol>
-                <p class="dim small">{ crate::app::ui::rich(&text::log_location(ui.lang)) }</p>
-                <h3><b class="incident-step">{ "2" }</b>{ ui.say(Word::DropHere) }</h3>
+                <p class="dim small">{ crate::app::ui::rich(&text::log_location_hint(ui.lang)) }</p>
+                <h3><b class="incident-step">{ "2" }</b>{ ui.translate(Word::DropHere) }</h3>
                 <div class="incident-zone">
-                    <p><b>{ ui.say(Word::DropAnywhere) }</b><span>{ ui.say(Word::OrItsFiles) }</span></p>
+                    <p><b>{ ui.translate(Word::DropAnywhere) }</b><span>{ ui.translate(Word::OrItsFiles) }</span></p>
                     <div>{ file_input(ui, Word::ChooseFolder, true) }{ file_input(ui, Word::ChooseFiles, false) }</div>
                 </div>
-                <h3><label for="dump">{ ui.say(Word::PasteDump) }</label></h3>
+                <h3><label for="dump">{ ui.translate(Word::PasteDump) }</label></h3>
                 <textarea id="dump" class="mono" rows="3" wrap="off" spellcheck="false" autocomplete="off" placeholder={text::DUMP_COMMAND} oninput={on_paste(ui)} />
             </section>
             <div class="incident-drop-beside">
                 { reading.map(|(name, reader)| progress(ui, name, reader)) }
                 <section class="view-part" aria-labelledby="in-samples">
-                    <header><h2 id="in-samples">{ ui.say(Word::NoLogAtHand) }</h2></header>
-                    <p class="dim">{ ui.say(Word::RealLogs) }</p>
+                    <header><h2 id="in-samples">{ ui.translate(Word::NoLogAtHand) }</h2></header>
+                    <p class="dim">{ ui.translate(Word::RealLogs) }</p>
                     <ol class="actions">{ for (0..SAMPLES.len()).map(|number| sample(ui, number)) }</ol>
                 </section>
             </div>
@@ -54,7 +54,7 @@ fn sample(ui: &Ui, number: usize) -> Html {
     html! {
         <li>
             <button type="button" class="action" onclick={move |_| fetch_sample(name, on.clone())}>
-                <b>{ name }</b><span class="dim">{ text::sample(ui.lang, number) }</span>
+                <b>{ name }</b><span class="dim">{ text::sample_title(ui.lang, number) }</span>
             </button>
         </li>
     }
@@ -71,14 +71,14 @@ fn file_input(ui: &Ui, word: Word, is_folder: bool) -> Html {
     });
     html! {
         <label class={classes!("button", is_folder.then_some("is-primary"))}>
-            { icon("open") }{ ui.say(word) }
+            { icon("open") }{ ui.translate(word) }
             <input type="file" class="visually-hidden" multiple=true webkitdirectory={is_folder} {onchange} />
         </label>
     }
 }
 
 fn on_paste(ui: &Ui) -> Callback<InputEvent> {
-    ui.act_of(|event: InputEvent| {
+    ui.filter_callback(|event: InputEvent| {
         let text = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?.value();
         let file = File { path: "dump.txt".to_owned(), data: text.into_bytes() };
         (!file.data.is_empty()).then(|| Act::Incident(IncidentAct::Read("dump".into(), Rc::new(vec![file]))))
@@ -87,15 +87,15 @@ fn on_paste(ui: &Ui) -> Callback<InputEvent> {
 
 fn progress(ui: &Ui, name: &str, reader: &MetadataLogReader) -> Html {
     let (read, size) = reader.progress();
-    let known = reader.so_far();
+    let known = reader.history_so_far();
     html! {
         <section class="view-part" aria-labelledby="in-reading">
             <header>
-                <h2 id="in-reading">{ ui.say(Word::Reading) }{ " " }<span class="mono">{ name }</span></h2>
-                <button type="button" class="button" onclick={ui.act(Act::Incident(IncidentAct::Leave))}>{ ui.say(Word::Cancel) }{ " " }<kbd>{ "Esc" }</kbd></button>
+                <h2 id="in-reading">{ ui.translate(Word::Reading) }{ " " }<span class="mono">{ name }</span></h2>
+                <button type="button" class="button" onclick={ui.callback(Act::Incident(IncidentAct::Leave))}>{ ui.translate(Word::Cancel) }{ " " }<kbd>{ "Esc" }</kbd></button>
             </header>
             <progress value={read.to_string()} max={size.max(1).to_string()} />
-            <p class="num dim">{ text::progress(ui.lang, read, size, known.records) }{ " · " }{ time_of_day(known.times.1) }</p>
+            <p class="num dim">{ text::progress_label(ui.lang, read, size, known.records) }{ " · " }{ time_of_day(known.times.1) }</p>
         </section>
     }
 }

@@ -11,12 +11,12 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DataTransfer, FileList, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
 use yew::Callback;
 
-/// More files than any metadata log has. Stops the traversal if the user drops a whole disk.
+/// The most files to visit in a dropped folder. No metadata log has this many, but the user might drop a whole disk.
 const MAX_FILES: usize = 100_000;
 
 type FileWithPath = (String, web_sys::File);
 
-/// The files of an input, with their paths below the chosen folder.
+/// Returns the files chosen in a file input, with their paths relative to the chosen folder.
 pub(crate) fn files_with_paths(list: &FileList) -> Vec<FileWithPath> {
     let path = |file: &web_sys::File| {
         let path = Reflect::get(file, &"webkitRelativePath".into()).ok().and_then(|path| path.as_string());
@@ -30,7 +30,7 @@ pub(crate) fn read_dropped(dropped: &DataTransfer, on: &Callback<Act>) -> bool {
     let is_log = |path: &str| path.ends_with(".log") || path.ends_with(".checkpoint");
     let items = dropped.items();
     let entries: Vec<FileSystemEntry> = (0..items.length()).filter_map(|at| items.get(at)?.webkit_get_as_entry().ok()?).collect();
-    // Only entries give access to folders, but a drop synthesized by a script has no entries.
+    // Folders are accessible only as `FileSystemEntry` objects. A drop that a script synthesized has none, so fall back to plain files.
     let files = dropped.files().map(|list| files_with_paths(&list)).unwrap_or_default();
     if entries.iter().any(|entry| entry.is_directory() || is_log(&entry.name())) {
         read_entries(entries, on.clone());

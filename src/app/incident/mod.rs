@@ -23,9 +23,10 @@ use kafka_playground::text::{Lang, Word, incident as text};
 use std::rc::Rc;
 use yew::{Callback, Html, classes, html};
 
-/// Small enough to keep 60 frames per second on a slow machine.
+/// How many bytes of the log are parsed per frame. Small enough to keep 60 frames per second on a slow machine.
 const READ_BYTES_PER_FRAME: usize = 1_000_000;
-/// The window width from which the report is beside the scene. In narrower windows, focusing the report would scroll the scene out of view.
+/// The minimum window width at which the report is shown beside the scene. In narrower windows, focusing the report would scroll the scene
+/// out of view.
 const MIN_WIDE_LAYOUT_PX: f64 = 900.0;
 /// Playback time per event, in real microseconds.
 const EVENT_PLAYBACK_MICROS: i64 = 1_600_000;
@@ -47,7 +48,7 @@ struct LoadedIncident {
     analysis: Rc<Analysis>,
     /// The analysis with the original names, kept while anonymized names are shown.
     original: Option<Rc<Analysis>>,
-    /// The number of moments before the playhead. `head` is the playhead's x position on the timeline.
+    /// The number of metadata changes before the playhead.
     after: usize,
     head: u32,
     is_playing: bool,
@@ -115,11 +116,11 @@ impl IncidentState {
 
     fn read(&mut self, lang: Lang, name: &str, files: Vec<File>) {
         *self = IncidentState::default();
-        // Every metadata log's folder has this name, so it doesn't identify the incident.
+        // Every metadata log's folder is named `__cluster_metadata…`, so that name doesn't identify the incident.
         let name = if name.starts_with("__cluster_metadata") { Word::YourIncident.of(lang) } else { name };
         match MetadataLogReader::new(files) {
             Ok(reader) => self.reading = Some((name.into(), reader)),
-            Err(refused) => self.error = Some(text::refused(lang, &refused).into()),
+            Err(refused) => self.error = Some(text::describe_read_error(lang, &refused).into()),
         }
     }
 
@@ -135,7 +136,7 @@ impl IncidentState {
                     self.shown = Some(LoadedIncident::new(name, Analysis::new(incident)));
                     self.is_new = true;
                 }
-                Err(refused) => self.error = Some(text::refused(lang, &refused).into()),
+                Err(refused) => self.error = Some(text::describe_read_error(lang, &refused).into()),
             }
             return true;
         }
@@ -159,26 +160,26 @@ impl IncidentState {
             IncidentPanel::Why((topic, _)) => Some(topic),
             IncidentPanel::Report => None,
         };
-        let simulation = simulate::simulation(&shown.analysis.incident, shown.after, first)?;
-        Some(Simulation { time: shown.analysis.time(shown.after, shown.head), ..simulation })
+        let simulation = simulate::simulation_after_changes(&shown.analysis.incident, shown.after, first)?;
+        Some(Simulation { time: shown.analysis.playhead_time_ms(shown.after, shown.head), ..simulation })
     }
 
     /// Builds a simulation that starts before the first failure.
     fn simulation_before_failure(&self) -> Option<Simulation> {
         let analysis = &self.shown.as_ref()?.analysis;
-        simulate::outage(&analysis.incident, &analysis.report)
+        simulate::simulation_before_outage(&analysis.incident, &analysis.report)
     }
 
     /// Copies the report to the clipboard as Markdown.
     fn copy(&self, ui: &Ui) {
         let Some(shown) = &self.shown else { return };
-        let (copied, on) = (ui.say(Word::CopiedText), ui.on.clone());
+        let (copied, on) = (ui.translate(Word::CopiedText), ui.on.clone());
         let say = move |is_copied| {
             if is_copied {
-                on.emit(Act::Say(copied))
+                on.emit(Act::Announce(copied))
             }
         };
-        files::copy(&text::markdown(ui.lang, &shown.analysis.incident, &shown.analysis.report), Callback::from(say));
+        files::copy(&text::markdown_report(ui.lang, &shown.analysis.incident, &shown.analysis.report), Callback::from(say));
     }
 
     pub(crate) fn name(&self) -> Option<Rc<str>> {
@@ -204,13 +205,14 @@ impl IncidentState {
         }
     }
 
-    /// Renders the rail: `page` if the user opened one from the top bar, otherwise the report or the why panel.
+    /// Renders the rail (side panel). It shows `page` if the user opened one from the top bar, and otherwise the report or the "Why?"
+    /// panel.
     pub(crate) fn rail(&self, ui: &Ui, page: Option<Html>) -> Html {
-        // Where the rail is a sheet, general pages overlay the view, while the report stays inline.
+        // In narrow layouts, a page opened from the top bar covers the view, whereas the report is part of the normal page flow.
         let class = classes!("rail", "is-open", "incident-rail", page.is_some().then_some("is-about-page"));
         let content = page.or_else(|| self.shown.as_ref().map(|shown| report::view(ui, shown)));
         content.map_or_else(Html::default, |content| {
-            html! { <aside {class} aria-label={ui.say(Word::Details)}>{ content }</aside> }
+            html! { <aside {class} aria-label={ui.translate(Word::Details)}>{ content }</aside> }
         })
     }
 
@@ -231,8 +233,8 @@ fn start_simulation(simulation: Option<Simulation>, screen: &mut Screen) {
 
 impl LoadedIncident {
     fn new(name: Rc<str>, analysis: Analysis) -> LoadedIncident {
-        // The report opens at the instant when most partitions had no leader.
-        let after = analysis.worst();
+        // Start at the time at which the most partitions were leaderless.
+        let after = analysis.change_count_at_worst_point();
         let head = analysis.x_after(after);
         LoadedIncident {
             name,
@@ -267,7 +269,7 @@ impl LoadedIncident {
                     self.seek(to);
                 }
             }
-            IncidentAct::Moment(moment) => self.seek(self.analysis.incident.batch(*moment).end),
+            IncidentAct::MetadataChange(moment) => self.seek(self.analysis.incident.changes_in_same_batch(*moment).end),
             IncidentAct::Ask(id) => self.panel = IncidentPanel::Why(*id),
             IncidentAct::Why => {
                 if let Some(id) = self.affected_partitions().first() {
@@ -313,11 +315,11 @@ impl LoadedIncident {
             }
             TimeAct::Scrub(x) => {
                 self.head = x.min(WIDTH);
-                self.after = self.analysis.moments_at_x(self.head);
+                self.after = self.analysis.change_count_at_x(self.head);
                 return;
             }
-            TimeAct::Steps(count) if count < 0 => incident.batch(self.after.saturating_sub(1)).start,
-            TimeAct::Steps(_) => incident.batch(self.after).end,
+            TimeAct::Steps(count) if count < 0 => incident.changes_in_same_batch(self.after.saturating_sub(1)).start,
+            TimeAct::Steps(_) => incident.changes_in_same_batch(self.after).end,
             TimeAct::PreviousMark => events.iter().rfind(|event| event.to < self.after).map_or(incident.initial_moments, |event| event.to),
             TimeAct::NextMark => events.iter().find(|event| event.to > self.after).map_or(incident.moments.len(), |event| event.to),
             TimeAct::First => incident.initial_moments,
@@ -346,7 +348,7 @@ impl LoadedIncident {
         self.remainder += real * i64::from(WIDTH);
         self.head = (self.head + u32::try_from(self.remainder / whole).unwrap_or(0)).min(WIDTH);
         self.remainder %= whole;
-        self.after = self.analysis.moments_at_x(self.head);
+        self.after = self.analysis.change_count_at_x(self.head);
         self.is_playing = self.head < WIDTH;
         true
     }

@@ -1,15 +1,15 @@
-//! An incident's rail: the problems by severity, each linking to its time, and the explanation of a partition's state.
+//! The side panel of an incident. It lists the problems by severity, each with a link to its time, and explains a partition's state.
 
 use super::analysis::SharedAnalysis;
 use super::{IncidentPanel, LoadedIncident};
 use crate::app::act::{Act, IncidentAct};
 use crate::app::timeline::percent;
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
-use crate::app::ui::{Ui, checked, icon, rich, terms};
+use crate::app::ui::{Ui, icon, is_checked, rich, terms};
 use kafka_playground::incident::report::IndexedPartition;
-use kafka_playground::incident::why::{ExplainedChange, why};
+use kafka_playground::incident::why::{ExplainedChange, explain_partition_state};
 use kafka_playground::text::incident::{self as text, Harm, IncidentLine, IncidentSection};
-use kafka_playground::text::{Term, Word, duration_from_ms, in_out, time_of_day};
+use kafka_playground::text::{Term, Word, format_duration_ms, in_out, time_of_day};
 use yew::prelude::*;
 
 /// The glossary terms that the report uses.
@@ -26,16 +26,16 @@ pub(super) fn view(ui: &Ui, shown: &LoadedIncident) -> Html {
                 { match shown.panel { IncidentPanel::Report => html! { <Report {ui} analysis={SharedAnalysis(shown.analysis.clone())} line={shown.line} is_neutral={shown.original.is_some()} /> }, IncidentPanel::Why(id) => reasons(ui, shown, id) } }
             </div>
             <div class="incident-ways">
-                if shown.analysis.can_try_again() {
-                    <button type="button" class="button" title={ui.say(Word::TryAgainWhy)} onclick={ui.act(Act::Incident(IncidentAct::TryAgain))}>
-                        { icon("undo") }<span>{ ui.say(Word::TryAgain) }</span>
+                if shown.analysis.has_repeatable_failure() {
+                    <button type="button" class="button" title={ui.translate(Word::TryAgainWhy)} onclick={ui.callback(Act::Incident(IncidentAct::TryAgain))}>
+                        { icon("undo") }<span>{ ui.translate(Word::TryAgain) }</span>
                     </button>
                 }
                 if shown.panel == IncidentPanel::Report && !shown.affected_partitions().is_empty() {
-                    <button type="button" class="button" onclick={ui.act(Act::Incident(IncidentAct::Why))}>{ ui.say(Word::Why) }{ " " }<kbd>{ "W" }</kbd></button>
+                    <button type="button" class="button" onclick={ui.callback(Act::Incident(IncidentAct::Why))}>{ ui.translate(Word::Why) }{ " " }<kbd>{ "W" }</kbd></button>
                 }
-                <button type="button" class="button is-primary" title={ui.say(Word::GoOnWhy)} onclick={ui.act(Act::Incident(IncidentAct::SimulateFromHere))}>
-                    { icon("branch") }<span>{ ui.say(Word::GoOnFromHere) }</span>
+                <button type="button" class="button is-primary" title={ui.translate(Word::GoOnWhy)} onclick={ui.callback(Act::Incident(IncidentAct::SimulateFromHere))}>
+                    { icon("branch") }<span>{ ui.translate(Word::GoOnFromHere) }</span>
                 </button>
             </div>
         </>
@@ -51,38 +51,38 @@ struct ReportProps {
     is_neutral: bool,
 }
 
-/// A separate component, so that it isn't re-rendered when the playhead moves.
+/// The incident report. It is a separate component so that it isn't re-rendered when the playhead moves.
 #[function_component]
 fn Report(ReportProps { ui, analysis: SharedAnalysis(analysis), line, is_neutral }: &ReportProps) -> Html {
     let sections = analysis.sections(ui.lang);
-    let extent = text::extent(&sections);
+    let extent = text::incident_period(&sections);
     let (from, to) = extent.unwrap_or(analysis.incident.times);
-    let onchange = ui.act_of(|event: Event| checked(&event).map(|is_on| Act::Incident(IncidentAct::Anonymize(is_on))));
+    let onchange = ui.filter_callback(|event: Event| is_checked(&event).map(|is_on| Act::Incident(IncidentAct::Anonymize(is_on))));
     html! {
         <section class="panel incident-report roam" onkeydown={move_focus_by_arrow_key}>
             <header>
-                <h2>{ ui.say(Word::WhatHurt) }</h2>
-                <button type="button" class="button" onclick={ui.act(Act::Incident(IncidentAct::Copy))}>{ icon("copy") }{ ui.say(Word::CopyMarkdown) }</button>
+                <h2>{ ui.translate(Word::WhatHurt) }</h2>
+                <button type="button" class="button" onclick={ui.callback(Act::Incident(IncidentAct::Copy))}>{ icon("copy") }{ ui.translate(Word::CopyMarkdown) }</button>
                 { ui.icon_button("x", Word::AnotherLog, Act::Incident(IncidentAct::Leave)) }
             </header>
-            <p class="incident-report-when"><span class="num">{ text::period(ui.lang, from, to) }</span><label><input type="checkbox" checked={*is_neutral} {onchange} />{ ui.say(Word::NeutralNames) }</label></p>
+            <p class="incident-report-when"><span class="num">{ text::format_period(ui.lang, from, to) }</span><label><input type="checkbox" checked={*is_neutral} {onchange} />{ ui.translate(Word::NeutralNames) }</label></p>
             if extent.is_none() {
-                <p>{ text::quiet(ui.lang) }</p>
+                <p>{ text::no_problems_note(ui.lang) }</p>
             }
             { for sections.iter().enumerate().filter(|(_, section)| !section.lines.is_empty()).map(|(at, section)| section_view(ui, *line, at, section, (from, to))) }
             <details>
-                <summary>{ ui.say(Word::WhatHappened) }{ " " }<span class="count num">{ analysis.events.len() }</span></summary>
+                <summary>{ ui.translate(Word::WhatHappened) }{ " " }<span class="count num">{ analysis.events.len() }</span></summary>
                 <ol class="incident-events">
                     { for analysis.events.iter().take(MAX_EVENTS).enumerate().map(|(number, event)| html! {
-                        <li><button type="button" data-roam="true" onclick={ui.act(Act::Incident(IncidentAct::Event(number)))}><time>{ time_of_day(event.times.0) }</time><span>{ text::event(ui.lang, &analysis.incident, event).join(" · ") }</span></button></li>
+                        <li><button type="button" data-roam="true" onclick={ui.callback(Act::Incident(IncidentAct::Event(number)))}><time>{ time_of_day(event.times.0) }</time><span>{ text::describe_event(ui.lang, &analysis.incident, event).join(" · ") }</span></button></li>
                     }) }
                     if analysis.events.len() > MAX_EVENTS {
-                        <li class="dim">{ in_out::more(ui.lang, analysis.events.len() - MAX_EVENTS) }</li>
+                        <li class="dim">{ in_out::and_more_label(ui.lang, analysis.events.len() - MAX_EVENTS) }</li>
                     }
                 </ol>
             </details>
             { terms(ui, &TERMS) }
-            { for text::notes(ui.lang, &analysis.incident, &analysis.report).iter().map(|note| html! { <p class="dim small">{ rich(note) }</p> }) }
+            { for text::report_notes(ui.lang, &analysis.incident, &analysis.report).iter().map(|note| html! { <p class="dim small">{ rich(note) }</p> }) }
         </section>
     }
 }
@@ -99,10 +99,10 @@ fn section_view(ui: &Ui, followed: Option<(usize, usize)>, at: usize, section: &
             <ol>
                 { for section.lines.iter().take(MAX_SECTION_LINES).enumerate().map(|(number, line)| {
                     let class = (followed == Some((at, number))).then_some("is-followed");
-                    html! { <li key={number}><button type="button" data-roam="true" class={classes!(class, line.span.is_none().then_some("is-short"))} onclick={ui.act(Act::Incident(IncidentAct::Line(at, number)))}>{ row(ui, section.harm, line, extent) }</button></li> }
+                    html! { <li key={number}><button type="button" data-roam="true" class={classes!(class, line.span.is_none().then_some("is-short"))} onclick={ui.callback(Act::Incident(IncidentAct::Line(at, number)))}>{ row(ui, section.harm, line, extent) }</button></li> }
                 }) }
                 if section.lines.len() + section.omitted > MAX_SECTION_LINES {
-                    <li class="dim">{ in_out::more(ui.lang, section.lines.len() + section.omitted - MAX_SECTION_LINES) }</li>
+                    <li class="dim">{ in_out::and_more_label(ui.lang, section.lines.len() + section.omitted - MAX_SECTION_LINES) }</li>
                 }
             </ol>
         </>
@@ -126,7 +126,7 @@ fn row(ui: &Ui, harm: Harm, line: &IncidentLine, (from, to): (i64, i64)) -> Html
             <time>{ time_of_day(line.time) }</time>
             if let Some(span) = line.span {
                 { bar(span) }
-                <span class="num incident-length">{ duration_from_ms(span.1 - span.0, ui.lang) }</span>
+                <span class="num incident-length">{ format_duration_ms(span.1 - span.0, ui.lang) }</span>
             }
             if !line.text.is_empty() {
                 <span class="incident-says">{ rich(&line.text) }</span>
@@ -137,14 +137,14 @@ fn row(ui: &Ui, harm: Harm, line: &IncidentLine, (from, to): (i64, i64)) -> Html
 
 fn reasons(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
     let incident = &shown.analysis.incident;
-    let steps = why(incident, id, shown.after);
+    let steps = explain_partition_state(incident, id, shown.after);
     let state = incident.partition(id.0, id.1).and_then(|past| past.after(shown.after));
     let step = |(number, step): (usize, &ExplainedChange)| {
         html! {
             <li>
-                <button type="button" onclick={ui.act(Act::Incident(IncidentAct::Moment(step.moment)))}>
+                <button type="button" onclick={ui.callback(Act::Incident(IncidentAct::MetadataChange(step.moment)))}>
                     <b class="chain-number">{ number + 1 }</b>
-                    <span class="incident-cause">{ rich(&text::cause(ui.lang, step)) }<span class="dim">{ " " }{ text::state(ui.lang, &step.after) }</span></span>
+                    <span class="incident-cause">{ rich(&text::describe_cause(ui.lang, step)) }<span class="dim">{ " " }{ text::partition_state_label(ui.lang, &step.after) }</span></span>
                     <time>{ time_of_day(step.time) }</time>
                 </button>
             </li>
@@ -153,15 +153,15 @@ fn reasons(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
     html! {
         <section class="panel incident-why">
             <header>
-                <h2><span class="kicker">{ text::partition_of(ui.lang) }</span><span class="mono">{ incident.partition_name(id.0, id.1) }</span></h2>
-                <button type="button" class="button" onclick={ui.act(Act::Incident(IncidentAct::Report))}>{ icon("undo") }{ ui.say(Word::BackToReport) }</button>
+                <h2><span class="kicker">{ text::partition_label(ui.lang) }</span><span class="mono">{ incident.partition_name(id.0, id.1) }</span></h2>
+                <button type="button" class="button" onclick={ui.callback(Act::Incident(IncidentAct::Report))}>{ icon("undo") }{ ui.translate(Word::BackToReport) }</button>
             </header>
             if let Some(state) = state {
-                <p class="incident-state">{ text::state(ui.lang, state) }</p>
+                <p class="incident-state">{ text::partition_state_label(ui.lang, state) }</p>
             }
-            <h3>{ ui.say(Word::Why) }</h3>
+            <h3>{ ui.translate(Word::Why) }</h3>
             <ol class="chain">{ for steps.iter().enumerate().map(step) }</ol>
-            <p class="note">{ ui.say(Word::WhoOrdered) }</p>
+            <p class="note">{ ui.translate(Word::WhoOrdered) }</p>
             { terms(ui, &TERMS) }
         </section>
     }

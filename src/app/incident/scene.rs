@@ -6,16 +6,16 @@ use super::{IncidentPanel, LoadedIncident};
 use crate::app::act::{Act, IncidentAct};
 use crate::app::timeline::percent;
 use crate::app::ui::{Ui, rich};
-use kafka_playground::incident::replica::{IncidentReplicaRole, role, roles};
+use kafka_playground::incident::replica::{IncidentReplicaRole, role, role_history};
 use kafka_playground::incident::report::IndexedPartition;
 use kafka_playground::kafka::metadata::registration::NO_LEADER;
 use kafka_playground::kafka::record::is_internal;
 use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::text::{Word, duration_from_ms, in_out, incident as text};
+use kafka_playground::text::{Word, format_duration_ms, in_out, incident as text};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Minimum column widths (with labels, and on phones), followed by the widths reserved beside the columns.
+/// The minimum width of a labelled partition column.
 const COLUMN_PX: f64 = 104.0;
 const PHONE_COLUMN_PX: f64 = 42.0;
 const WIDE_RESERVED_PX: f64 = 600.0;
@@ -39,9 +39,9 @@ pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
     let event = analysis.events.iter().rfind(|event| event.from < *after);
     html! {
         <div class="view incident-scene">
-            { for incident.damage.iter().take(3).map(|damage| html! { <p class="notice is-bad" role="alert">{ text::damage(ui.lang, damage) }</p> }) }
+            { for incident.damage.iter().take(3).map(|damage| html! { <p class="notice is-bad" role="alert">{ text::describe_damage(ui.lang, damage) }</p> }) }
             <div class="incident-scroll">
-                <table aria-label={ui.say(Word::BrokersByPartitions)}>
+                <table aria-label={ui.translate(Word::BrokersByPartitions)}>
                     <thead>
                         <tr class="incident-topics">
                             <td class="incident-controller">
@@ -50,7 +50,7 @@ pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
                                 }
                             </td>
                             { topics(ui, analysis, &columns) }
-                            if left > 0 { <td class="dim">{ in_out::more(ui.lang, left) }</td> }
+                            if left > 0 { <td class="dim">{ in_out::and_more_label(ui.lang, left) }</td> }
                         </tr>
                         <tr class="incident-partitions">
                             <td />
@@ -72,15 +72,15 @@ pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
             <div class="stage-foot">
                 <p class="caption" data-caption="true">
                     <strong>{ rich(&text::health_summary(ui.lang, &analysis.health_after(*after))) }</strong>{ " " }
-                    <span class="caption-why">{ for event.map(|event| text::event(ui.lang, incident, event)).into_iter().flatten().enumerate().map(|(number, said)| html! {
+                    <span class="caption-why">{ for event.map(|event| text::describe_event(ui.lang, incident, event)).into_iter().flatten().enumerate().map(|(number, said)| html! {
                         <>{ if number > 0 { " · " } else { "" } }<span class="nowrap">{ said }</span></>
                     }) }</span>
                 </p>
                 <ul class="legend">
                     { for [IncidentReplicaRole::Leader, IncidentReplicaRole::InSync, IncidentReplicaRole::OutOfSync, IncidentReplicaRole::Eligible, IncidentReplicaRole::Away].map(|role| html! {
-                        <li class="legend-entry">{ glyph(role) }{ ui.say(if role == IncidentReplicaRole::Eligible { Word::RoleEligibleElr } else { word(role) }) }</li>
+                        <li class="legend-entry">{ glyph(role) }{ ui.translate(if role == IncidentReplicaRole::Eligible { Word::RoleEligibleElr } else { word(role) }) }</li>
                     }) }
-                    <li class="legend-entry"><svg class="incident-sign" viewBox="0 0 12 12" aria-hidden="true"><path class="incident-now" d="M6 0v12" /></svg>{ ui.say(Word::ThisInstant) }</li>
+                    <li class="legend-entry"><svg class="incident-sign" viewBox="0 0 12 12" aria-hidden="true"><path class="incident-now" d="M6 0v12" /></svg>{ ui.translate(Word::ThisInstant) }</li>
                 </ul>
                 { super::dock::legend(ui) }
             </div>
@@ -96,7 +96,8 @@ fn state(
     analysis.incident.partition(id.0, id.1)?.after(after)
 }
 
-/// Returns the partitions to show and the number omitted. If not all fit, those of the selected report line take priority.
+/// Returns the partitions to show and the number of omitted partitions. If not all fit, the partitions in the selected report line take
+/// priority.
 fn columns(shown: &LoadedIncident, window: f64) -> (Vec<IndexedPartition>, usize) {
     let (analysis, after) = (&shown.analysis, shown.after);
     let (beside, column) = match window {
@@ -128,7 +129,7 @@ fn columns(shown: &LoadedIncident, window: f64) -> (Vec<IndexedPartition>, usize
     (found, left)
 }
 
-/// Whether this broker has a replica, or had one at the beginning or the end.
+/// Whether the broker has a replica of the partition at the playhead, or in the partition's first or last recorded state.
 fn has_replica(analysis: &Analysis, id: IndexedPartition, broker: i32, after: usize) -> bool {
     let Some(past) = analysis.incident.partition(id.0, id.1) else { return false };
     let states = [past.after(after), past.iter().next().map(|(_, state)| state), past.last()];
@@ -144,7 +145,7 @@ fn topics(ui: &Ui, analysis: &Analysis, columns: &[IndexedPartition]) -> Html {
     groups
         .map(|group| {
             let topic = &analysis.incident.topics[group[0].0 as usize];
-            html! { <th scope="colgroup" colspan={group.len().to_string()}><span>{ text::topic_of(ui.lang) }{ " " }<b>{ &*topic.name }</b></span></th> }
+            html! { <th scope="colgroup" colspan={group.len().to_string()}><span>{ text::topic_label(ui.lang) }{ " " }<b>{ &*topic.name }</b></span></th> }
         })
         .collect()
 }
@@ -157,7 +158,7 @@ fn lane(shown: &LoadedIncident, id: IndexedPartition) -> Classes {
 fn heading(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
     let state = state(&shown.analysis, id, shown.after);
     let trouble = state.map(|state| match state.leader {
-        NO_LEADER => ui.say(Word::NoLeader).to_owned(),
+        NO_LEADER => ui.translate(Word::NoLeader).to_owned(),
         _ if state.isr.len() < state.replicas.len() => {
             format!("ISR {}", state.isr.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
         }
@@ -165,7 +166,7 @@ fn heading(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
     });
     html! {
         <th scope="col" class={lane(shown, id)}>
-            <button type="button" title={ui.say(Word::Why)} onclick={ui.act(Act::Incident(IncidentAct::Ask(id)))}>
+            <button type="button" title={ui.translate(Word::Why)} onclick={ui.callback(Act::Incident(IncidentAct::Ask(id)))}>
                 <b class="mono">{ shown.analysis.incident.partition_name(id.0, id.1) }</b><b class="incident-number">{ id.1 }</b><span class="bad">{ trouble }</span>
             </button>
         </th>
@@ -179,7 +180,7 @@ fn row(ui: &Ui, shown: &LoadedIncident, broker: i32, columns: &[IndexedPartition
     let Some(registration) = registration else { return Html::default() };
     let class = (!registration.is_active()).then_some("is-fenced");
     // How long the broker has been inactive.
-    let now = analysis.time(*after, *head);
+    let now = analysis.playhead_time_ms(*after, *head);
     let since = past.and_then(|past| {
         let is_so = analysis.incident.is_active(broker, *after);
         let mut same = past.iter().rev().skip_while(|(moment, _)| moment >= after);
@@ -191,15 +192,15 @@ fn row(ui: &Ui, shown: &LoadedIncident, broker: i32, columns: &[IndexedPartition
     html! {
         <tr class={classes!("incident-broker", class)}>
             <th scope="row">
-                <b>{ format!("broker-{broker}") }</b><span class="incident-broker-state">{ text::broker_state(ui.lang, registration) }</span>
-                <span class="dim">{ since.map(|since| duration_from_ms(since, ui.lang)) }</span>
+                <b>{ format!("broker-{broker}") }</b><span class="incident-broker-state">{ text::broker_state_label(ui.lang, registration) }</span>
+                <span class="dim">{ since.map(|since| format_duration_ms(since, ui.lang)) }</span>
             </th>
             { for columns.iter().map(|id| {
                 let is = state(analysis, *id, *after).and_then(|state| role(state, broker, analysis.incident.is_active(broker, *after)));
                 html! {
                     <td>
                         if let Some(is) = is {
-                            <span class={classes!("incident-role", class_of(is))}>{ glyph(is) }<span>{ ui.say(word(is)) }</span></span>
+                            <span class={classes!("incident-role", class_of(is))}>{ glyph(is) }<span>{ ui.translate(word(is)) }</span></span>
                         }
                         if has_replica(analysis, *id, broker, *after) {<span class="incident-history">
                             <Bars analysis={SharedAnalysis(analysis.clone())} id={*id} {broker} />
@@ -235,7 +236,7 @@ fn class_of(role: IncidentReplicaRole) -> &'static str {
     }
 }
 
-/// Each role has its own shape; colour only repeats it.
+/// Renders the symbol for a replica's role. Each role has its own shape, so the symbol doesn't depend on colour.
 fn glyph(role: IncidentReplicaRole) -> Html {
     let class = class_of(role);
     html! {
@@ -259,10 +260,10 @@ struct BarsProps {
 /// A replica's roles over time, on the timeline's axis. A separate component, so that it isn't re-rendered when the playhead moves.
 #[function_component]
 fn Bars(BarsProps { analysis: SharedAnalysis(analysis), id, broker }: &BarsProps) -> Html {
-    let roles = roles(&analysis.incident, *id, *broker);
-    let ends = roles.iter().skip(1).map(|(time, _)| analysis.x(*time)).chain([WIDTH]);
+    let roles = role_history(&analysis.incident, *id, *broker);
+    let ends = roles.iter().skip(1).map(|(time, _)| analysis.x_at_time(*time)).chain([WIDTH]);
     let bar = |((time, role), end): (&(i64, Option<IncidentReplicaRole>), u32)| {
-        let (x, role) = (analysis.x(*time), (*role)?);
+        let (x, role) = (analysis.x_at_time(*time), (*role)?);
         let (x, width, class) = (percent(x), percent(end.saturating_sub(x)), class_of(role));
         Some(match role {
             IncidentReplicaRole::Leader => html! { <rect {class} {x} {width} y="3.5" height="27" rx="1.5" /> },

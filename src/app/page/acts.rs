@@ -32,7 +32,7 @@ impl Page {
                 // Using the playback controls dismisses the notice about the shared link.
                 screen.notice.take_if(|notice| matches!(notice, Notice::Shared { .. }));
                 screen.paused_by_panel = None;
-                run.time(time);
+                run.apply_time_act(time);
             }
             Act::Undo => run.undo(),
             Act::StartOver => {
@@ -42,12 +42,12 @@ impl Page {
                 }
                 screen.on_run_replaced();
             }
-            Act::Reread(back) => run.narration.reread(back),
-            Act::Inside(tab) => run.inside.tab(tab),
-            Act::Glance(only) => run.inside.dim_all_but(only),
+            Act::ShowEarlierCaption(back) => run.narration.show_earlier(back),
+            Act::Inside(tab) => run.inside.select_tab(tab),
+            Act::HighlightMembers(only) => run.inside.highlight_category(only),
             Act::Acknowledge(answer) => _ = run.inside.acknowledge_command(answer).and_then(|command| run.apply(&command)),
             Act::Join(consumer, group) => {
-                let commands = crew::join(run.session.borrow().player.lab.world(), consumer.as_ref(), &group);
+                let commands = crew::join_commands(run.session.borrow().player.lab.world(), consumer.as_ref(), &group);
                 run.continue_routine(commands.into_iter().collect(), &screen.ui.on);
             }
             Act::OpenTwin(change) => run.open_twin(&change),
@@ -55,7 +55,7 @@ impl Page {
                 let from = screen.compared_from.take();
                 screen.compare(None);
                 if let Some((page, run)) = from {
-                    if screen.run.session.borrow().runs.has(run) {
+                    if screen.run.session.borrow().runs.contains(run) {
                         runs::act(RunAct::Return(run), &mut panels.questions, screen);
                     }
                     screen.open.show_page(page);
@@ -80,36 +80,38 @@ impl Page {
             Act::Open(page) => {
                 screen.open(page);
                 match page {
-                    RailPage::Questions => panels.questions.open_shelf(screen),
+                    RailPage::Questions => panels.questions.open_list(screen),
                     RailPage::Search => panels.search.open(screen),
                     _ => {}
                 }
             }
-            Act::Go(main) => screen.show_view(main),
-            Act::GoInOut => screen.open.main = if screen.open.main == MainView::InOut { MainView::Cluster } else { MainView::InOut },
+            Act::ShowView(main) => screen.show_view(main),
+            Act::ToggleImportExport => {
+                screen.open.main = if screen.open.main == MainView::InOut { MainView::Cluster } else { MainView::InOut }
+            }
             Act::Tab(tab) => screen.open.show_tab(tab),
             Act::Sheet(sheet) => screen.open.sheet = sheet,
             Act::CloseNotice => screen.notice = None,
-            Act::Say(words) => screen.announce(words),
-            Act::CopyAddress => panels.connect.copy(screen),
+            Act::Announce(words) => screen.announce(words),
+            Act::CopyAddress => panels.connect.copy_address(screen),
             Act::AddressCopied(is_copied) => panels.connect.on_copied(is_copied, screen),
-            Act::Set(setting) => screen.set(setting),
+            Act::Set(setting) => screen.apply_setting(setting),
 
             // The panels, and the views that replace the scene.
             Act::Line(line) => panels.console.submit_line(&line, screen),
-            Act::Answered(number, answer) => panels.console.on_output(number, answer),
+            Act::ConsoleOutput(number, answer) => panels.console.on_output(number, answer),
             Act::Filter(filter) => panels.facts.filter = filter,
             Act::EarlierFacts => panels.facts.show_earlier(screen),
             Act::Metrics => panels.metrics.toggle(&mut screen.open),
             Act::Metric(metric) => panels.metrics.toggle_metric(metric),
             Act::WhatIf(WhatIfAct::Do(row)) => {
                 panels.what_if.apply_row(row, screen);
-                panels.summary.choose(SummaryRange::Outage);
+                panels.summary.set_range(SummaryRange::Outage);
             }
             Act::WhatIf(act) => panels.what_if.act(&act),
             Act::Search(act) => panels.search.act(&act, screen),
             Act::Odds(act) => panels.odds.act(&act, screen),
-            Act::Summary(of) => panels.summary.choose(of),
+            Act::Summary(of) => panels.summary.set_range(of),
             Act::Questions(act) => panels.questions.act(act, screen),
             Act::Run(act) => runs::act(act, &mut panels.questions, screen),
             Act::Keys(act) => panels.keys.act(act, screen),

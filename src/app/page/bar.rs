@@ -5,7 +5,7 @@ use crate::app::act::{Act, MainView, RailPage, RunAct, ShareFormat};
 use crate::app::panels::counted::health_counters;
 use crate::app::panels::menu::language_button;
 use crate::app::session::runs::view::Copied;
-use crate::app::ui::{Ui, aria, front_page, icon};
+use crate::app::ui::{Ui, aria_bool, front_page_url, icon};
 use kafka_playground::scene::view::Health;
 use kafka_playground::text::{self, Word};
 use yew::prelude::*;
@@ -29,25 +29,25 @@ pub(crate) struct BarProps {
     pub(crate) answered: (usize, usize),
     /// The text that was just copied for sharing, if any.
     pub(crate) copied: Option<Copied>,
-    /// Whether to highlight the Questions button as a new user's third hint.
+    /// Whether the Questions button is highlighted as a hint for a new user.
     pub(crate) is_hinted: bool,
 }
 
 #[function_component]
 pub(crate) fn TopBar(props: &BarProps) -> Html {
     let BarProps { ui, run, is_live, has_front_page, health, page, main, answered, copied, is_hinted } = props;
-    let is_open = |target: RailPage| aria(*page == target);
-    let open = |target: RailPage| ui.act(Act::Open(if *page == target { RailPage::None } else { target }));
-    let help = ui.say(Word::Help);
+    let is_open = |target: RailPage| aria_bool(*page == target);
+    let open = |target: RailPage| ui.callback(Act::Open(if *page == target { RailPage::None } else { target }));
+    let help = ui.translate(Word::Help);
     html! {
         <header class="bar">
             <h1>
-                <a class="bar-home" href={has_front_page.then(|| front_page(ui.lang))}>
+                <a class="bar-home" href={has_front_page.then(|| front_page_url(ui.lang))}>
                     { logo() }<b>{ "Kafka " }<span>{ "Playground" }</span></b>
                 </a>
             </h1>
             <button type="button" class="text-button bar-run" aria-expanded={is_open(RailPage::Runs)} onclick={open(RailPage::Runs)}>
-                <span class="visually-hidden">{ ui.say(Word::Runs) }{ ": " }</span>
+                <span class="visually-hidden">{ ui.translate(Word::Runs) }{ ": " }</span>
                 if *is_live {
                     <i class="live-dot" aria-hidden="true" />
                 }
@@ -56,7 +56,7 @@ pub(crate) fn TopBar(props: &BarProps) -> Html {
             </button>
             { share(ui, copied.as_ref()) }
             if !matches!(main, MainView::Cluster | MainView::SpaceTime) {
-                <button type="button" class="button bar-back" onclick={ui.act(Act::Go(MainView::Cluster))}>{ icon("back") }{ ui.say(Word::Cluster) }</button>
+                <button type="button" class="button bar-back" onclick={ui.callback(Act::ShowView(MainView::Cluster))}>{ icon("back") }{ ui.translate(Word::Cluster) }</button>
             }
             <span class="grow" />
             { health_counters(ui, *health, *page) }
@@ -64,16 +64,16 @@ pub(crate) fn TopBar(props: &BarProps) -> Html {
                 if *is_hinted {
                     <i class="bar-hint" aria-hidden="true" />
                 }
-                { ui.say(Word::Questions) }
+                { ui.translate(Word::Questions) }
                 if answered.0 > 0 {
                     <span class="num">{ " " }{ answered.0 }{ "/" }{ answered.1 }</span>
                 }
             </button>
             <button type="button" class="button bar-what-if" aria-expanded={is_open(RailPage::WhatIf)} onclick={open(RailPage::WhatIf)}>
-                { ui.say(Word::WhatIf) }
+                { ui.translate(Word::WhatIf) }
             </button>
             <button type="button" class="text-button bar-menu" aria-expanded={is_open(RailPage::Menu)} onclick={open(RailPage::Menu)}>
-                { icon("menu") }<span>{ ui.say(Word::Menu) }</span>
+                { icon("menu") }<span>{ ui.translate(Word::Menu) }</span>
             </button>
             { language_button(ui) }
             <span class="bar-theme">{ ui.icon_button("theme", Word::Theme, Act::Set(Setting::Theme)) }</span>
@@ -91,14 +91,14 @@ pub(crate) fn TopBar(props: &BarProps) -> Html {
     }
 }
 
-/// Renders the button that copies a link to the current instant, with a confirmation after copying.
+/// Renders the button that copies a URL for the current playhead position, and a confirmation after copying.
 fn share(ui: &Ui, copied: Option<&Copied>) -> Html {
     let copied = copied.filter(|copied| copied.what == ShareFormat::Link && copied.is_copied);
     html! {
-        <button type="button" class="text-button bar-share" title={ui.say(Word::ShareWhy)} onclick={ui.act(Act::Run(RunAct::Share(ShareFormat::Link)))}>
-            { icon(if copied.is_some() { "check" } else { "link" }) }<span>{ ui.say(Word::Share) }</span>
+        <button type="button" class="text-button bar-share" title={ui.translate(Word::ShareWhy)} onclick={ui.callback(Act::Run(RunAct::Share(ShareFormat::Link)))}>
+            { icon(if copied.is_some() { "check" } else { "link" }) }<span>{ ui.translate(Word::Share) }</span>
             if let Some(copied) = copied {
-                <b class="bar-copied">{ text::copied(ui.lang, &copied.at) }</b>
+                <b class="bar-copied">{ text::link_copied_notice(ui.lang, &copied.at) }</b>
             }
         </button>
     }

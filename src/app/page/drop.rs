@@ -8,8 +8,9 @@ use wasm_bindgen::JsCast;
 use web_sys::{DataTransfer, DragEvent, Event};
 use yew::Callback;
 
-/// Registers the listeners that open dropped items: a metadata log's folder or files as an incident, or else the first file as a run.
-pub(crate) fn on_drop(on: Callback<Act>) -> Option<[Listener; 2]> {
+/// Registers the listeners that open files dropped on the page. A metadata log's folder or files open as an incident. Otherwise the first
+/// file opens as a run.
+pub(crate) fn listen_for_drops(on: Callback<Act>) -> Option<[Listener; 2]> {
     let window = web_sys::window()?;
     let transfer = |event: &Event| event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer);
     let has_files = |dragged: &DataTransfer| dragged.types().includes(&"Files".into(), 0);

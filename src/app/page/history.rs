@@ -27,22 +27,22 @@ pub(super) struct HistoryEntry {
     main: MainView,
     /// The name of the item whose inside view is open.
     inside: Option<String>,
-    /// The change of the side-by-side twin, in console syntax.
+    /// The setting that differs in the side-by-side twin, in console syntax.
     #[serde(default)]
     twin: Option<String>,
 }
 
-/// Serializes this state for a link. Returns an empty string unless the state concerns the run, a twin or a question.
+/// Serializes the view state for a shareable URL. Returns an empty string unless a panel about the run, a twin or a question is open.
 fn link_view(place: &ViewState, question: Option<&str>) -> String {
     let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
         && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
     let is_shared = is_about_run || place.twin.is_some() || question.is_some();
     let place = ViewState { question: question.map(str::to_owned), ..place.clone() };
-    is_shared.then(|| storage::json(&place)).flatten().unwrap_or_default()
+    is_shared.then(|| storage::to_json(&place)).flatten().unwrap_or_default()
 }
 
 impl Page {
-    /// Opens the link in the page's URL. Returns false if there is none.
+    /// Opens the run that is encoded in the page's URL. Returns false if the URL contains no run.
     pub(super) fn open_link(&mut self) -> bool {
         let screen = &mut self.screen;
         let Some(link) = take_link(screen.settings.is_embedded) else { return false };
@@ -63,7 +63,7 @@ impl Page {
         screen.run.session.borrow_mut().open_link(player, &title);
         screen.on_run_replaced();
         let place = storage::parse::<ViewState>(&view);
-        // No notice is needed for a question, which introduces itself, or for an embedded page, which the surrounding text introduces.
+        // Skip the notice for a question, which has its own introduction, and for an embedded page, which the host page introduces.
         let is_said = screen.settings.is_embedded || place.as_ref().is_some_and(|place| place.question.is_some());
         if !is_said || !ends_as_linked {
             let at = clock_at(screen.run.session.borrow().player.lab.now());
@@ -97,16 +97,16 @@ impl Page {
         let Screen { run, open, .. } = &self.screen;
         let session = run.session.borrow();
         let inside = run.inside.opened().and_then(|thing| names::name(thing, session.player.lab.world()));
-        HistoryEntry { run: session.runs.present(), main: open.main, inside, twin: run.side_by_side.change().map(Change::to_string) }
+        HistoryEntry { run: session.runs.current_id(), main: open.main, inside, twin: run.side_by_side.change().map(Change::to_string) }
     }
 
-    /// Pushes a history entry when the run, view, inside view or twin has changed. If the previous run was discarded, replaces its entry
-    /// instead.
+    /// Pushes a browser history entry if the run, view, inside view or twin has changed. If the previous run was discarded, replaces the
+    /// current entry instead.
     pub(super) fn update_history(&mut self) {
         let step = self.history_entry();
         let Some(history) = history().filter(|_| step != self.history_entry && !self.screen.settings.is_embedded) else { return };
-        let state = JsValue::from(storage::json(&step));
-        let is_gone = step.run != self.history_entry.run && !self.screen.run.session.borrow().runs.has(self.history_entry.run);
+        let state = JsValue::from(storage::to_json(&step));
+        let is_gone = step.run != self.history_entry.run && !self.screen.run.session.borrow().runs.contains(self.history_entry.run);
         let _ = if is_gone { history.replace_state(&state, "") } else { history.push_state(&state, "") };
         self.history_entry = step;
     }
@@ -117,7 +117,7 @@ impl Page {
         let Some(step) = step else { return };
         let (is_present, is_kept) = {
             let runs = &self.screen.run.session.borrow().runs;
-            (runs.present() == step.run, runs.has(step.run))
+            (runs.current_id() == step.run, runs.contains(step.run))
         };
         if !is_present && !is_kept {
             return;
@@ -170,19 +170,20 @@ impl Page {
         self.compare(place.twin.as_deref());
         let screen = &mut self.screen;
         if place.page == RailPage::Questions {
-            self.panels.questions.open_shelf(screen);
+            self.panels.questions.open_list(screen);
         }
         if let Some(question) = &place.question {
             questions::open(question.as_str().into(), &screen.ui.on);
         }
     }
 
-    /// Saves the view state to browser storage and for links.
+    /// Saves the view state to browser storage, and to the session for use in shareable URLs.
     pub(super) fn save_view_state(&mut self) {
         let (Screen { run, open, settings, .. }, questions) = (&self.screen, &self.panels.questions);
         let page = match open.page {
             RailPage::Counted(_) | RailPage::Menu => RailPage::None,
-            // Save the list instead: a decided question isn't asked again, and an undecided one is reopened from `question`.
+            // Save the question list as the open page. A finished question isn't asked again, and an unfinished one is reopened from the
+            // `question` field.
             RailPage::Question => RailPage::Questions,
             // A selection in the twin can't be restored, because names are resolved in the main run.
             RailPage::Selection if run.side_by_side.selected_twin().is_some() => RailPage::Alternatives,
@@ -203,13 +204,13 @@ impl Page {
     }
 }
 
-/// Takes the link out of the page's URL, so that a reload restores the continued run instead of reopening the link. A link starts with its
-/// version digit; other fragments are anchors on the page.
+/// Removes the encoded run from the page's URL and returns it, so that a reload restores the user's progress instead of the original run.
+/// An encoded run starts with a version digit. Any other URL fragment is an ordinary anchor.
 fn take_link(is_embedded: bool) -> Option<String> {
     let window = web_sys::window()?;
     let hash = window.location().hash().ok()?;
     let link = hash.strip_prefix('#').filter(|link| link.starts_with(|c: char| c.is_ascii_digit()))?;
-    // An embedded page keeps its link, because it always starts from it.
+    // An embedded page keeps the run in its URL, because it always starts from that run.
     if !is_embedded {
         let page = window.location().href().ok()?;
         let _ = window.history().ok()?.replace_state_with_url(&JsValue::NULL, "", page.split('#').next());

@@ -18,7 +18,7 @@ use crate::app::session::Session;
 use crate::app::session::live::ServerConnection;
 use crate::app::stage::space_time;
 use crate::app::ui::Ui;
-use crate::app::ui::gloss::Gloss;
+use crate::app::ui::gloss::TermTooltip;
 use crate::app::ui::notice::NoticeBar;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
@@ -32,7 +32,8 @@ use yew::prelude::*;
 
 /// The minimum real time between panel refreshes during playback.
 const PANEL_REFRESH_INTERVAL_MICROS: i64 = 100_000;
-/// The next panel refresh waits this multiple of the time that the last one took, so that slow machines keep most frames for animation.
+/// The wait before the next panel refresh, as a multiple of the last refresh's duration. This leaves slow machines most frames for
+/// animation.
 const PANEL_REFRESH_BACKOFF_FACTOR: i64 = 4;
 
 /// A message to the root component.
@@ -68,13 +69,13 @@ pub(crate) struct PageProps {
 pub(crate) struct Page {
     screen: Screen,
     panels: Panels,
-    /// The current browser history entry. `place` is the view state as last saved to browser storage.
+    /// The current browser history entry.
     history_entry: history::HistoryEntry,
     place: ViewState,
     frames: Option<FrameLoop>,
     /// Whether anything has changed since the panels were last refreshed.
     is_stale: bool,
-    /// The real microseconds since the last panel refresh, followed by the duration of the frame that rendered it.
+    /// The real time since the last panel refresh, in microseconds.
     since_refresh: i64,
     refresh_duration: i64,
     _listeners: Vec<Listener>,
@@ -89,13 +90,13 @@ impl Component for Page {
         let settings = Settings::load();
         let mut session = Session::default();
         if let Some(connection) = &ctx.props().connection {
-            connection.listen(link.callback(|()| Msg::ServerUpdate));
-            session.follow(connection.clone());
+            connection.set_event_callback(link.callback(|()| Msg::ServerUpdate));
+            session.attach_to_server(connection.clone());
         } else if !settings.is_embedded {
             // An embedded page shows only the run in its URL, and doesn't touch the user's saved runs.
             session.restore();
         }
-        session.player.playing &= session.player.lab.is_followed() || !settings.prefers_reduced_motion && !settings.is_embedded;
+        session.player.playing &= session.player.lab.is_remote() || !settings.prefers_reduced_motion && !settings.is_embedded;
         session.is_paused_by_user = settings.prefers_reduced_motion || settings.is_embedded;
         let is_held_back = session.runs.is_held_back;
         let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::PaneSize), &link.callback(Msg::Act));
@@ -139,7 +140,7 @@ impl Component for Page {
 
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
         let run = &mut self.screen.run;
-        panic_report::remember(&run.session.borrow().player);
+        panic_report::remember_run(&run.session.borrow().player);
         match msg {
             Msg::Frame(real) => return self.frame(real),
             Msg::Size(size) if !run.scene.resize(size) => return false,
@@ -150,7 +151,7 @@ impl Component for Page {
             Msg::ThemeChanged => run.apply_theme(),
             Msg::Act(act) => self.act(act),
             Msg::Key(event) => {
-                let Some(act) = shortcuts::act(&event, &self.screen) else { return false };
+                let Some(act) = shortcuts::act_for_key(&event, &self.screen) else { return false };
                 event.prevent_default();
                 self.act(act);
             }
@@ -167,7 +168,7 @@ impl Component for Page {
                 self.screen.on_run_replaced();
             }
         }
-        self.panels.follow(&mut self.screen);
+        self.panels.update_question(&mut self.screen);
         self.update_history();
         self.save_view_state();
         self.refresh(0);
@@ -183,19 +184,20 @@ impl Component for Page {
     fn view(&self, _: &Context<Self>) -> Html {
         let Page { screen, panels, .. } = self;
         let Screen { ui, settings, open, run, .. } = screen;
-        let (class, in_its_place) = panels.main(screen).unzip();
+        let (class, in_its_place) = panels.main_view(screen).unzip();
         let is_alone = run.inside.opened().is_none() && !run.side_by_side.is_open();
         let is_whole_run = matches!(open.main, MainView::Cluster | MainView::SpaceTime) && is_alone;
         let (apart, bar) = run.session.borrow().live_banner(ui).filter(|_| open.main != MainView::Incident).unzip();
-        // Questions and comparisons depend on the details, so they always show them.
-        let is_detailed = settings.has_details || run.timeline.is_story || run.side_by_side.is_open();
-        let question = panels.questions.foot(screen).filter(|_| !run.side_by_side.is_open());
+        // Always show the scene's details during a question or a comparison, because both depend on them.
+        let is_detailed = settings.has_details || run.timeline.is_question_run || run.side_by_side.is_open();
+        let question = panels.questions.footer(screen).filter(|_| !run.side_by_side.is_open());
         let has_front_page = !settings.is_embedded && run.session.borrow().live.is_none();
         let is_scene = is_whole_run && open.main == MainView::Cluster;
-        let has_lead = has_front_page && is_scene && !is_detailed && question.is_none() && run.session.borrow().runs.is_opening();
+        let has_lead =
+            has_front_page && is_scene && !is_detailed && question.is_none() && run.session.borrow().runs.is_from_default_scenario();
         html! {
             <>
-                <a class="skip-link" href="#stage">{ ui.say(Word::Skip) }</a>
+                <a class="skip-link" href="#stage">{ ui.translate(Word::Skip) }</a>
                 <TopBar
                     {ui}
                     run={panels.incident_name(screen).map_or_else(|| run.name(), AttrValue::from)}
@@ -205,7 +207,7 @@ impl Component for Page {
                     page={open.page}
                     main={open.main}
                     copied={run.session.borrow().runs.view.shared.clone()}
-                    answered={panels.questions.answered()}
+                    answered={panels.questions.answered_and_total()}
                     is_hinted={panels.questions.should_show_hint()}
                 />
                 <main class={classes!("stage", class, apart, is_detailed.then_some("is-detailed"))} id="stage" tabindex="-1">
@@ -213,7 +215,7 @@ impl Component for Page {
                     if let Some(notice) = &screen.notice {
                         <NoticeBar {ui} notice={notice.clone()} headline={&run.narration.headline} />
                     }
-                    if is_scene && !run.timeline.is_story {
+                    if is_scene && !run.timeline.is_question_run {
                         { run.partitioner_note(ui).unwrap_or_default() }
                     }
                     if is_whole_run && (settings.has_details || !is_scene) {
@@ -233,7 +235,7 @@ impl Component for Page {
                     { panels.rail(screen) }
                     { run.dock(ui, settings, open) }
                 }
-                <Gloss {ui} />
+                <TermTooltip {ui} />
                 <p class="visually-hidden" role="status" aria-live="polite">{ &screen.status.0 }</p>
             </>
         }
@@ -241,8 +243,8 @@ impl Component for Page {
 }
 
 impl Page {
-    /// Handles an animation frame: advances time and paints the canvas. Returns true if the panels are due and were refreshed, so the page
-    /// must render.
+    /// Handles an animation frame: advances time and paints the canvas. Returns true if the panels were refreshed too, in which case the
+    /// page must render.
     fn frame(&mut self, real: i64) -> bool {
         let Page { screen, panels, .. } = self;
         if screen.open.main == MainView::Incident {
@@ -253,7 +255,7 @@ impl Page {
         }
         let is_playing = {
             let player = &screen.run.session.borrow().player;
-            player.playing || player.lab.is_followed()
+            player.playing || player.lab.is_remote()
         };
         self.is_stale |= screen.run.frame(real) | panels.frame(screen);
         if self.since_refresh == 0 {
@@ -332,6 +334,6 @@ fn listeners(ctx: &Context<Page>, run: &RunView) -> Vec<Listener> {
             listeners.push(Listener::new(&media, "change", move |event| apply_theme.emit(event)));
         }
     }
-    listeners.extend(drop::on_drop(ctx.link().callback(Msg::Act)).into_iter().flatten());
+    listeners.extend(drop::listen_for_drops(ctx.link().callback(Msg::Act)).into_iter().flatten());
     listeners
 }

@@ -4,7 +4,7 @@ use crate::app::act::LinkFault;
 use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, SearchAct, Selected, Tab, TimeAct};
 use crate::app::panels::selection::broker::SLOW_DISK_DELAY;
 use crate::app::screen::Screen;
-use crate::app::stage::sender;
+use crate::app::stage::shortcut_producer;
 use crate::app::ui::focus_first;
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
 use kafka_playground::sim::NodeId;
@@ -15,12 +15,12 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
 /// Returns the action for a key event, if the key is a shortcut in the current context.
-pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
+pub(crate) fn act_for_key(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     let (run, has_single_keys) = (&screen.run, screen.settings.has_single_keys);
     let (view, selected, is_inside) = (&run.scene.view, run.selected.as_ref(), run.inside.opened().is_some());
     let is_of_twin = run.side_by_side.selected_twin().is_some();
     // With a question open, Enter goes to the next question instead of opening the selection.
-    let enters = selected.filter(|thing| !run.timeline.is_story && !is_of_twin && run.can_open(thing));
+    let enters = selected.filter(|thing| !run.timeline.is_question_run && !is_of_twin && run.has_inside_view(thing));
     let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let tag = target.as_ref().map(Element::tag_name).unwrap_or_default();
     let is_field = matches!(tag.as_str(), "INPUT" | "SELECT" | "TEXTAREA");
@@ -62,10 +62,12 @@ pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     if let Some(answer) = acknowledgement(&key).filter(|_| is_inside && matches!(selected, Some(Selected::Record(..)))) {
         return Some(Act::Acknowledge(answer));
     }
-    let is_live = run.session.borrow().player.lab.is_followed().then(|| run.session.borrow().player.is_live());
+    let is_live = run.session.borrow().player.lab.is_remote().then(|| run.session.borrow().player.is_live());
     match (key.as_str(), is_live) {
         ("c" | "C", _) if screen.open.page == RailPage::Connect => return Some(Act::CopyAddress),
-        ("]", _) if run.side_by_side.is_open() => return run.side_by_side.comparison.next.map(|at| Act::Time(TimeAct::At(at))),
+        ("]", _) if run.side_by_side.is_open() => {
+            return run.side_by_side.comparison.next_difference_at.map(|at| Act::Time(TimeAct::At(at)));
+        }
         ("r" | "R", Some(is_live)) => return Some(Act::Time(if is_live { TimeAct::Replay } else { TimeAct::Last })),
         _ => {}
     }
@@ -80,7 +82,7 @@ pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     of_selected.or_else(|| global_shortcut(&key, selected, view))
 }
 
-/// The share consumer acknowledgement for a key.
+/// Returns the share consumer acknowledgement that a keyboard shortcut stands for.
 fn acknowledgement(key: &str) -> Option<Acknowledgement> {
     Some(match key {
         "a" | "A" => Acknowledgement::Accept,
@@ -90,7 +92,7 @@ fn acknowledgement(key: &str) -> Option<Acknowledgement> {
     })
 }
 
-/// Shortcuts for faults of the selected broker.
+/// Returns the fault that a keyboard shortcut injects on the selected broker.
 fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
     let node = NodeName::Node(id);
     let broker = view.broker(id)?;
@@ -106,7 +108,7 @@ fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
     }))
 }
 
-/// Shortcuts for faults of the selected link.
+/// Returns the fault that a keyboard shortcut injects on the selected network link.
 fn link(key: &str, a: NodeId, b: NodeId) -> Option<Act> {
     let fault = match key {
         "x" => LinkFault::Cut,
@@ -118,7 +120,7 @@ fn link(key: &str, a: NodeId, b: NodeId) -> Option<Act> {
     Some(Act::Link(a, b, fault))
 }
 
-/// Shortcuts for faults of the selected message.
+/// Returns the fault that a keyboard shortcut injects on the selected message.
 fn message(key: &str, in_hand: MessageFaultCommands) -> Option<Act> {
     match key {
         "l" | "L" => Some(Act::Do(in_hand.lose)),
@@ -136,7 +138,7 @@ fn global_shortcut(key: &str, selected: Option<&Selected>, view: &ClusterView) -
         "End" => Act::Time(TimeAct::Last),
         "[" => Act::Time(TimeAct::PreviousMark),
         "]" => Act::Time(TimeAct::NextMark),
-        "s" | "S" => Act::Send(sender(view, selected)?),
+        "s" | "S" => Act::Send(shortcut_producer(view, selected)?),
         "b" | "B" => {
             let is_selected = |id| selected == Some(&Selected::Broker(id));
             let next = view.brokers.iter().position(|broker| is_selected(broker.id)).map_or(0, |at| at + 1);
@@ -148,7 +150,7 @@ fn global_shortcut(key: &str, selected: Option<&Selected>, view: &ClusterView) -
             let link = view.links.get(next).or(view.links.first())?;
             Act::Select(Some(Selected::Link(link.from, link.to)))
         }
-        "i" | "I" => Act::GoInOut,
+        "i" | "I" => Act::ToggleImportExport,
         "w" | "W" => Act::Incident(IncidentAct::Why),
         "q" | "Q" => Act::Open(RailPage::Questions),
         "1" | "2" | "3" | "4" => Act::Questions(QuestionAct::Guess(key.parse::<usize>().ok()? - 1)),

@@ -1,6 +1,6 @@
 //! The most important producer and consumer settings, with Kafka's names and defaults.
 
-use crate::app::ui::{FormFields, Ui, choice_field, option, text_field};
+use crate::app::ui::{FormFields, Ui, choice_field, choice_option, text_field};
 use kafka_playground::kafka::config::{Config, ConfigType, Configs, Scope, ValidValues, lookup};
 use kafka_playground::text::Word;
 use std::rc::Rc;
@@ -37,7 +37,7 @@ pub(crate) const CONSUMER_SETTINGS: &[&str] = &[
 pub(super) fn more_settings(ui: &Ui, scope: Scope, names: &[&'static str]) -> Html {
     html! {
         <details class="form-more">
-            <summary>{ ui.say(Word::MoreSettings) }</summary>
+            <summary>{ ui.translate(Word::MoreSettings) }</summary>
             <div class="form">{ for names.iter().map(|name| field(scope, name)) }</div>
         </details>
     }
@@ -52,11 +52,11 @@ fn field(scope: Scope, name: &'static str) -> Html {
         _ => return text_field(name, name, default, false),
     };
     let others = choices.split(',').filter(|choice| *choice != default);
-    choice_field(name, name, [default].into_iter().chain(others).map(|choice| option(choice.to_owned())))
+    choice_field(name, name, [default].into_iter().chain(others).map(|choice| choice_option(choice.to_owned())))
 }
 
 /// The settings whose field values differ from the defaults.
-pub(super) fn changed(scope: Scope, names: &[&'static str], fields: &FormFields) -> Configs {
+pub(super) fn changed_settings(scope: Scope, names: &[&'static str], fields: &FormFields) -> Configs {
     let defaults = Config::defaults(scope);
     let given = names.iter().filter_map(|name| Some((Rc::from(*name), fields.non_empty(name)?)));
     given.filter(|(name, value): &(Rc<str>, Rc<str>)| defaults.get(name) != Some(&**value)).collect()

@@ -1,5 +1,5 @@
-//! The "Your application" panel: the setting that connects an application to the server's cluster, or how to start a server if there is
-//! none.
+//! The "Your application" panel. It shows the setting that connects an application to the server's cluster. If there is no server, it
+//! explains how to start one.
 
 use crate::app::act::{Act, RailPage};
 use crate::app::browser::files;
@@ -67,7 +67,7 @@ kafka-console-consumer.sh --topic orders \
     ),
 ];
 
-/// A scenario with faults, and the command that runs a test with it.
+/// An example scenario file that injects faults.
 const EXAMPLE_FAULTS: &str = "# faults.txt\nafter 10s kill 1\nafter 25s start 1";
 const EXAMPLE_TEST_COMMAND: &str = "kafka-playground serve faults.txt -- pytest tests/";
 
@@ -87,7 +87,7 @@ impl ConnectState {
             if !player.is_live() {
                 return;
             }
-            player.lab.world().has_been_connected()
+            player.lab.world().has_outside_clients()
         };
         let before = self.is_connected.replace(is_connected);
         match (before, is_connected) {
@@ -97,7 +97,7 @@ impl ConnectState {
         }
     }
 
-    pub(crate) fn copy(&mut self, screen: &Screen) {
+    pub(crate) fn copy_address(&mut self, screen: &Screen) {
         if let Some(address) = address(screen) {
             files::copy(&address, screen.ui.on.reform(Act::AddressCopied));
         }
@@ -106,7 +106,7 @@ impl ConnectState {
     pub(crate) fn on_copied(&mut self, is_copied: bool, screen: &mut Screen) {
         self.is_copied = is_copied;
         if is_copied {
-            screen.announce(screen.ui.say(Word::CopiedText));
+            screen.announce(screen.ui.translate(Word::CopiedText));
         }
     }
 
@@ -116,22 +116,22 @@ impl ConnectState {
         let (name, word) = if self.is_copied { ("check", Word::CopiedText) } else { ("copy", Word::Copy) };
         html! {
             <section class="panel connect">
-                { ui.title(Word::ConnectApplication, Html::default()) }
-                <p>{ ui.say(Word::NeedsOneLine) }</p>
+                { ui.panel_header(Word::ConnectApplication, Html::default()) }
+                <p>{ ui.translate(Word::NeedsOneLine) }</p>
                 <div class="connect-address">
                     <code>{ "bootstrap.servers" }</code>
                     <b class="mono">{ &*address }</b>
-                    <button type="button" class="button is-primary" aria-keyshortcuts="C" onclick={ui.act(Act::CopyAddress)}>
-                        { icon(name) }{ ui.say(word) }
+                    <button type="button" class="button is-primary" aria-keyshortcuts="C" onclick={ui.callback(Act::CopyAddress)}>
+                        { icon(name) }{ ui.translate(word) }
                     </button>
                 </div>
                 <Programs {ui} {address} />
-                <h3>{ ui.say(Word::ThenBreakIt) }</h3>
+                <h3>{ ui.translate(Word::ThenBreakIt) }</h3>
                 <p>{ rich(&text::fault_injection_hint(ui.lang)) }</p>
-                <h3>{ ui.say(Word::OrLetATest) }</h3>
+                <h3>{ ui.translate(Word::OrLetATest) }</h3>
                 <pre>{ EXAMPLE_FAULTS }</pre>
                 <pre>{ EXAMPLE_TEST_COMMAND }</pre>
-                <p>{ ui.say(Word::TestWithFaults) }</p>
+                <p>{ ui.translate(Word::TestWithFaults) }</p>
             </section>
         }
     }
@@ -145,8 +145,8 @@ fn address(screen: &Screen) -> Option<Rc<str>> {
 fn without_cluster(ui: &Ui) -> Html {
     html! {
         <section class="panel connect">
-            { ui.title(Word::OwnApplication, Html::default()) }
-            <p>{ ui.say(Word::NobodyReachesThisPage) }</p>
+            { ui.panel_header(Word::OwnApplication, Html::default()) }
+            <p>{ ui.translate(Word::NobodyReachesThisPage) }</p>
             <pre>{ "kafka-playground serve" }</pre>
             <p>{ rich(&text::download_hint(ui.lang)) }</p>
         </section>
@@ -182,7 +182,7 @@ fn Programs(ProgramsProps { ui, address }: &ProgramsProps) -> Html {
     let piece = |(index, piece): (usize, &&str)| html! { <>if index > 0 { <b>{ &**address }</b> }{ *piece }</> };
     html! {
         <>
-            <div class="segmented" role="radiogroup" aria-label={ui.say(Word::WrittenIn)}>{ for PROGRAMS.iter().enumerate().map(choice) }</div>
+            <div class="segmented" role="radiogroup" aria-label={ui.translate(Word::WrittenIn)}>{ for PROGRAMS.iter().enumerate().map(choice) }</div>
             <pre tabindex="0" aria-label={PROGRAMS[*chosen].0}>{ for pieces.iter().enumerate().map(piece) }</pre>
         </>
     }

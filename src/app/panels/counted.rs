@@ -1,7 +1,7 @@
-//! The list behind each health counter in the top bar: the counted partitions or records, which the user can select.
+//! The lists that open from the top bar's health counters. Each shows the counted partitions or records, which the user can select.
 
 use crate::app::act::{Act, RailPage, Selected};
-use crate::app::ui::{Ui, aria, explained, icon};
+use crate::app::ui::{Ui, aria_bool, icon, rich_with_tooltips};
 use kafka_playground::scene::view::{ClusterView, Counter, Health};
 use kafka_playground::text::{Rich, Word, ids};
 use kafka_playground::world::fate::RecordLedger;
@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 const MAX_ENTRIES: usize = 200;
 
-/// Each counter with its value, its label and its explanation.
+/// Returns each health counter with its value, its label and its explanation.
 fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
     [
         (Counter::UnderReplicated, health.under_replicated, Word::UnderReplicated, Word::UnderReplicatedWhy),
@@ -22,21 +22,21 @@ fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
 /// Renders the counters as buttons that open their lists. If `health` is `None`, renders "all healthy" instead.
 pub(crate) fn health_counters(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
     let Some(health) = health else {
-        return html! { <p class="health is-good">{ icon("check") }{ ui.say(Word::AllHealthy) }</p> };
+        return html! { <p class="health is-good">{ icon("check") }{ ui.translate(Word::AllHealthy) }</p> };
     };
     let number = |(counter, count, name, _): (Counter, usize, Word, Word)| {
         let list = RailPage::Counted(counter);
         let is_open = page == list;
-        let onclick = ui.act(Act::Open(if is_open { RailPage::None } else { list }));
+        let onclick = ui.callback(Act::Open(if is_open { RailPage::None } else { list }));
         html! {
             <li class={(count > 0).then_some("bad")}>
-                <button type="button" aria-expanded={aria(is_open)} {onclick}>
-                    <b class="num">{ count }</b>{ " " }{ ui.say(name) }
+                <button type="button" aria-expanded={aria_bool(is_open)} {onclick}>
+                    <b class="num">{ count }</b>{ " " }{ ui.translate(name) }
                 </button>
             </li>
         }
     };
-    html! { <ul class="health" aria-label={ui.say(Word::ClusterHealth)}>{ for counters(health).into_iter().map(number) }</ul> }
+    html! { <ul class="health" aria-label={ui.translate(Word::ClusterHealth)}>{ for counters(health).into_iter().map(number) }</ul> }
 }
 
 /// Renders the partitions or records that a counter counts.
@@ -44,18 +44,18 @@ pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, led
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
-                <button type="button" class="action" onclick={ui.act(Act::Select(Some(selected)))}>
+                <button type="button" class="action" onclick={ui.callback(Act::Select(Some(selected)))}>
                     <b class="mono">{ name }</b><span class="dim">{ detail }</span>
                 </button>
             </li>
         }
     };
-    let partitions = cluster.partitions().filter(|partition| counter.counts(partition)).map(|partition| {
+    let partitions = cluster.partitions().filter(|partition| counter.includes(partition)).map(|partition| {
         let isr = format!("ISR {} / {}", ids(&partition.isr), ids(&partition.replicas));
         entry(Selected::Partition(partition.partition.clone()), partition.partition.to_string(), isr)
     });
-    let records = ledger.lost().filter(|_| counter == Counter::LostAfterAck).map(|(partition, position)| {
-        let epoch = format!("{} {}", ui.say(Word::LeaderEpoch), position.epoch);
+    let records = ledger.lost_after_ack().filter(|_| counter == Counter::LostAfterAck).map(|(partition, position)| {
+        let epoch = format!("{} {}", ui.translate(Word::LeaderEpoch), position.epoch);
         entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
     });
     let found = counters(cluster.health).into_iter().find(|(other, ..)| *other == counter);
@@ -63,17 +63,17 @@ pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, led
     html! {
         <section class="panel">
             <header>
-                <h2><span class="num">{ count }</span>{ ui.say(name) }</h2>
+                <h2><span class="num">{ count }</span>{ ui.translate(name) }</h2>
                 { ui.icon_button("x", Word::Close, Act::Open(RailPage::None)) }
             </header>
-            <p>{ explained(&Rich::plain(ui.say(why))) }</p>
+            <p>{ rich_with_tooltips(&Rich::plain(ui.translate(why))) }</p>
             <ul class="actions">
                 { for partitions.chain(records).take(MAX_ENTRIES) }
                 if count > MAX_ENTRIES {
                     <li class="dim num">{ format!("+ {}", count - MAX_ENTRIES) }</li>
                 }
             </ul>
-            if counter == Counter::LostAfterAck && count > 0 && !cluster.has_outside() {
+            if counter == Counter::LostAfterAck && count > 0 && !cluster.has_outside_clients() {
                 { super::alternatives::open_button(ui) }
             }
         </section>

@@ -2,7 +2,7 @@
 
 use crate::app::act::{Act, FactFilter, Selected};
 use crate::app::screen::Screen;
-use crate::app::stage::why::{statement, voice_class};
+use crate::app::stage::why::{render_statement, subject_class};
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
 use crate::app::ui::still::{matches_or_contains, use_frozen};
 use crate::app::ui::{Ui, clock_at, selected_value, set_if_changed};
@@ -11,8 +11,8 @@ use kafka_playground::lab::comparison::Side;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::twin::letter_of;
-use kafka_playground::text::{Lang, Rich, SubjectRole, Word, describe_fact, new_facts};
+use kafka_playground::text::twin::side_letter;
+use kafka_playground::text::{Lang, Rich, SubjectRole, Word, describe_fact, new_facts_label};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
@@ -21,14 +21,14 @@ use yew::prelude::*;
 
 /// How many facts are shown until the user asks for earlier ones.
 const INITIAL_ROWS: usize = 120;
-/// Fewer rows are shown during playback, when the list moves too fast to scroll through.
+/// The most rows shown during playback, when the list moves too fast to scroll through.
 const MAX_ROWS_WHILE_PLAYING: usize = 40;
 /// Minimum real time between list updates during playback. Faster updates would be unreadable, and this is the slowest panel to render.
 const REFRESH_INTERVAL_MICROS: i64 = 300_000;
 /// Minimum real time between announcements of the newest fact in the ARIA live region.
 const ANNOUNCE_INTERVAL_MICROS: i64 = 1_000_000;
 
-/// A line of the log.
+/// One row of the event log.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct FactRow {
     /// The fact's sequence number in the run. It is the row's key, so a fact keeps its DOM element.
@@ -44,7 +44,7 @@ pub(crate) struct FactRow {
 #[derive(Default)]
 pub(crate) struct FactsState {
     pub(crate) filter: FactFilter,
-    /// Oldest first.
+    /// The displayed rows, oldest first.
     rows: Rc<Vec<Rc<FactRow>>>,
     /// How many times the user has asked for earlier facts.
     expansions: u32,
@@ -74,8 +74,8 @@ impl FactsState {
             set_if_changed(&mut self.rows, rows);
         }
         screen.status.1 += passed;
-        // A paused question has already announced its own, more detailed text.
-        let is_story = screen.run.timeline.is_story;
+        // Don't announce facts while a question is paused: the question has announced its own, more detailed text.
+        let is_story = screen.run.timeline.is_question_run;
         // Don't announce the facts from the scenario's setup.
         let is_untouched = player.lab.user_actions(player.setup_len()).next().is_none();
         let is_due = passed > 0 && screen.status.1 >= ANNOUNCE_INTERVAL_MICROS && (player.playing || !is_story && !is_untouched);
@@ -88,13 +88,13 @@ impl FactsState {
     }
 
     pub(crate) fn view(&self, screen: &Screen) -> Html {
-        let total = screen.run.session.borrow().player.lab.facts().end();
+        let total = screen.run.session.borrow().player.lab.facts().next_number();
         html! { <Facts ui={&screen.ui} rows={&self.rows} {total} filter={self.filter} is_beside={screen.run.side_by_side.is_open()} /> }
     }
 }
 
-/// Returns the newest facts that pass the filter, oldest first, and at most `room` of them while paused. Rows in `shown` are reused instead
-/// of being formatted again.
+/// Returns rows for the newest facts that pass the filter, oldest first. While playback is paused, `room` limits the number of rows. Rows
+/// in `shown` are reused instead of being formatted again.
 fn facts(lang: Lang, player: &Player, (filter, room): (FactFilter, usize), shown: &[Rc<FactRow>]) -> Vec<Rc<FactRow>> {
     let lab = &player.lab;
     let passing = lab.facts().since(0).rev().filter(|(_, entry)| passes(filter, &entry.fact));
@@ -102,14 +102,14 @@ fn facts(lang: Lang, player: &Player, (filter, room): (FactFilter, usize), shown
         .take(if player.playing { MAX_ROWS_WHILE_PLAYING } else { room })
         .map(|(number, entry)| {
             let known = shown.iter().find(|row| row.number == number && Rc::ptr_eq(&row.fact, entry));
-            known.cloned().unwrap_or_else(|| row(lang, player.lab.world(), number, entry))
+            known.cloned().unwrap_or_else(|| fact_row(lang, player.lab.world(), number, entry))
         })
         .collect();
     rows.reverse();
     rows
 }
 
-pub(crate) fn row(lang: Lang, world: &World, number: u64, entry: &Rc<TraceEntry>) -> Rc<FactRow> {
+pub(crate) fn fact_row(lang: Lang, world: &World, number: u64, entry: &Rc<TraceEntry>) -> Rc<FactRow> {
     let name = |node: NodeId| world.name(node).to_string();
     let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
     Rc::new(FactRow { number, fact: entry.clone(), clock: clock_at(entry.at), voice: told.voice, who: told.who.into(), said: told.said })
@@ -130,7 +130,7 @@ fn passes(filter: FactFilter, fact: &Fact) -> bool {
 #[derive(PartialEq, Properties)]
 pub(crate) struct FactsProps {
     pub(crate) ui: Ui,
-    /// Oldest first.
+    /// The displayed rows, oldest first.
     pub(crate) rows: Rc<Vec<Rc<FactRow>>>,
     /// The total number of facts in the run.
     pub(crate) total: u64,
@@ -157,33 +157,33 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
             }
         }
     };
-    let choose = ui.act_of(|event: Event| {
+    let choose = ui.filter_callback(|event: Event| {
         let index: usize = selected_value(&event)?.parse().ok()?;
         FactFilter::ALL.get(index).copied().map(Act::Filter)
     });
     html! {
         <section class="panel facts">
             <header>
-                <h2>{ ui.say(Word::Facts) }</h2>
+                <h2>{ ui.translate(Word::Facts) }</h2>
                 if *is_beside {
-                    <b class="run-letter">{ letter_of(Side::A) }</b>
+                    <b class="run-letter">{ side_letter(Side::A) }</b>
                 }
                 <span class="count num">{ *total }</span>
                 <span class="grow" />
                 if waiting > 0 {
-                    <button type="button" class="text-button" onclick={to_newest}>{ new_facts(ui.lang, waiting, waiting == newest.len()) }</button>
+                    <button type="button" class="text-button" onclick={to_newest}>{ new_facts_label(ui.lang, waiting, waiting == newest.len()) }</button>
                 }
-                <select class="text-button picker" aria-label={ui.say(Word::FactsFilter)} onchange={choose}>
+                <select class="text-button picker" aria-label={ui.translate(Word::FactsFilter)} onchange={choose}>
                     for (index, one) in FactFilter::ALL.into_iter().enumerate() {
-                        <option value={index.to_string()} selected={one == *filter}>{ ui.say(filter_word(one)) }</option>
+                        <option value={index.to_string()} selected={one == *filter}>{ ui.translate(filter_word(one)) }</option>
                     }
                 </select>
             </header>
             // A reversed flex column stays scrolled to its end, unless the user has scrolled up.
-            <div ref={place} class="facts-lines" tabindex="0" role="region" aria-label={ui.say(Word::Facts)}>
+            <div ref={place} class="facts-lines" tabindex="0" role="region" aria-label={ui.translate(Word::Facts)}>
                 <ol class="roam" onkeydown={move_focus_by_arrow_key}>{ for rows.iter().enumerate().map(|(at, row)| line(ui, row, at + 1 == rows.len())) }</ol>
                 if rows.first().is_some_and(|row| row.number > 0) && rows.len() >= MAX_ROWS_WHILE_PLAYING {
-                    <button type="button" class="text-button facts-earlier" onclick={ui.act(Act::EarlierFacts)}>{ ui.say(Word::EarlierFacts) }</button>
+                    <button type="button" class="text-button facts-earlier" onclick={ui.callback(Act::EarlierFacts)}>{ ui.translate(Word::EarlierFacts) }</button>
                 }
             </div>
         </section>
@@ -195,7 +195,7 @@ fn is_being_read(list: &Element) -> bool {
     list.scroll_top() < 0 || matches_or_contains(list, ":hover, :focus-visible")
 }
 
-/// Whether `newest` belongs to the same run as `before` and continues it.
+/// Whether the rows in `newest` come from the same run as the rows in `before`, and continue that list.
 fn is_continuation(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
     let Some(last) = before.last() else { return false };
     let same = newest.iter().find(|row| row.number == last.number);
@@ -204,12 +204,12 @@ fn is_continuation(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
 
 /// Renders one row. Only the newest row is a tab stop; the arrow keys move between rows.
 fn line(ui: &Ui, row: &FactRow, is_newest: bool) -> Html {
-    let why = ui.act(Act::Select(Some(Selected::Why(WhyTarget::Fact(row.number)))));
+    let why = ui.callback(Act::Select(Some(Selected::Why(WhyTarget::Fact(row.number)))));
     html! {
-        <li key={row.number} class={voice_class(row.voice)}>
-            <button type="button" data-roam="true" tabindex={if is_newest { "0" } else { "-1" }} title={ui.say(Word::Why)} onclick={why}>
+        <li key={row.number} class={subject_class(row.voice)}>
+            <button type="button" data-roam="true" tabindex={if is_newest { "0" } else { "-1" }} title={ui.translate(Word::Why)} onclick={why}>
                 <time>{ &*row.clock }</time>
-                <span class="facts-said">{ statement(ui, &row.who, &row.said) }</span>
+                <span class="facts-said">{ render_statement(ui, &row.who, &row.said) }</span>
             </button>
         </li>
     }

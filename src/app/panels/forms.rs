@@ -1,8 +1,8 @@
 //! Forms that send records and add clients, topics or brokers. Each form produces one scenario command.
 
 use crate::app::act::{Act, MainView, RailPage};
-use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, changed, more_settings};
-use crate::app::ui::{FormFields, Ui, ViewProps, choice_field, number_field, option, text_field};
+use crate::app::panels::client_configs::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, changed_settings, more_settings};
+use crate::app::ui::{FormFields, Ui, ViewProps, choice_field, choice_option, number_field, text_field};
 use kafka_playground::kafka::config::Scope;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
@@ -50,18 +50,18 @@ pub(crate) fn forms_view(world: &World, view: &ClusterView) -> FormsView {
 }
 
 fn topic_field(ui: &Ui, view: &FormsView) -> Html {
-    choice_field("topic", ui.say(Word::Topic), view.topics.iter().map(|topic| option(topic.name.clone())))
+    choice_field("topic", ui.translate(Word::Topic), view.topics.iter().map(|topic| choice_option(topic.name.clone())))
 }
 
 fn key_field(ui: &Ui) -> Html {
-    text_field("key", ui.say(Word::Key), "", false)
+    text_field("key", ui.translate(Word::Key), "", false)
 }
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct SendFormProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<FormsView>,
-    /// If `None`, the form has a field for choosing the producer.
+    /// The producer that sends the records, or `None` if the form lets the user choose one.
     #[prop_or_default]
     pub(crate) producer: Option<Rc<str>>,
     /// Whether the producer is currently sending at a fixed rate.
@@ -80,24 +80,24 @@ pub(crate) fn SendForm(props: &SendFormProps) -> Html {
 fn send_once(props: &SendFormProps) -> Html {
     let SendFormProps { ui, view, producer, answer, .. } = props;
     let known = producer.clone();
-    let onsubmit = ui.submit(move |fields| {
+    let onsubmit = ui.submit_callback(move |fields| {
         let count = fields.number("count").unwrap_or(1).clamp(1, 1_000) as u32;
         let send = Send { count: (count > 1).then_some(count), ..record(fields)? };
         Some(Act::Do(Command::Send { producer: sender(&known, fields)?, send }))
     });
     let most = view.topics.iter().map(|topic| topic.partitions).max().unwrap_or(0);
-    let by_key = (AttrValue::from(""), AttrValue::from(ui.say(Word::AnyPartition)));
-    let partitions = std::iter::once(by_key).chain((0..most).map(|partition| option(partition.to_string())));
+    let by_key = (AttrValue::from(""), AttrValue::from(ui.translate(Word::AnyPartition)));
+    let partitions = std::iter::once(by_key).chain((0..most).map(|partition| choice_option(partition.to_string())));
     html! {
         <form class="form" {onsubmit}>
-            <h3>{ ui.say(Word::SendForm) }</h3>
+            <h3>{ ui.translate(Word::SendForm) }</h3>
             { sender_field(props) }
             { topic_field(ui, view) }
             { key_field(ui) }
-            { text_field("value", ui.say(Word::Value), "", false) }
-            { choice_field("partition", ui.say(Word::Partition), partitions) }
-            { number_field("count", ui.say(Word::Count), 1, 1, 1_000) }
-            <button class="send-button">{ ui.say(Word::Send) }</button>
+            { text_field("value", ui.translate(Word::Value), "", false) }
+            { choice_field("partition", ui.translate(Word::Partition), partitions) }
+            { number_field("count", ui.translate(Word::Count), 1, 1, 1_000) }
+            <button class="send-button">{ ui.translate(Word::Send) }</button>
             { answer.clone() }
         </form>
     }
@@ -106,23 +106,23 @@ fn send_once(props: &SendFormProps) -> Html {
 fn send_at_rate(props: &SendFormProps) -> Html {
     let SendFormProps { ui, view, producer, has_rate, .. } = props;
     let known = producer.clone();
-    let onsubmit = ui.submit(move |fields| {
+    let onsubmit = ui.submit_callback(move |fields| {
         let count = fields.number("rate")?.clamp(1, 1_000) as u32;
         let rate = Rate { count, per: SECOND };
         Some(Act::Do(Command::Rate { producer: sender(&known, fields)?, rate, send: record(fields)? }))
     });
-    let stop = producer.clone().filter(|_| *has_rate).map(|producer| ui.act(Act::Do(Command::RateOff { producer })));
+    let stop = producer.clone().filter(|_| *has_rate).map(|producer| ui.callback(Act::Do(Command::RateOff { producer })));
     html! {
         <form class="form" {onsubmit}>
-            <h3>{ ui.say(Word::Rate) }</h3>
+            <h3>{ ui.translate(Word::Rate) }</h3>
             { sender_field(props) }
             { topic_field(ui, view) }
             { key_field(ui) }
-            { number_field("rate", ui.say(Word::PerSecond), 2, 1, 1_000) }
+            { number_field("rate", ui.translate(Word::PerSecond), 2, 1, 1_000) }
             <div class="form-row">
-                <button class="button">{ ui.say(Word::Start) }</button>
+                <button class="button">{ ui.translate(Word::Start) }</button>
                 if let Some(onclick) = stop {
-                    <button type="button" class="button" {onclick}>{ ui.say(Word::RateStop) }</button>
+                    <button type="button" class="button" {onclick}>{ ui.translate(Word::RateStop) }</button>
                 }
             </div>
         </form>
@@ -133,7 +133,7 @@ fn sender_field(props: &SendFormProps) -> Html {
     if props.producer.is_some() {
         return html! {};
     }
-    choice_field("producer", props.ui.say(Word::Producer), props.view.producers.iter().map(|name| option(name.clone())))
+    choice_field("producer", props.ui.translate(Word::Producer), props.view.producers.iter().map(|name| choice_option(name.clone())))
 }
 
 fn sender(known: &Option<Rc<str>>, fields: &FormFields) -> Option<Rc<str>> {
@@ -155,11 +155,11 @@ fn record(fields: &FormFields) -> Option<Send> {
 pub(crate) fn Add(ViewProps { ui, view }: &ViewProps<FormsView>) -> Html {
     html! {
         <section class="panel forms">
-            { ui.title(Word::AddSomething, Html::default()) }
+            { ui.panel_header(Word::AddSomething, Html::default()) }
             <div class="forms-others">
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::NewCluster))}>{ ui.say(Word::NewCluster) }{ "…" }</button>
-                <button type="button" class="button" onclick={ui.act(Act::Go(MainView::InOut))}>{ ui.say(Word::PasteCluster) }{ "…" }</button>
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Connect))}>{ ui.say(Word::OwnApplication) }{ "…" }</button>
+                <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::NewCluster))}>{ ui.translate(Word::NewCluster) }{ "…" }</button>
+                <button type="button" class="button" onclick={ui.callback(Act::ShowView(MainView::InOut))}>{ ui.translate(Word::PasteCluster) }{ "…" }</button>
+                <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Connect))}>{ ui.translate(Word::OwnApplication) }{ "…" }</button>
             </div>
             { add_producer(ui, view) }
             { add_consumer(ui, view) }
@@ -172,12 +172,15 @@ pub(crate) fn Add(ViewProps { ui, view }: &ViewProps<FormsView>) -> Html {
 
 fn add_producer(ui: &Ui, view: &FormsView) -> Html {
     let make = |fields: &FormFields| {
-        Some(Command::Producer { producer: fields.non_empty("name")?, configs: changed(Scope::Producer, PRODUCER_SETTINGS, fields) })
+        Some(Command::Producer {
+            producer: fields.non_empty("name")?,
+            configs: changed_settings(Scope::Producer, PRODUCER_SETTINGS, fields),
+        })
     };
     let fields = html! {
         <>
-            { text_field("name", ui.say(Word::Name), &view.next_producer, true) }
-            { choice_field("acks", "acks", ["all", "1", "0"].into_iter().map(option)) }
+            { text_field("name", ui.translate(Word::Name), &view.next_producer, true) }
+            { choice_field("acks", "acks", ["all", "1", "0"].into_iter().map(choice_option)) }
             { more_settings(ui, Scope::Producer, &PRODUCER_SETTINGS[1..]) }
         </>
     };
@@ -191,7 +194,7 @@ fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
     let make = |fields: &FormFields| {
         let (consumer, topics, group) = (fields.non_empty("name")?, vec![fields.non_empty("topic")?], fields.non_empty("group"));
         let protocol = fields.non_empty("group.protocol");
-        let mut configs = changed(Scope::Consumer, CONSUMER_SETTINGS, fields);
+        let mut configs = changed_settings(Scope::Consumer, CONSUMER_SETTINGS, fields);
         let is_share = protocol.as_deref() == Some("share");
         // `group.protocol` applies only to members of a consumer group.
         configs.retain(|(name, _)| **name != *"group.protocol" || group.is_some() && !is_share);
@@ -206,12 +209,12 @@ fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
     };
     let fields = html! {
         <>
-            { text_field("name", ui.say(Word::Name), &view.next_consumer, true) }
+            { text_field("name", ui.translate(Word::Name), &view.next_consumer, true) }
             { topic_field(ui, view) }
-            { text_field("group", ui.say(Word::Group), "g", false) }
-            { choice_field("group.protocol", "group.protocol", ["classic", "consumer", "share"].into_iter().map(option)) }
-            { choice_field("auto.offset.reset", "auto.offset.reset", ["earliest", "latest", "none"].into_iter().map(option)) }
-            { choice_field("process", ui.say(Word::TimePerRecord), std::iter::once("0ms").chain(PROCESSING_TIMES.map(|(name, _)| name)).map(option)) }
+            { text_field("group", ui.translate(Word::Group), "g", false) }
+            { choice_field("group.protocol", "group.protocol", ["classic", "consumer", "share"].into_iter().map(choice_option)) }
+            { choice_field("auto.offset.reset", "auto.offset.reset", ["earliest", "latest", "none"].into_iter().map(choice_option)) }
+            { choice_field("process", ui.translate(Word::TimePerRecord), std::iter::once("0ms").chain(PROCESSING_TIMES.map(|(name, _)| name)).map(choice_option)) }
             { more_settings(ui, Scope::Consumer, &CONSUMER_SETTINGS[2..]) }
         </>
     };
@@ -229,9 +232,9 @@ fn add_topic(ui: &Ui, view: &FormsView) -> Html {
     };
     let fields = html! {
         <>
-            { text_field("name", ui.say(Word::Name), &view.next_topic, true) }
-            { number_field("partitions", ui.say(Word::Partitions), 3, 1, 50) }
-            { number_field("replication", ui.say(Word::Replication), view.brokers.clamp(1, 3), 1, view.brokers.max(1)) }
+            { text_field("name", ui.translate(Word::Name), &view.next_topic, true) }
+            { number_field("partitions", ui.translate(Word::Partitions), 3, 1, 50) }
+            { number_field("replication", ui.translate(Word::Replication), view.brokers.clamp(1, 3), 1, view.brokers.max(1)) }
             { text_field("min", "min.insync.replicas", "", false) }
         </>
     };
@@ -244,7 +247,7 @@ fn add_partitions(ui: &Ui, view: &FormsView) -> Html {
     let fields = html! {
         <>
             { topic_field(ui, view) }
-            { number_field("count", ui.say(Word::NewCount), grown, 1, 100) }
+            { number_field("count", ui.translate(Word::NewCount), grown, 1, 100) }
         </>
     };
     add(ui, Word::AddPartitions, fields, make)
@@ -263,7 +266,7 @@ fn add_broker(ui: &Ui, view: &FormsView) -> Html {
 
 /// Renders a form that, on submit, applies the command that `make` builds from its fields.
 fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&FormFields) -> Option<Command> + 'static) -> Html {
-    let onsubmit = ui.submit(move |fields| {
+    let onsubmit = ui.submit_callback(move |fields| {
         let command = make(fields)?;
         // Reset the form so that it proposes a new unused name.
         fields.reset();
@@ -271,9 +274,9 @@ fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&FormFields) -> Option<
     });
     html! {
         <form class="form" {onsubmit}>
-            <h3>{ ui.say(title) }</h3>
+            <h3>{ ui.translate(title) }</h3>
             { fields }
-            <button class="button">{ ui.say(Word::Add) }</button>
+            <button class="button">{ ui.translate(Word::Add) }</button>
         </form>
     }
 }

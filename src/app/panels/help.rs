@@ -1,9 +1,9 @@
 //! The help panel: keyboard shortcuts and a Kafka glossary. It opens in the rail, so the scene stays visible.
 
-use super::menu::switch;
+use super::menu::setting_checkbox;
 use crate::app::act::{Act, RailPage, Setting};
 use crate::app::ui::settings::Settings;
-use crate::app::ui::{Ui, front_page};
+use crate::app::ui::{Ui, front_page_url};
 use kafka_playground::text::{Term, Word};
 use yew::prelude::*;
 
@@ -39,38 +39,38 @@ const SHORTCUTS: [(&str, Word); 27] = [
 
 /// Renders a short introduction to Kafka, with a link to the front page.
 pub(crate) fn introduction(ui: &Ui) -> Html {
-    html! { <p class="introduction">{ ui.say(Word::WhatKafkaIs) }{ " " }<a href={front_page(ui.lang)}>{ ui.say(Word::ReadIntroduction) }</a></p> }
+    html! { <p class="introduction">{ ui.translate(Word::WhatKafkaIs) }{ " " }<a href={front_page_url(ui.lang)}>{ ui.translate(Word::ReadIntroduction) }</a></p> }
 }
 
 pub(crate) fn help(ui: &Ui, settings: &Settings, has_front_page: bool) -> Html {
     html! {
         <section class="panel help">
-            { ui.title(Word::Help, Html::default()) }
+            { ui.panel_header(Word::Help, Html::default()) }
             if has_front_page {
                 { introduction(ui) }
             }
-            <p>{ ui.say(Word::HelpLead) }</p>
-            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Reading))}>{ ui.say(Word::HowToRead) }</button>
+            <p>{ ui.translate(Word::HelpLead) }</p>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Reading))}>{ ui.translate(Word::HowToRead) }</button>
             { " " }
-            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Search))}>{ ui.say(Word::CanItLose) }</button>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Search))}>{ ui.translate(Word::CanItLose) }</button>
             <details>
-                <summary>{ ui.say(Word::KafkaWords) }</summary>
+                <summary>{ ui.translate(Word::KafkaWords) }</summary>
                 <dl class="help-terms">
                     for term in Term::ALL {
                         <div><dt>{ term.name(ui.lang) }</dt><dd>{ term.meaning(ui.lang) }</dd></div>
                     }
                 </dl>
             </details>
-            <h3>{ ui.say(Word::Keys) }</h3>
+            <h3>{ ui.translate(Word::Keys) }</h3>
             <dl class="help-keys">
                 for (key, word) in SHORTCUTS {
-                    <div><dt><kbd>{ key }</kbd></dt><dd>{ ui.say(word) }</dd></div>
+                    <div><dt><kbd>{ key }</kbd></dt><dd>{ ui.translate(word) }</dd></div>
                 }
             </dl>
-            <p><a href={format!("differences.html#{}", ui.lang.tag())}>{ ui.say(Word::Differences) }</a></p>
-            <h3>{ ui.say(Word::Settings) }</h3>
-            { switch(ui, Word::Background, settings.has_background, Setting::Background) }
-            { switch(ui, Word::SingleKeys, settings.has_single_keys, Setting::SingleKeys) }
+            <p><a href={format!("differences.html#{}", ui.lang.tag())}>{ ui.translate(Word::Differences) }</a></p>
+            <h3>{ ui.translate(Word::Settings) }</h3>
+            { setting_checkbox(ui, Word::Background, settings.has_background, Setting::Background) }
+            { setting_checkbox(ui, Word::SingleKeys, settings.has_single_keys, Setting::SingleKeys) }
         </section>
     }
 }

@@ -1,55 +1,55 @@
-//! The "Tools" menu: the views and panels that the top bar omits, and switches that show optional parts of the page.
+//! The "Tools" menu. It lists the views and panels that have no button in the top bar, and has switches for optional parts of the page.
 
 use super::counted::health_counters;
 use crate::app::act::{Act, MainView, RailPage, Setting};
 use crate::app::screen::Screen;
-use crate::app::ui::{Ui, checked, icon};
+use crate::app::ui::{Ui, icon, is_checked};
 use kafka_playground::scene::view::Health;
 use kafka_playground::text::{Lang, Word};
 use yew::prelude::*;
 
 pub(crate) fn menu(Screen { ui, settings, open, .. }: &Screen, health: Option<Health>) -> Html {
     let item = |(name, word, act): (&'static str, Word, Act)| {
-        html! { <button type="button" class="text-button" onclick={ui.act(act)}>{ icon(name) }{ ui.say(word) }</button> }
+        html! { <button type="button" class="text-button" onclick={ui.callback(act)}>{ icon(name) }{ ui.translate(word) }</button> }
     };
     let tools = [
         ("plus", Word::Add, Act::Open(RailPage::Add)),
         ("branch", Word::Runs, Act::Open(RailPage::Runs)),
         ("again", Word::StartOver, Act::StartOver),
-        ("next", Word::SpaceTime, Act::Go(MainView::SpaceTime)),
-        ("enter", Word::WhichPartition, Act::Go(MainView::Keys)),
+        ("next", Word::SpaceTime, Act::ShowView(MainView::SpaceTime)),
+        ("enter", Word::WhichPartition, Act::ShowView(MainView::Keys)),
         ("chart", Word::Metrics, Act::Metrics),
         ("compare", Word::Compare, Act::Open(RailPage::Alternatives)),
         ("flag", Word::Summary, Act::Open(RailPage::Summary)),
         ("shield", Word::CanItLose, Act::Open(RailPage::Search)),
         ("plug", Word::OwnApplication, Act::Open(RailPage::Connect)),
-        ("open", Word::YourIncident, Act::Go(MainView::Incident)),
-        ("copy", Word::InOut, Act::Go(MainView::InOut)),
+        ("open", Word::YourIncident, Act::ShowView(MainView::Incident)),
+        ("copy", Word::InOut, Act::ShowView(MainView::InOut)),
         ("help", Word::HowToRead, Act::Open(RailPage::Reading)),
         ("help", Word::Help, Act::Open(RailPage::Help)),
         ("theme", Word::Theme, Act::Set(Setting::Theme)),
     ];
     html! {
         <section class="panel menu">
-            { ui.title(Word::Menu, Html::default()) }
+            { ui.panel_header(Word::Menu, Html::default()) }
             { health_counters(ui, health, RailPage::Menu) }
             <div class="menu-tools">{ for tools.into_iter().map(item) }{ language_button(ui) }</div>
-            <h3>{ ui.say(Word::Show) }</h3>
-            { switch(ui, Word::Details, settings.has_details, Setting::Details) }
-            { switch(ui, Word::Facts, open.has_events, Setting::Events) }
-            { switch(ui, Word::Timeline, settings.has_timeline, Setting::Timeline) }
+            <h3>{ ui.translate(Word::Show) }</h3>
+            { setting_checkbox(ui, Word::Details, settings.has_details, Setting::Details) }
+            { setting_checkbox(ui, Word::Facts, open.has_events, Setting::Events) }
+            { setting_checkbox(ui, Word::Timeline, settings.has_timeline, Setting::Timeline) }
         </section>
     }
 }
 
 /// Renders a checkbox for a boolean setting.
-pub(crate) fn switch(ui: &Ui, word: Word, is_on: bool, setting: fn(bool) -> Setting) -> Html {
-    let onchange = ui.act_of(move |event: Event| checked(&event).map(|is_on| Act::Set(setting(is_on))));
-    html! { <label class="switch"><input type="checkbox" checked={is_on} {onchange} />{ ui.say(word) }</label> }
+pub(crate) fn setting_checkbox(ui: &Ui, word: Word, is_on: bool, setting: fn(bool) -> Setting) -> Html {
+    let onchange = ui.filter_callback(move |event: Event| is_checked(&event).map(|is_on| Act::Set(setting(is_on))));
+    html! { <label class="switch"><input type="checkbox" checked={is_on} {onchange} />{ ui.translate(word) }</label> }
 }
 
 /// The button that switches to the other language.
 pub(crate) fn language_button(ui: &Ui) -> Html {
     let (lang, name) = ui.lang.pick((Lang::Ko, "한국어"), (Lang::En, "English"));
-    html! { <button type="button" class="text-button language" lang={lang.tag()} onclick={ui.act(Act::Set(Setting::Language(lang)))}>{ name }</button> }
+    html! { <button type="button" class="text-button language" lang={lang.tag()} onclick={ui.callback(Act::Set(Setting::Language(lang)))}>{ name }</button> }
 }

@@ -6,7 +6,7 @@ use crate::app::timeline::charts;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::scene::metrics::{Metric, Metrics};
-use kafka_playground::text::{Word, metric_why};
+use kafka_playground::text::{Word, explain_metric};
 use yew::prelude::*;
 
 const MAX_CHARTS: usize = 6;
@@ -38,7 +38,7 @@ impl Default for MetricsState {
 }
 
 impl MetricsState {
-    /// Shows the charts with their list, or hides both.
+    /// Shows or hides the charts together with the list of metrics.
     pub(crate) fn toggle(&mut self, open: &mut OpenPanels) {
         self.has_charts = !self.has_charts;
         if self.has_charts {
@@ -63,8 +63,8 @@ impl MetricsState {
         let run = &mut screen.run;
         let lab = &run.session.borrow().player.lab;
         if self.has_charts || screen.open.page == RailPage::Metrics {
-            self.metrics.follow(lab.first_facts(usize::MAX), &run.scene.view);
-            self.values = Metric::ALL.iter().map(|metric| self.metrics.at(*metric, lab.now())).collect();
+            self.metrics.catch_up(lab.first_facts(usize::MAX), &run.scene.view);
+            self.values = Metric::ALL.iter().map(|metric| self.metrics.value_at(*metric, lab.now())).collect();
         }
         let chosen: &[Metric] = if self.has_charts { &self.chosen } else { &[] };
         let (charts, shown) = &mut run.overlay.charts;
@@ -76,12 +76,12 @@ impl MetricsState {
 
     /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        let (name, bean) = self.described.names();
+        let (name, bean) = self.described.jmx_names();
         html! {
             <section class="panel metrics">
-                { ui.title(Word::Metrics, html! { <span class="kicker">{ ui.say(Word::MetricsLead) }</span> }) }
+                { ui.panel_header(Word::Metrics, html! { <span class="kicker">{ ui.translate(Word::MetricsLead) }</span> }) }
                 <ul class="metrics-list">{ for Metric::ALL.iter().zip(&self.values).map(|(metric, value)| row(ui, &self.chosen, *metric, *value)) }</ul>
-                <div class="note"><b>{ name }</b><p class="mono">{ bean }</p><p>{ metric_why(ui.lang, self.described) }</p></div>
+                <div class="note"><b>{ name }</b><p class="mono">{ bean }</p><p>{ explain_metric(ui.lang, self.described) }</p></div>
             </section>
         }
     }
@@ -97,9 +97,9 @@ fn row(ui: &Ui, chosen: &[Metric], metric: Metric, value: i64) -> Html {
                     type="checkbox"
                     checked={is_on}
                     disabled={!is_on && chosen.len() >= MAX_CHARTS}
-                    onclick={ui.act(Act::Metric(metric))}
+                    onclick={ui.callback(Act::Metric(metric))}
                 />
-                <span class="mono">{ metric.names().0 }</span>
+                <span class="mono">{ metric.jmx_names().0 }</span>
             </label>
             <b class={classes!("num", is_bad.then_some("bad"))}>{ value }</b>
         </li>

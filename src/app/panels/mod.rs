@@ -60,13 +60,13 @@ impl Panels {
     pub(crate) fn frame(&mut self, screen: &mut Screen) -> bool {
         self.what_if.advance(screen)
             | self.alternatives.advance(screen)
-            | self.questions.follow(screen)
+            | self.questions.update_from_run(screen)
             | self.questions.run_next_trial(screen)
     }
 
     /// Updates the open question with the latest events of the run.
-    pub(crate) fn follow(&mut self, screen: &mut Screen) {
-        _ = self.questions.follow(screen);
+    pub(crate) fn update_question(&mut self, screen: &mut Screen) {
+        _ = self.questions.update_from_run(screen);
     }
 
     /// Refreshes the open panels from the run. `passed` is the real microseconds since the last refresh, or 0 after an action.
@@ -93,7 +93,7 @@ impl Panels {
         match open.page {
             RailPage::Reading => how_to_read_panel(ui),
             RailPage::Selection => html! { <>{ run.inside.rail_content(ui) }{ self.selection.view(screen) }</> },
-            RailPage::WhatIf => html! { <>{ self.what_if.view(ui) }{ self.search.entry(ui) }</> },
+            RailPage::WhatIf => html! { <>{ self.what_if.view(ui) }{ self.search.entry_button(ui) }</> },
             RailPage::Search => self.search.view(ui),
             RailPage::Odds => self.odds.view(ui),
             RailPage::Alternatives => self.alternatives.view(ui, run),
@@ -103,22 +103,22 @@ impl Panels {
             RailPage::Add => html! { <Add {ui} view={&self.selection.forms} /> },
             RailPage::Connect => self.connect.view(screen),
             RailPage::Help => help(ui, settings, session.live.is_none()),
-            RailPage::Questions => self.questions.shelf(ui),
+            RailPage::Questions => self.questions.list_panel(ui),
             RailPage::Question => self.questions.panel(screen),
             RailPage::Metrics => self.metrics.view(ui),
             RailPage::Counted(counter) => {
                 let list = counter_list(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
-                html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry(ui)) }</> }
+                html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry_button(ui)) }</> }
             }
             RailPage::Menu => menu(screen, self.health(screen)),
             RailPage::None if open.main == MainView::Keys => self.keys.detail(ui),
-            RailPage::None if open.main == MainView::InOut => in_out::view::note(ui),
+            RailPage::None if open.main == MainView::InOut => in_out::view::import_note(ui),
             RailPage::None => Html::default(),
         }
     }
 
     /// Renders the view that replaces the scene, if any, and returns it with the stage's CSS class.
-    pub(crate) fn main(&self, screen: &Screen) -> Option<(&'static str, Html)> {
+    pub(crate) fn main_view(&self, screen: &Screen) -> Option<(&'static str, Html)> {
         let Screen { ui, run, .. } = screen;
         Some(match screen.open.main {
             MainView::Keys => ("is-view", self.keys.view(ui)),

@@ -26,41 +26,41 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
     let oninput = {
         let (draft, form) = (draft.clone(), form.clone());
         move |_: InputEvent| {
-            if let Some(fields) = form.cast::<HtmlFormElement>().and_then(FormFields::of) {
+            if let Some(fields) = form.cast::<HtmlFormElement>().and_then(FormFields::from_form) {
                 draft.set(read(&fields));
             }
         }
     };
     let scenario = draft.scenario();
-    let onsubmit = ui.submit(|fields| Some(Act::Run(RunAct::New(read(fields).scenario().into()))));
+    let onsubmit = ui.submit_callback(|fields| Some(Act::Run(RunAct::New(read(fields).scenario().into()))));
     let another = {
         let topics = topics.clone();
         move |_: MouseEvent| topics.set(*topics + 1)
     };
     let default = ClusterDraft::default();
-    let count = |name: &'static str, word: Word, value: i32, min: i32, max: i32| number_field(name, ui.say(word), value, min, max);
+    let count = |name: &'static str, word: Word, value: i32, min: i32, max: i32| number_field(name, ui.translate(word), value, min, max);
     html! {
         <section class="panel forms">
-            { ui.title(Word::NewCluster, Html::default()) }
+            { ui.panel_header(Word::NewCluster, Html::default()) }
             <form ref={form} class="form new-cluster" {oninput} {onsubmit}>
                 { count("brokers", Word::Brokers, default.brokers, 1, MAX_BROKERS) }
                 { count("racks", Word::Racks, default.racks, 1, 9) }
                 { count("controllers", Word::Controllers, default.controllers, 1, 9) }
                 for ([name, partitions, replication], at) in TOPIC_FIELDS.into_iter().zip(0..*topics) {
                     <fieldset key={at}>
-                        { text_field(name, ui.say(Word::Topic), if at == 0 { "orders" } else { "" }, false) }
+                        { text_field(name, ui.translate(Word::Topic), if at == 0 { "orders" } else { "" }, false) }
                         { count(partitions, Word::Partitions, 4, 1, 50) }
                         { count(replication, Word::Replication, 3, 1, MAX_BROKERS) }
                     </fieldset>
                 }
                 if *topics < TOPIC_FIELDS.len() {
-                    <button type="button" class="text-button" onclick={another}>{ icon("plus") }{ ui.say(Word::AnotherTopic) }</button>
+                    <button type="button" class="text-button" onclick={another}>{ icon("plus") }{ ui.translate(Word::AnotherTopic) }</button>
                 }
                 { count("producers", Word::Producers, default.producers, 0, 9) }
                 { count("consumers", Word::Consumers, default.consumers, 0, 50) }
-                <button class="send-button">{ ui.say(Word::Create) }</button>
+                <button class="send-button">{ ui.translate(Word::Create) }</button>
             </form>
-            <h3>{ ui.say(Word::ItsScenario) }</h3>
+            <h3>{ ui.translate(Word::ItsScenario) }</h3>
             <pre class="new-cluster-scenario mono" tabindex="0">{ scenario }</pre>
         </section>
     }

@@ -7,21 +7,21 @@ use crate::app::act::{Act, Sheet, Tab};
 use crate::app::screen::Screen;
 use crate::app::stage::producer_card::Outcomes;
 use crate::app::ui::open::OpenPanels;
-use crate::app::ui::{Ui, aria};
+use crate::app::ui::{Ui, aria_bool};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::Word;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// How far the sheet's handle must be dragged to count as a swipe.
+/// The minimum drag distance of the bottom sheet's handle that counts as a swipe.
 const MIN_SWIPE_PX: f64 = 36.0;
 
 impl Panels {
     pub(crate) fn rail(&self, screen: &Screen) -> Html {
         let Screen { ui, run, open, .. } = screen;
         let OpenPanels { page, tab, sheet, .. } = *open;
-        let [upper, whole] = &open.scrolls;
+        let [upper, whole] = &open.scroll_containers;
         let tab_class = match tab {
             Tab::Facts => "is-on-facts",
             Tab::Selected => "is-on-selected",
@@ -36,14 +36,14 @@ impl Panels {
         let choice = |which: Tab, word: Word| {
             // Tapping the active tab again enlarges the sheet, so dragging is never required.
             let act = if tab == which && sheet != Sheet::Peek { Act::Sheet(sheet.larger()) } else { Act::Tab(which) };
-            html! { <button type="button" role="tab" aria-selected={aria(tab == which)} onclick={ui.act(act)}>{ ui.say(word) }</button> }
+            html! { <button type="button" role="tab" aria-selected={aria_bool(tab == which)} onclick={ui.callback(act)}>{ ui.translate(word) }</button> }
         };
         // Stay expanded while the console shows why a command was rejected.
-        let folded = (open.is_folded() && run.refused.is_none()).then_some("is-folded");
+        let folded = (open.is_rail_collapsed() && run.refused.is_none()).then_some("is-folded");
         html! {
-            <aside class={classes!("rail", tab_class, extent, folded, open.has_events.then_some("has-events"))} aria-label={ui.say(Word::Details)}>
+            <aside class={classes!("rail", tab_class, extent, folded, open.has_events.then_some("has-events"))} aria-label={ui.translate(Word::Details)}>
                 { handle(ui, sheet) }
-                <div class="rail-tabs" role="tablist" aria-label={ui.say(Word::Details)}>
+                <div class="rail-tabs" role="tablist" aria-label={ui.translate(Word::Details)}>
                     { choice(Tab::Facts, Word::Facts) }
                     { choice(Tab::Selected, name(page)) }
                     { choice(Tab::Send, Word::Send) }
@@ -70,10 +70,10 @@ impl Panels {
 fn handle(ui: &Ui, sheet: Sheet) -> Html {
     let tapped = if sheet == Sheet::Peek { sheet.larger() } else { sheet.smaller() };
     // A key press arrives as a click event without a pointer position.
-    let onclick = ui.act_of(move |event: MouseEvent| {
+    let onclick = ui.filter_callback(move |event: MouseEvent| {
         (event.detail() == 0 || vertical_offset(&event)?.abs() <= MIN_SWIPE_PX).then_some(Act::Sheet(tapped))
     });
-    let onpointerup = ui.act_of(move |event: PointerEvent| {
+    let onpointerup = ui.filter_callback(move |event: PointerEvent| {
         let way = vertical_offset(&event)?;
         (way.abs() > MIN_SWIPE_PX).then_some(Act::Sheet(if way < 0.0 { sheet.larger() } else { sheet.smaller() }))
     });
@@ -87,8 +87,8 @@ fn handle(ui: &Ui, sheet: Sheet) -> Html {
         <button
             type="button"
             class="rail-handle"
-            aria-label={ui.say(label)}
-            aria-expanded={aria(sheet != Sheet::Peek)}
+            aria-label={ui.translate(label)}
+            aria-expanded={aria_bool(sheet != Sheet::Peek)}
             {onclick}
             {onpointerdown}
             {onpointerup}
@@ -102,7 +102,7 @@ fn vertical_offset(event: &MouseEvent) -> Option<f64> {
     Some(f64::from(event.client_y()) - (bounds.top() + bounds.bottom()) / 2.0)
 }
 
-/// The last outcomes of every producer that has sent something.
+/// Renders the outcomes of each producer's latest records.
 fn last_sent(ui: &Ui, cluster: &ClusterView) -> Html {
     html! {
         for producer in cluster.producers.iter().filter(|producer| !producer.outcomes.is_empty()) {

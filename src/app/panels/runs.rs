@@ -21,7 +21,7 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
     let mut session = shared.borrow_mut();
     match act {
         RunAct::Return(id) => {
-            if let Some(question) = session.runs.question(id) {
+            if let Some(question) = session.runs.unfinished_question(id) {
                 return questions::open(question.into(), &screen.ui.on);
             }
             let before = questions.close(&mut session);
@@ -51,7 +51,7 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
             screen.open_report();
         }
         RunAct::Share(what) => {
-            let text = share(&session, what, screen.ui.lang);
+            let text = text_to_share(&session, what, screen.ui.lang);
             let at = clock_at(session.player.lab.now());
             copy(what, text, at, &mut session, &screen.ui);
         }
@@ -60,7 +60,7 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
             let Some(copied) = &mut session.runs.shared else { return };
             copied.is_copied = is_copied;
             if is_copied {
-                screen.announce(text::copied(screen.ui.lang, &copied.at));
+                screen.announce(text::link_copied_notice(screen.ui.lang, &copied.at));
             } else {
                 // The Runs panel shows the text, so the user can copy it manually.
                 screen.open.show_page(RailPage::Runs);
@@ -72,7 +72,7 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
     }
 }
 
-/// Copies the link to a run that isn't displayed. `at` is the formatted time at which the link opens.
+/// Copies the URL of a run that isn't displayed. `at` is the formatted playhead time at which the URL opens the run.
 pub(super) fn copy_link(link: &str, at: Rc<str>, screen: &Screen) {
     copy(ShareFormat::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
 }
@@ -92,17 +92,16 @@ fn page() -> String {
     page.split(['#', '?']).next().unwrap_or_default().to_owned()
 }
 
-/// Returns the text to share: a URL that opens the whole run at its playhead, the HTML to embed the run in another page, or the run's
-/// report.
-pub(crate) fn share(session: &Session, what: ShareFormat, lang: Lang) -> String {
-    let link = link::link(&session.player.lab, session.runs.shared_title(), &session.view);
+/// Returns the text to copy for sharing the run. Depending on `what`, this is a URL, the HTML that embeds the run, or the run's report.
+pub(crate) fn text_to_share(session: &Session, what: ShareFormat, lang: Lang) -> String {
+    let link = link::encode_link(&session.player.lab, session.runs.shared_title(), &session.view);
     match what {
         ShareFormat::Report => {
             let lab = &session.player.lab;
-            promise::report(lang, &lab.review(), |node| lab.world().name(node))
+            promise::format_report(lang, &lab.review(), |node| lab.world().name(node))
         }
         ShareFormat::Link => address(&link),
-        ShareFormat::Frame => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),
+        ShareFormat::EmbedHtml => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),
     }
 }
 
@@ -120,7 +119,7 @@ pub(crate) fn refresh(screen: &mut Screen) {
     let mut session = screen.run.session.borrow_mut();
     let is_refused = session.save(false);
     if is_refused {
-        screen.status = (screen.ui.say(Word::RunsRefused).into(), 0);
+        screen.status = (screen.ui.translate(Word::RunsRefused).into(), 0);
         screen.open.show_page(RailPage::Runs);
     }
     let Session { player, runs, .. } = &mut *session;

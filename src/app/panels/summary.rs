@@ -5,9 +5,9 @@ mod report;
 use crate::app::act::{Act, RailPage, SummaryRange as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
-use crate::app::ui::{Ui, aria, clock_at, rich, set_if_changed};
-use kafka_playground::scene::summary::{ImpactTracker, faults_at, latest_outage_start};
-use kafka_playground::text::{ReportLine, Word, client_lines, losses, since, wait_explanations};
+use crate::app::ui::{Ui, aria_bool, clock_at, rich, set_if_changed};
+use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
+use kafka_playground::text::{ReportLine, Word, client_lines, loss_line, since_label, wait_explanations};
 use kafka_playground::world::account::{AccountReport, ReportedClient};
 use report::ReportView;
 use std::rc::Rc;
@@ -31,7 +31,7 @@ pub(crate) struct SummaryView {
 }
 
 impl SummaryState {
-    pub(crate) fn choose(&mut self, of: Of) {
+    pub(crate) fn set_range(&mut self, of: Of) {
         self.of = of;
     }
 
@@ -44,15 +44,16 @@ impl SummaryState {
         let review = screen.run.review();
         let (timeline, name) = (&screen.run.timeline, screen.run.name());
         screen.run.overlay.rhythm =
-            review.as_ref().map(|review| Rc::new(rhythm::read(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.track())));
+            review.as_ref().map(|review| Rc::new(rhythm::read(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.width_px())));
         let lab = &screen.run.session.borrow().player.lab;
         // A live run discards its oldest commands, which invalidates stored command indexes.
-        let outage = screen.run.outage.filter(|first| !lab.is_followed() && *first < lab.applied()).or_else(|| latest_outage_start(lab));
+        let outage =
+            screen.run.outage.filter(|first| !lab.is_remote() && *first < lab.applied_count()).or_else(|| latest_outage_start(lab));
         let first = outage.filter(|_| self.of == Of::Outage).unwrap_or(0);
-        let Some(report) = self.summary.follow(lab, first) else { return };
+        let Some(report) = self.summary.updated_report(lab, first) else { return };
         let began = outage.and_then(|index| lab.commands().get(index));
-        let began = began.map(|recorded| (clock_at(recorded.when.at).into(), faults_at(lab, outage.unwrap_or(0)).into()));
-        let promised = review.map(|review| report::read(screen.ui.lang, &review, lab.world(), &name));
+        let began = began.map(|recorded| (clock_at(recorded.when.at).into(), describe_faults_at(lab, outage.unwrap_or(0)).into()));
+        let promised = review.map(|review| report::build_view(screen.ui.lang, &review, lab.world(), &name));
         set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
     }
 
@@ -60,47 +61,47 @@ impl SummaryState {
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         let view = &self.view;
         let choice = |of: Of, words: String| {
-            html! { <button type="button" aria-pressed={aria(view.of == of)} onclick={ui.act(Act::Summary(of))}>{ words }</button> }
+            html! { <button type="button" aria-pressed={aria_bool(view.of == of)} onclick={ui.callback(Act::Summary(of))}>{ words }</button> }
         };
         html! {
             <section class="panel summary">
                 if let Some(promised) = &view.promised {
-                    { ui.titled(&promised.title) }
+                    { ui.panel_header_with_text(&promised.title) }
                     { report::view(ui, promised) }
-                    <h3>{ ui.say(Word::Summary) }</h3>
+                    <h3>{ ui.translate(Word::Summary) }</h3>
                 } else {
-                    { ui.title(Word::Summary, Html::default()) }
+                    { ui.panel_header(Word::Summary, Html::default()) }
                 }
                 if let Some((at, _)) = &view.outage {
-                    <div class="segmented" role="group" aria-label={ui.say(Word::Summary)}>
-                        { choice(Of::Outage, since(ui.lang, at)) }
-                        { choice(Of::Run, ui.say(Word::WholeRun).to_owned()) }
+                    <div class="segmented" role="group" aria-label={ui.translate(Word::Summary)}>
+                        { choice(Of::Outage, since_label(ui.lang, at)) }
+                        { choice(Of::Run, ui.translate(Word::WholeRun).to_owned()) }
                     </div>
                     if view.of == Of::Outage {
                         <p class="dim"><code>{ view.outage.as_ref().map(|(_, command)| command) }</code></p>
                     }
                 }
-                { clients(ui, &view.report) }
+                { client_impacts(ui, &view.report) }
             </section>
         }
     }
 }
 
 /// Renders the effects on each client, listed by client name.
-pub(crate) fn clients(ui: &Ui, report: &AccountReport) -> Html {
+pub(crate) fn client_impacts(ui: &Ui, report: &AccountReport) -> Html {
     let line = |ReportLine { text: said, is_trouble }: ReportLine| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
     let kind = |client: &ReportedClient| match client {
         ReportedClient::Producer(_) => Word::Producer,
         ReportedClient::Group(_) => Word::Group,
         ReportedClient::Consumer(_) => Word::Consumer,
     };
-    let losses = losses(ui.lang, report);
+    let losses = loss_line(ui.lang, report);
     html! {
         <div class="account">
             <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
             <dl>
-                for client in report.independent() {
-                    <dt><span class="dim">{ ui.say(kind(&client.client)) }</span>{ " " }<b>{ client.name.clone() }</b></dt>
+                for client in report.top_level_clients() {
+                    <dt><span class="dim">{ ui.translate(kind(&client.client)) }</span>{ " " }<b>{ client.name.clone() }</b></dt>
                     { for client_lines(ui.lang, client).into_iter().map(line) }
                 }
             </dl>

@@ -16,31 +16,32 @@ use runs::{RunId, Source};
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// The most steps of the server's run that are simulated in one call, so that the page stays responsive.
+/// The most simulation steps per call when catching up with the server's run. The limit keeps the page responsive.
 const MAX_CATCH_UP_STEPS: usize = 20_000;
 
 /// The playback speed of simulated time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Speed {
-    /// The director chooses the speed automatically.
+    /// Automatic speed, chosen by the director.
     Director,
     /// A fixed speed chosen by the user.
     Fixed(PlaybackRate),
 }
 
-/// Resolves to a command's output lines once the playhead reaches them. It is cancelled if the user leaves the run first.
+/// A future that resolves to a command's output lines once the simulation has produced them. It is cancelled if the user switches runs
+/// before that.
 pub(crate) type PendingOutput = oneshot::Receiver<Vec<String>>;
 
 pub(crate) struct Session {
     pub player: Player,
     pub speed: Speed,
-    /// Whether the user paused or prefers reduced motion. Otherwise the first command in a run starts playback.
+    /// Whether the user has paused playback or prefers reduced motion. If false, the first command in a run starts playback automatically.
     pub is_paused_by_user: bool,
     /// The current run's identity and the saved runs that the user can return to.
     pub runs: runs::RunsState,
     /// The live cluster of the server that serves this page, if any.
     pub live: Option<RemoteCluster>,
-    /// The open views and panels, serialized for inclusion in links.
+    /// The open views and panels, serialized for inclusion in shareable URLs.
     pub view: String,
     /// The display list that is currently on the canvas.
     pub drawn: Rc<RefCell<DisplayList>>,
@@ -60,7 +61,7 @@ pub(crate) enum AppliedLine {
 pub(crate) type SharedSession = Rc<RefCell<Session>>;
 
 impl Default for Session {
-    /// Starts with the opening scene, already simulated and paused.
+    /// Creates a paused session in which the default scenario has already been simulated.
     fn default() -> Session {
         Session {
             player: opening(),
@@ -84,7 +85,7 @@ fn opening() -> Player {
 }
 
 impl Session {
-    /// Whether the run is playing, or is only waiting for its first command to start playing.
+    /// Whether the run is playing, or will start playing automatically at the user's first command.
     fn may_play(&self) -> bool {
         let Player { lab, playing, .. } = &self.player;
         *playing || !self.is_paused_by_user && lab.user_actions(lab.setup_len()).next().is_none()
@@ -95,13 +96,14 @@ impl Session {
         (self.player.playing, self.is_paused_by_user) = (is_playing, !is_playing);
     }
 
-    /// Applies a command at the playhead, or sends it to the server if the run is live. A command in the past starts a branch.
+    /// Applies a command at the playhead, or sends it to the server if the run is live. If the playhead is in the past, the command starts
+    /// a new branch of the run.
     ///
     /// # Errors
     /// Fails if the command can't be written as a scenario line, or if the world rejects it.
     pub(crate) fn apply(&mut self, command: &Command) -> Result<PendingOutput, LineError> {
-        // Runs are saved and shared as text, but a form can build a command that doesn't parse back, such as a client with a space in its
-        // name.
+        // Check that the command can be parsed back, because runs are saved and shared as text. A form can build a command that can't, for
+        // example one with a space in a client's name.
         let line = command.to_string();
         Command::parse(&line).map_err(LineError::Unreadable)?;
         if let Some(live) = self.live.as_ref().filter(|_| self.player.is_live()) {
@@ -111,15 +113,15 @@ impl Session {
         }
         panic_report::remember_pending_line(&line);
         let lab = &self.player.lab;
-        let before = (lab.is_in_past() || lab.is_followed()).then(|| self.player.clone());
-        let shared = lab.applied();
+        let before = (lab.is_in_past() || lab.is_remote()).then(|| self.player.clone());
+        let shared = lab.applied_count();
         let may_play = self.may_play();
         let id = self.player.lab.apply(command).map_err(LineError::Refused)?;
         // Most commands produce their output only after some simulated time, so start playback.
         self.player.playing |= may_play && !matches!(command, Command::Describe(_));
         if let Some(before) = before {
             self.record_branch(before, shared);
-            // Commands after the playhead belong to the abandoned run, and one of them had this id.
+            // Drop the pending outputs of the abandoned commands after the playhead, because the new command reuses one of their ids.
             self.pending_outputs.retain(|(other, _)| *other < id);
         }
         let (tell, answer) = oneshot::channel();
@@ -158,14 +160,14 @@ impl Session {
         let before = self.player.lab.clone();
         if self.player.undo().is_some() {
             let lab = &self.player.lab;
-            self.runs.undo(&before, Source::Branch { at: lab.now(), shared: lab.applied() });
+            self.runs.undo(&before, Source::Branch { at: lab.now(), shared: lab.applied_count() });
             self.cancel_later_outputs();
         }
     }
 
     /// Cancels the pending outputs of commands after the playhead, because their run was abandoned.
     fn cancel_later_outputs(&mut self) {
-        let applied = self.player.lab.applied() as u64;
+        let applied = self.player.lab.applied_count() as u64;
         self.pending_outputs.retain(|(id, _)| id.0 <= applied);
     }
 
@@ -176,29 +178,29 @@ impl Session {
         if lab.now() != at {
             lab.seek(at);
         }
-        let shared = lab.applied();
+        let shared = lab.applied_count();
         lab.branch();
         self.record_branch(before, shared);
         self.player.playing = true;
         self.cancel_later_outputs();
     }
 
-    /// Saves `before` as the parent of a branch that starts at the playhead and shares its first `shared` commands.
+    /// Records a new branch at the playhead and saves `before` as its parent. The two runs have their first `shared` commands in common.
     fn record_branch(&mut self, before: Player, shared: usize) {
         let at = self.player.lab.now();
-        let is_live = before.lab.is_followed();
-        self.runs.leave(&before.lab, if is_live { Source::Simulation { at, shared } } else { Source::Branch { at, shared } });
+        let is_live = before.lab.is_remote();
+        self.runs.start_new_run(&before.lab, if is_live { Source::Simulation { at, shared } } else { Source::Branch { at, shared } });
         self.set_aside(before);
     }
 
     /// Replaces the current player without saving its run.
-    pub(crate) fn show(&mut self, player: Player) {
+    pub(crate) fn replace_player(&mut self, player: Player) {
         let before = std::mem::replace(&mut self.player, player);
         self.set_aside(before);
         self.pending_outputs.clear();
     }
 
-    /// If `player` follows the server, keeps it running in the background while another run is displayed.
+    /// Keeps `player` in the background while another run is displayed, if it plays the server's live run.
     fn set_aside(&mut self, player: Player) {
         if let Some(live) = &mut self.live {
             live.set_aside(player);
@@ -207,8 +209,8 @@ impl Session {
 
     // ---- the server's cluster
 
-    /// Starts following the live cluster of the server that serves this page.
-    pub(crate) fn follow(&mut self, connection: Rc<ServerConnection>) {
+    /// Connects the session to the live cluster of the server that serves this page.
+    pub(crate) fn attach_to_server(&mut self, connection: Rc<ServerConnection>) {
         self.live = Some(RemoteCluster::new(connection));
         self.runs.load_saved();
         self.on_server_events();
@@ -235,17 +237,18 @@ impl Session {
 
     /// The player of the server's run, whether it is displayed or in the background.
     fn followed(&mut self) -> Option<&mut Player> {
-        if self.player.lab.is_followed() { Some(&mut self.player) } else { self.live.as_mut()?.background_player() }
+        if self.player.lab.is_remote() { Some(&mut self.player) } else { self.live.as_mut()?.background_player() }
     }
 
     /// The port on which applications reach each displayed broker. Empty if the displayed run isn't live.
     pub(crate) fn ports(&self) -> SortedMap<i32, u16> {
-        self.live.as_ref().filter(|_| self.player.lab.is_followed()).map(RemoteCluster::ports).unwrap_or_default()
+        self.live.as_ref().filter(|_| self.player.lab.is_remote()).map(RemoteCluster::ports).unwrap_or_default()
     }
 
-    /// Loads the server's whole run, which it sends on connecting and after a restart. Returns true if that run is now displayed.
+    /// Loads the server's whole run, which the server sends on every new connection and after a restart. Returns true if that run is now
+    /// displayed.
     fn begin_live(&mut self, scenario: &str) -> bool {
-        let mut player = match Player::follow(scenario) {
+        let mut player = match Player::from_remote_run(scenario) {
             Ok(player) => player,
             Err(error) => {
                 self.runs.error = Some(error);
@@ -256,7 +259,7 @@ impl Session {
         player.catch_up(10 * MAX_CATCH_UP_STEPS);
         if let Some(followed) = self.followed() {
             *followed = player;
-            return self.player.lab.is_followed();
+            return self.player.lab.is_remote();
         }
         if let Some(address) = self.live.as_ref().map(RemoteCluster::address) {
             self.open(player, Source::Live { address });
@@ -271,7 +274,7 @@ impl Session {
         }
     }
 
-    /// Starts again with the opening scene.
+    /// Starts a new run from the default scenario.
     pub(crate) fn start_over(&mut self) {
         self.open(opening(), Source::Opening);
         self.speed = Speed::Director;
@@ -288,27 +291,27 @@ impl Session {
         Ok(())
     }
 
-    /// Shows the run from a link, with the link's `title`.
+    /// Shows a run that was decoded from a shared URL. `title` is the title given in that URL.
     pub(crate) fn open_link(&mut self, player: Player, title: &str) {
         self.runs.open_link(&self.player.lab, &player.lab, title);
-        self.show(player);
+        self.replace_player(player);
     }
 
     /// Switches to a new run. The user can return to the current one.
     pub(crate) fn open(&mut self, player: Player, source: Source) {
-        self.runs.leave(&self.player.lab, source);
-        self.show(player);
+        self.runs.start_new_run(&self.player.lab, source);
+        self.replace_player(player);
     }
 
     /// Switches back to a saved run, at its saved playhead.
     pub(crate) fn return_to(&mut self, run: RunId) -> Result<(), ScenarioError> {
-        let is_live = self.runs.live() == Some(run);
-        let player = if is_live { self.live.as_mut().and_then(RemoteCluster::take_back) } else { self.runs.open(run)? };
+        let is_live = self.runs.live_run_id() == Some(run);
+        let player = if is_live { self.live.as_mut().and_then(RemoteCluster::take_background_player) } else { self.runs.open(run)? };
         let Some(mut player) = player else { return Ok(()) };
         // Only the live run plays. Other runs stay paused so that they remain at their saved playhead.
         player.playing = is_live;
         self.runs.return_to(&self.player.lab, run);
-        self.show(player);
+        self.replace_player(player);
         Ok(())
     }
 
@@ -320,8 +323,8 @@ impl Session {
         }
     }
 
-    /// Saves the state needed after a reload to browser storage. `at_once` bypasses the rate limit. Returns true the first time that the
-    /// browser refuses.
+    /// Saves the state needed after a reload to browser storage. `at_once` bypasses the rate limit. Returns true the first time that saving
+    /// fails, so that the user is warned once.
     pub(crate) fn save(&mut self, at_once: bool) -> bool {
         let fixed = match self.speed {
             Speed::Director => None,

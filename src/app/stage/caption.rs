@@ -1,10 +1,10 @@
 //! Renders the area below the scene: the current caption, buttons for earlier captions, and the legend of message shapes. `scene::caption`
-//! picks the caption, and `text::caption` words it.
+//! chooses the caption, and `text::caption` produces its text.
 
 use crate::app::act::Setting;
 use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::stage::narration::CaptionHistory;
-use crate::app::ui::{Ui, aria, clock_at, explained, icon};
+use crate::app::ui::{Ui, aria_bool, clock_at, icon, rich_with_tooltips};
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::text::{Rich, Word};
 use std::rc::Rc;
@@ -30,14 +30,14 @@ pub(crate) struct CaptionBarProps {
 pub(crate) fn CaptionBar(props: &CaptionBarProps) -> Html {
     let CaptionBarProps { ui, headline, because, why, earlier, has_background, has_outside, place } = props;
     let ask = |question: &WhyTarget| {
-        let onclick = ui.act(Act::Select(Some(Selected::Why(question.clone()))));
-        html! { <>{ " " }<button type="button" class="link-button" {onclick}>{ ui.say(Word::Why) }</button></> }
+        let onclick = ui.callback(Act::Select(Some(Selected::Why(question.clone()))));
+        html! { <>{ " " }<button type="button" class="link-button" {onclick}>{ ui.translate(Word::Why) }</button></> }
     };
     let CaptionHistory { count, back, at } = *earlier;
     let page = |name: &'static str, word: Word, to: Option<usize>| {
-        let (label, act) = (ui.say(word), Act::Reread(to.unwrap_or(back)));
+        let (label, act) = (ui.translate(word), Act::ShowEarlierCaption(to.unwrap_or(back)));
         html! {
-            <button type="button" class="icon-button" aria-label={label} title={label} disabled={to.is_none()} onclick={ui.act(act)}>{ icon(name) }</button>
+            <button type="button" class="icon-button" aria-label={label} title={label} disabled={to.is_none()} onclick={ui.callback(act)}>{ icon(name) }</button>
         }
     };
     html! {
@@ -46,10 +46,10 @@ pub(crate) fn CaptionBar(props: &CaptionBarProps) -> Html {
                 { page("stepb", Word::EarlierSentence, (back < count).then_some(back + 1)) }
                 <p ref={place} class="caption" data-caption="true">
                     if back > 0 {
-                        <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(TimeAct::At(at)))}>{ &*clock_at(at) }</button>
+                        <button type="button" class="link-button num" title={ui.translate(Word::GoThere)} onclick={ui.callback(Act::Time(TimeAct::At(at)))}>{ &*clock_at(at) }</button>
                         { " " }
                     }
-                    { explained(headline) }{ " " }<span class="caption-why">{ explained(because) }</span>{ why.as_ref().map(ask) }
+                    { rich_with_tooltips(headline) }{ " " }<span class="caption-why">{ rich_with_tooltips(because) }</span>{ why.as_ref().map(ask) }
                 </p>
                 { page("stepf", Word::LaterSentence, back.checked_sub(1)) }
             </div>
@@ -59,14 +59,14 @@ pub(crate) fn CaptionBar(props: &CaptionBarProps) -> Html {
 }
 
 fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
-    let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ legend_icon(shape) }{ ui.say(word) }</li> };
+    let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ legend_icon(shape) }{ ui.translate(word) }</li> };
     // These legend entries are buttons that toggle background traffic.
     let switch = |word: Word, shape: Html| {
-        let onclick = ui.act(Act::Set(Setting::Background(!has_background)));
+        let onclick = ui.callback(Act::Set(Setting::Background(!has_background)));
         html! {
             <li>
-                <button type="button" class="legend-entry" aria-pressed={aria(has_background)} {onclick}>
-                    { legend_icon(shape) }{ ui.say(word) }
+                <button type="button" class="legend-entry" aria-pressed={aria_bool(has_background)} {onclick}>
+                    { legend_icon(shape) }{ ui.translate(word) }
                 </button>
             </li>
         }
@@ -84,7 +84,7 @@ fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
         </>
     };
     html! {
-        <ul class="legend detail" aria-label={ui.say(Word::LegendSwitch)}>
+        <ul class="legend detail" aria-label={ui.translate(Word::LegendSwitch)}>
             { entry(Word::Record, html! { <rect class="flight-record" x="4" y="4" width="12" height="12" rx="1.5" /> }) }
             { entry(Word::Ack, ack) }
             { entry(Word::Fetch, html! { <path class="flight-fetch" d="M7 5l5 5l-5 5" /> }) }

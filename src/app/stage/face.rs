@@ -5,42 +5,47 @@ use super::input::{FocusTarget, tab_index};
 use super::pieces::{cross, hexagon, number_ranges, rect};
 use super::replica::role_or_isr_status;
 use super::rows::BrokerGrid;
-use crate::app::ui::aria;
+use crate::app::ui::aria_bool;
 use kafka_playground::scene::layout::{LayoutMode, Rect, Zoom};
 use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView};
-use kafka_playground::text::{Word, broker_state, count_of_total, leads, led, partition_numbers, power_name, still_leader};
+use kafka_playground::text::{
+    Word, broker_state_label, count_of_total, describe_stale_leader, leads_partitions_label, led_partitions_label, partition_numbers_label,
+    power_button_label,
+};
 use yew::prelude::*;
 
-/// The part of its session timeout that a healthy broker uses between two heartbeats with default settings.
+/// The default interval between broker heartbeats, in fortieths of the session timeout.
 const HEARTBEAT_GAP_FORTIETHS: u8 = 10;
 
 impl BrokerGrid<'_> {
-    pub(super) fn face(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
+    pub(super) fn broker_header(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
         let BrokerGrid { ui, layout, .. } = self;
-        let (anatomy, cell) = (layout.anatomy, (row, 0));
+        let (anatomy, cell) = (layout.row_geometry, (row, 0));
         if anatomy.height < 10.0 {
             return Html::default();
         }
         // A broker that is down and fenced leads nothing, so show "fenced" instead of an empty list.
         let is_counted_out = broker.state == BrokerStatus::Down && broker.fenced;
         let describe = |list: &str| match broker.state {
-            _ if is_counted_out => ui.say(Word::Fenced).to_owned(),
-            BrokerStatus::Down if !list.is_empty() => led(ui.lang, list),
-            _ => leads(ui.lang, list),
+            _ if is_counted_out => ui.translate(Word::Fenced).to_owned(),
+            BrokerStatus::Down if !list.is_empty() => led_partitions_label(ui.lang, list),
+            _ => leads_partitions_label(ui.lang, list),
         };
         let [list, short_list] = self.lead_lists(broker);
-        let spoken = (broker.state == BrokerStatus::Down && !is_counted_out && !list.is_empty()).then(|| still_leader(ui.lang, &list));
+        let spoken =
+            (broker.state == BrokerStatus::Down && !is_counted_out && !list.is_empty()).then(|| describe_stale_leader(ui.lang, &list));
         let duty = describe(&list);
-        let mut label = format!("broker-{}, {}, {}", broker.id, ui.say(broker_state(broker.state)), spoken.as_ref().unwrap_or(&duty));
+        let mut label =
+            format!("broker-{}, {}, {}", broker.id, ui.translate(broker_state_label(broker.state)), spoken.as_ref().unwrap_or(&duty));
         if broker.controller {
-            label = format!("{label}, {}", ui.say(Word::Controller));
+            label = format!("{label}, {}", ui.translate(Word::Controller));
         }
         if let Some(rack) = &broker.rack {
-            label = format!("{label}, {} {rack}", ui.say(Word::Rack));
+            label = format!("{label}, {} {rack}", ui.translate(Word::Rack));
         }
-        // The width estimate is safe for wide fonts, and the first column has some spare room.
+        // The text may slightly exceed the header's width: the estimate assumes a wide font, and the first column has some spare room.
         let room = if layout.mode == LayoutMode::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
         let duty = if width(&duty, FontFace::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
@@ -57,18 +62,18 @@ impl BrokerGrid<'_> {
                     { match layout.zoom {
                         Zoom::Glyphs | Zoom::Pixels => {
                             let class = if broker.state == BrokerStatus::Down { "text-11 num fault-text" } else { "text-11 num dim" };
-                            let (x, y) = (at.x + 14.0, n(at.y + anatomy.name));
+                            let (x, y) = (at.x + 14.0, svg_number(at.y + anatomy.name));
                             let after = x + width(&format!("{} ", broker.id), FontFace::Sans, 11.0);
                             html! {
                                 <>
-                                    <text {class} x={n(x)} y={y.clone()}>{ broker.id }</text>
-                                    <text class="text-10 dim" x={n(after)} {y}>{ self.rack_label(broker, layout.columns.first().map_or(at.right(), |column| column.lane.x) - after - 2.0) }</text>
+                                    <text {class} x={svg_number(x)} y={y.clone()}>{ broker.id }</text>
+                                    <text class="text-10 dim" x={svg_number(after)} {y}>{ self.rack_label(broker, layout.columns.first().map_or(at.right(), |column| column.lane.x) - after - 2.0) }</text>
                                 </>
                             }
                         }
                         Zoom::Bars => html! {
                             <>
-                                <text class="text-12 strong" x={n(at.x + anatomy.text_x)} y={n(at.y + anatomy.name)}>
+                                <text class="text-12 strong" x={svg_number(at.x + anatomy.text_x)} y={svg_number(at.y + anatomy.name)}>
                                     { "broker-" }{ broker.id }
                                 </text>
                                 { self.state(at, broker) }
@@ -88,83 +93,83 @@ impl BrokerGrid<'_> {
 
     /// Renders the status lamp and the state's name.
     fn state(&self, at: Rect, broker: &BrokerView) -> Html {
-        let anatomy = self.layout.anatomy;
+        let anatomy = self.layout.row_geometry;
         let x = at.x + anatomy.text_x;
-        let state = self.ui.say(broker_state(broker.state));
-        // A short row has a single line for the rack and the state. The rack gets it, because the lamp already shows the state.
+        let state = self.ui.translate(broker_state_label(broker.state));
+        // A short row has room for either the rack or the state. Show the rack, because the lamp already shows the state.
         let has_rack = broker.rack.is_some() && self.layout.zoom == Zoom::Bars;
         let words = if has_rack { self.rack_label(broker, at.x + anatomy.power.x - x - 15.0) } else { state.to_owned() };
         html! {
             <>
                 { lamp(broker.state, x + 4.0, at.y + anatomy.lamp) }
-                <text class={classes!(state_class(broker.state), self.state_differs(broker))} x={n(x + 13.0)} y={n(at.y + anatomy.state)}>{ words }</text>
+                <text class={classes!(state_class(broker.state), self.state_differs(broker))} x={svg_number(x + 13.0)} y={svg_number(at.y + anatomy.state)}>{ words }</text>
             </>
         }
     }
 
-    /// The label of the broker's rack, shortened to fit `room` pixels at the largest font size of any row. Empty if it has no rack.
+    /// The label of the broker's rack, shortened to fit `room` pixels even at the largest font size. Empty if the broker has no rack.
     fn rack_label(&self, broker: &BrokerView, room: f64) -> String {
         let Some(rack) = broker.rack.as_deref() else { return String::new() };
-        let full = format!("{} {rack}", self.ui.say(Word::Rack));
+        let full = format!("{} {rack}", self.ui.translate(Word::Rack));
         if width(&full, FontFace::Sans, 12.0) <= room { full } else { truncate_to_width(rack, FontFace::Sans, 12.0, room) }
     }
 
-    /// Renders the face for phones, as one line above the replicas.
+    /// Renders the broker's header for phones, as one line of text above the replicas.
     fn headline(&self, at: Rect, broker: &BrokerView, duty: String) -> Html {
-        let anatomy = self.layout.anatomy;
+        let anatomy = self.layout.row_geometry;
         let (class, last) = match broker.state {
             BrokerStatus::Alive => ("text-11 dim detail", duty),
-            state => (state_class(state), self.ui.say(broker_state(state)).to_owned()),
+            state => (state_class(state), self.ui.translate(broker_state_label(state)).to_owned()),
         };
-        // Show the rack instead of the port if there is one, because it is more informative.
+        // If the broker has a rack, show the rack instead of the port, because it is more informative.
         let room =
             anatomy.power.x - 16.0 - anatomy.text_x - width("broker-0000 ", FontFace::Strong, 12.0) - width(&last, FontFace::Sans, 11.0);
         let more = if broker.rack.is_some() { format!(" {}", self.rack_label(broker, room)) } else { port(broker) };
         html! {
             <>
                 { lamp(broker.state, at.x + 14.0, at.y + anatomy.lamp) }
-                <text class="text-12" x={n(at.x + anatomy.text_x)} y={n(at.y + anatomy.name)}>
+                <text class="text-12" x={svg_number(at.x + anatomy.text_x)} y={svg_number(at.y + anatomy.name)}>
                     <tspan class="strong">{ "broker-" }{ broker.id }</tspan>
                     <tspan class={classes!("dim", broker.rack.is_none().then_some("detail"))}>{ more }</tspan>
                 </text>
-                <text {class} text-anchor="end" x={n(at.right() - 42.0)} y={n(at.y + anatomy.leads)}>{ last }</text>
+                <text {class} text-anchor="end" x={svg_number(at.right() - 42.0)} y={svg_number(at.y + anatomy.leads)}>{ last }</text>
             </>
         }
     }
 
     /// The CSS class that highlights the broker's state if it differs in the side-by-side run.
     fn state_differs(&self, broker: &BrokerView) -> Option<&'static str> {
-        self.differs.filter(|differs| differs.brokers.contains(&broker.id)).map(|_| "is-different")
+        self.differences.filter(|differs| differs.brokers.contains(&broker.id)).map(|_| "is-different")
     }
 
-    /// Renders the face for a scene with a single partition: the broker's name, followed by its replica's role.
+    /// Renders the broker's header for a scene with a single partition: the broker's name, followed by its replica's role.
     fn name_and_role(&self, at: Rect, broker: &BrokerView) -> Html {
-        let anatomy = self.layout.anatomy;
-        let replica = self.view.partitions().next().and_then(|partition| partition.log_on(broker.id));
+        let anatomy = self.layout.row_geometry;
+        let replica = self.view.partitions().next().and_then(|partition| partition.replica_on(broker.id));
         let role = replica.map_or(Word::None, |replica| role_or_isr_status(replica));
-        let differs = self.differs.and_then(|differs| differs.replicas.get(&(broker.id, replica?.partition.clone())));
-        let (x, y) = (at.x + anatomy.text_x, n(at.y + anatomy.name));
+        let differs = self.differences.and_then(|differs| differs.replicas.get(&(broker.id, replica?.partition.clone())));
+        let (x, y) = (at.x + anatomy.text_x, svg_number(at.y + anatomy.name));
         let after = x + width(&format!("broker-{} ", broker.id), FontFace::Strong, 12.0) + 3.0;
         let class = classes!("text-11", "dim", differs.filter(|differs| differs.role).map(|_| "is-different"));
         html! {
             <>
-                <text class="text-12 strong" x={n(x)} y={y.clone()}>{ "broker-" }{ broker.id }</text>
-                <text {class} x={n(after)} {y}>{ self.ui.say(role) }</text>
+                <text class="text-12 strong" x={svg_number(x)} y={y.clone()}>{ "broker-" }{ broker.id }</text>
+                <text {class} x={svg_number(after)} {y}>{ self.ui.translate(role) }</text>
             </>
         }
     }
 
     fn full_face(&self, at: Rect, broker: &BrokerView, duty: String) -> Html {
-        let (layout, anatomy) = (self.layout, self.layout.anatomy);
-        let (x, last) = (n(at.x + anatomy.text_x), at.y + anatomy.leads);
+        let (layout, anatomy) = (self.layout, self.layout.row_geometry);
+        let (x, last) = (svg_number(at.x + anatomy.text_x), at.y + anatomy.leads);
         let (class, words) = match broker.disk_latency {
             0 if broker.state == BrokerStatus::Alive => ("text-10 dim detail", duty),
             0 => ("text-10 dim", duty),
-            _ => ("text-11 fault-text", self.ui.say(Word::SlowDiskState).to_owned()),
+            _ => ("text-11 fault-text", self.ui.translate(Word::SlowDiskState).to_owned()),
         };
         html! {
             <>
-                <text class="text-13" x={x.clone()} y={n(at.y + anatomy.name)}>
+                <text class="text-13" x={x.clone()} y={svg_number(at.y + anatomy.name)}>
                     <tspan class="strong">{ "broker-" }{ broker.id }</tspan>
                     if layout.mode != LayoutMode::Half {
                         <tspan class="dim text-12 detail">{ port(broker) }</tspan>
@@ -174,15 +179,15 @@ impl BrokerGrid<'_> {
                 if broker.controller {
                     { hexagon(at.x + 104.0, at.y + anatomy.state - 4.0, 1.0, "controller-sign") }
                 }
-                <text {class} x={x.clone()} y={n(last)}>{ words }</text>
+                <text {class} x={x.clone()} y={svg_number(last)}>{ words }</text>
                 if let Some(passed) = broker.session.filter(|passed| *passed > 0) {
                     <g class={(passed <= HEARTBEAT_GAP_FORTIETHS && broker.state == BrokerStatus::Alive).then_some("detail")}>
-                        <rect class="session" x={x.clone()} y={n(last + 6.0)} width="48" height="4" rx="2" />
-                        <rect class="session-passed" x={x.clone()} y={n(last + 6.0)} width={n(f64::from(passed) * 1.2)} height="4" rx="2" />
+                        <rect class="session" x={x.clone()} y={svg_number(last + 6.0)} width="48" height="4" rx="2" />
+                        <rect class="session-passed" x={x.clone()} y={svg_number(last + 6.0)} width={svg_number(f64::from(passed) * 1.2)} height="4" rx="2" />
                     </g>
                 }
                 if broker.rack.is_some() {
-                    <text class="text-11 dim" {x} y={n(last + 24.0)}>{ self.rack_label(broker, anatomy.power.x - anatomy.text_x - 3.0) }</text>
+                    <text class="text-11 dim" {x} y={svg_number(last + 24.0)}>{ self.rack_label(broker, anatomy.power.x - anatomy.text_x - 3.0) }</text>
                 }
             </>
         }
@@ -190,7 +195,7 @@ impl BrokerGrid<'_> {
 
     fn power(&self, at: Rect, broker: &BrokerView) -> Html {
         let BrokerGrid { ui, layout, .. } = self;
-        let Rect { x, y, w, h } = layout.anatomy.power;
+        let Rect { x, y, w, h } = layout.row_geometry.power;
         let button = Rect { x: at.x + x, y: at.y + y, w, h };
         let (x, y) = (button.middle_x(), button.middle_y());
         let is_down = broker.state == BrokerStatus::Down;
@@ -202,21 +207,21 @@ impl BrokerGrid<'_> {
                     class={classes!("power", is_down.then_some("is-down"))}
                     role="switch"
                     tabindex="0"
-                    aria-checked={aria(!is_down)}
-                    aria-label={power_name(ui.lang, broker.id, !is_down)}
+                    aria-checked={aria_bool(!is_down)}
+                    aria-label={power_button_label(ui.lang, broker.id, !is_down)}
                     data-hit={HitTarget::Power(broker.id).to_string()}
                 >
-                    <title>{ power_name(ui.lang, broker.id, !is_down) }</title>
+                    <title>{ power_button_label(ui.lang, broker.id, !is_down) }</title>
                     { rect("hit-area", Rect { x: x - reach, y: y - reach, w: 2.0 * reach, h: 2.0 * reach }, "6") }
                     { rect("power-frame", button, "6") }
-                    <path class="power-icon" d={format!("M{} {}v6M{} {}a5.4 5.4 0 1 0 7.6 0", n(x), n(y - 6.0), n(x - 3.8), n(y - 3.4))} />
+                    <path class="power-icon" d={format!("M{} {}v6M{} {}a5.4 5.4 0 1 0 7.6 0", svg_number(x), svg_number(y - 6.0), svg_number(x - 3.8), svg_number(y - 3.4))} />
                 </g>
             </g>
         }
     }
 
-    /// The partitions that a broker leads, in a long and a short form. With one topic these are ranges of partition numbers; with several,
-    /// a count out of the total.
+    /// Describes the partitions that a broker leads, in a long and a short form. With one topic, the text lists ranges of partition
+    /// numbers. With several topics, it gives a count out of the total.
     fn lead_lists(&self, broker: &BrokerView) -> [String; 2] {
         let (lang, count) = (self.ui.lang, broker.leads.len());
         if count == 0 {
@@ -227,7 +232,7 @@ impl BrokerGrid<'_> {
             return [share.clone(), share];
         }
         let numbers = number_ranges(broker.leads.iter().map(|partition| partition.partition), 3);
-        [partition_numbers(lang, &numbers, count), numbers]
+        [partition_numbers_label(lang, &numbers, count), numbers]
     }
 }
 
@@ -241,9 +246,9 @@ fn state_class(state: BrokerStatus) -> &'static str {
 
 fn lamp(state: BrokerStatus, x: f64, y: f64) -> Html {
     let path = |class: &'static str, left: f64, top: f64, shape: &str| {
-        html! { <path {class} d={format!("M{} {}{shape}", n(x - left), n(y - top))} /> }
+        html! { <path {class} d={format!("M{} {}{shape}", svg_number(x - left), svg_number(y - top))} /> }
     };
-    let circle = |class: &'static str| html! { <circle {class} cx={n(x)} cy={n(y)} r="4" /> };
+    let circle = |class: &'static str| html! { <circle {class} cx={svg_number(x)} cy={svg_number(y)} r="4" /> };
     match state {
         BrokerStatus::Alive => circle("lamp-running"),
         BrokerStatus::Starting => circle("lamp-starting"),

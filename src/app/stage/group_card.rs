@@ -1,14 +1,14 @@
-//! The cards of consumer groups and of consumers without a group: each consumer's partitions, next offsets and lag.
+//! The cards of consumer groups and of standalone consumers. They show each consumer's partitions, next offsets and lag.
 
 use super::hit::HitTarget;
-use super::outside_card::{head, library};
+use super::outside_card::{card_header, library_label};
 use super::pieces::{client_kind, number_ranges, partition_name};
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, XHTML, aria, icon, label};
+use crate::app::ui::{Ui, XHTML, aria_bool, icon, label};
 use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::view::{ConsumerView, GroupView, PositionView, RequestFailure};
-use kafka_playground::text::outside::members;
-use kafka_playground::text::{Word, group_state, lag_name, unread};
+use kafka_playground::text::outside::member_count_label;
+use kafka_playground::text::{Word, group_state_label, lag_aria_label, unread_records_label};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -28,18 +28,18 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
     let group = Selected::Group(view.name.clone());
     let is_selected = *selected == Some(group.clone());
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(is_selected)} onclick={ui.select(group, is_selected)}>
+        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(is_selected)} onclick={ui.select_callback(group, is_selected)}>
             if *card != CardSize::Line {
-                { ui.say(Word::Group) }{ " " }
+                { ui.translate(Word::Group) }{ " " }
             }
             <span class="mono">{ &*view.name }</span>
         </button>
     };
-    // The card says only "rebalancing". The group's panel has room for Kafka's name of the state.
-    let state = if is_rebalancing { Word::Rebalances } else { group_state(view.state) };
+    // The card says only "rebalancing". Kafka's exact name for the state is shown in the group's panel, which has more room.
+    let state = if is_rebalancing { Word::Rebalances } else { group_state_label(view.state) };
     let members = html! {
         for member in &view.members {
-            { consumer(ui, member, *card, *selected == Some(consumer_selection(member)), is_rebalancing) }
+            { consumer_card(ui, member, *card, *selected == Some(consumer_selection(member)), is_rebalancing) }
         }
     };
     if *card == CardSize::Line {
@@ -49,7 +49,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
         <div xmlns={XHTML}>
             <div class="group-head">
                 { name }
-                <span class={if is_rebalancing { "warn" } else if state == Word::Stable { "dim detail" } else { "dim" }}>{ ui.say(state) }</span>
+                <span class={if is_rebalancing { "warn" } else if state == Word::Stable { "dim detail" } else { "dim" }}>{ ui.translate(state) }</span>
             </div>
             if *card == CardSize::Full {
                 { members }
@@ -57,25 +57,25 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
                 <div class="group-members">{ members }</div>
             }
             if view.unread > 0 {
-                <p class="group-missing">{ unread(ui.lang, view.unread) }</p>
+                <p class="group-missing">{ unread_records_label(ui.lang, view.unread) }</p>
             }
             if !view.missing.is_empty() {
-                <p class="group-missing">{ format!("{}: {}", ui.say(Word::Waiting), view.missing.join(", ")) }</p>
+                <p class="group-missing">{ format!("{}: {}", ui.translate(Word::Waiting), view.missing.join(", ")) }</p>
             }
         </div>
     }
 }
 
-/// The selection for a click on a consumer's card.
+/// Returns the item that a click on a consumer's card selects.
 pub(crate) fn consumer_selection(consumer: &ConsumerView) -> Selected {
     if consumer.is_outside { Selected::Outside(consumer.node) } else { Selected::Consumer(consumer.node) }
 }
 
 /// Renders one consumer's card, in a group or on its own.
-pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected: bool, is_rebalancing: bool) -> Html {
-    let select = ui.act(Act::Select(Some(consumer_selection(view))));
+pub(super) fn consumer_card(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected: bool, is_rebalancing: bool) -> Html {
+    let select = ui.callback(Act::Select(Some(consumer_selection(view))));
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(is_selected)} onclick={select}>{ &*view.name }</button>
+        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(is_selected)} onclick={select}>{ &*view.name }</button>
     };
     let is_fading = is_rebalancing || view.missing;
     let state = classes!(
@@ -89,17 +89,17 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected
         return html! {
             <div xmlns={XHTML} class={classes!("client-card", "consumer", state)} data-hit={hit}>
                 if view.is_outside {
-                    { head(ui, name, if view.up { members(ui.lang, view.members) } else { Some(ui.say(Word::Ended).to_owned()) }) }
-                    { library(&view.library) }
+                    { card_header(ui, name, if view.up { member_count_label(ui.lang, view.members) } else { Some(ui.translate(Word::Ended).to_owned()) }) }
+                    { library_label(&view.library) }
                 } else {
                     <div class="client-head">
-                        { client_kind(ui.say(Word::Consumer), &view.name) }{ name }
+                        { client_kind(ui.translate(Word::Consumer), &view.name) }{ name }
                         if !view.up {
-                            <span class="client-state bad">{ ui.say(Word::Down) }</span>
+                            <span class="client-state bad">{ ui.translate(Word::Down) }</span>
                         }
                     </div>
                 }
-                { positions(ui, &view.positions) }
+                { positions_table(ui, &view.positions) }
             </div>
         };
     }
@@ -109,10 +109,10 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected
             if view.is_outside {
                 { icon("plug") }
             } else {
-                { client_kind(ui.say(Word::Consumer), &view.name) }
+                { client_kind(ui.translate(Word::Consumer), &view.name) }
             }
             { name }
-            <span class="num dim consumer-line-reads">{ ui.say(Word::Reads) }{ " " }{ partition_numbers(&view.positions) }</span>
+            <span class="num dim consumer-line-reads">{ ui.translate(Word::Reads) }{ " " }{ partition_numbers(&view.positions) }</span>
             if total > 0 {
                 { lag(ui, total) }
             }
@@ -121,17 +121,17 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected
 }
 
 /// Renders a consumer's partitions with their next offsets and lag, as a small table.
-pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
+pub(crate) fn positions_table(ui: &Ui, list: &[PositionView]) -> Html {
     if list.is_empty() {
-        return html! { <p class="dim">{ ui.say(Word::NoPartition) }</p> };
+        return html! { <p class="dim">{ ui.translate(Word::NoPartition) }</p> };
     }
     html! {
         <table class="positions">
             <thead>
                 <tr>
-                    <th scope="col">{ ui.say(Word::Reads) }</th>
-                    <th scope="col"><span class="detail">{ ui.say(Word::Next) }</span></th>
-                    <th scope="col"><span class="detail">{ label(ui.say(Word::Lag)) }</span></th>
+                    <th scope="col">{ ui.translate(Word::Reads) }</th>
+                    <th scope="col"><span class="detail">{ ui.translate(Word::Next) }</span></th>
+                    <th scope="col"><span class="detail">{ label(ui.translate(Word::Lag)) }</span></th>
                 </tr>
             </thead>
             <tbody>
@@ -154,14 +154,14 @@ pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
 fn failure(ui: &Ui, failed: &RequestFailure) -> Html {
     match failed {
         RequestFailure::Error(name) => html! { <code>{ &**name }</code> },
-        RequestFailure::Ended => html! { <span title={ui.say(Word::NoAnswerWhy)}>{ ui.say(Word::NoAnswer) }</span> },
+        RequestFailure::Ended => html! { <span title={ui.translate(Word::NoAnswerWhy)}>{ ui.translate(Word::NoAnswer) }</span> },
     }
 }
 
 /// Renders a lag as a record symbol and the number of records.
 fn lag(ui: &Ui, records: i64) -> Html {
     html! {
-        <span class={classes!("lag", (records == 0).then_some("detail"))} role="img" aria-label={lag_name(ui.lang, records)}>
+        <span class={classes!("lag", (records == 0).then_some("detail"))} role="img" aria-label={lag_aria_label(ui.lang, records)}>
             if records > 0 {
                 <i />
             }

@@ -8,10 +8,10 @@ use kafka_playground::lab::Lab;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Bubble, Endpoint, Layout, LayoutMode, Rect, Zoom};
 use kafka_playground::scene::measure::{FontFace, width};
-use kafka_playground::scene::path::{Point, n};
+use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, DisplayedRole};
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::{Word, acked_safe, leader_hint};
+use kafka_playground::text::{Word, leader_hint, survived_record_label};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ pub(crate) enum Hint {
     /// No hint.
     #[default]
     None,
-    /// Points at the Send button or a broker's power button. A flag is true if that button hasn't been clicked yet.
+    /// Points at the Send button or a broker's power button. Each field is true if the user has not clicked that button yet.
     Click { send: bool, power: bool },
     /// Asks the user to click the replica that will lead next.
     Guess,
@@ -32,8 +32,8 @@ pub(crate) enum Hint {
 }
 
 impl Hint {
-    /// The hint to show after the given numbers of clicks on Send and on a power button.
-    pub(crate) fn after(clicks: (u32, u32)) -> Hint {
+    /// Returns the hint to show, given the number of clicks on Send buttons and the number of clicks on power buttons.
+    pub(crate) fn for_clicks(clicks: (u32, u32)) -> Hint {
         match clicks {
             (1.., 1..) => Hint::None,
             (sent, failed) => Hint::Click { send: sent == 0, power: failed == 0 },
@@ -41,8 +41,8 @@ impl Hint {
     }
 }
 
-/// The numbers of clicks on Send and on a broker's power button, as inferred from the run's commands.
-pub(crate) fn clicks(lab: &Lab) -> (u32, u32) {
+/// Counts the clicks on Send buttons and the clicks on brokers' power buttons, by inspecting the run's commands.
+pub(crate) fn count_clicks(lab: &Lab) -> (u32, u32) {
     let count = |is_click: fn(&Command) -> bool| {
         lab.commands().iter().skip(lab.setup_len()).filter(|given| is_click(&given.command)).count() as u32
     };
@@ -55,7 +55,7 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
         Hint::Click { send, power } => (send && !props.view.producers.is_empty(), power),
         Hint::None | Hint::Guess | Hint::Connect => (false, false),
     };
-    let (to_send, to_fail) = (ui.say(Word::HintSend), ui.say(Word::HintFail));
+    let (to_send, to_fail) = (ui.translate(Word::HintSend), ui.translate(Word::HintFail));
     let send = layout.send_hint(bubble_width(to_send)).filter(|_| has_send);
     // Show one hint at a time.
     let has_power = has_power && !has_send;
@@ -81,13 +81,14 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
 /// Renders a dashed placeholder card where an application will appear.
 pub(super) fn placeholder_card(at: Rect, word: &'static str) -> Html {
     html! {
-        <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
+        <foreignObject x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
             <p xmlns={XHTML} class="expected-card">{ word }</p>
         </foreignObject>
     }
 }
 
-/// The row of the broker that will receive the first producer's next record, so that killing it affects that record.
+/// Returns the row of the broker that will receive the first producer's next record. The hint suggests killing that broker, because this
+/// affects the record.
 fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
     let producer = props.view.producers.first()?;
     let next = props.cards.get(&producer.node).cloned().unwrap_or_default();
@@ -120,13 +121,14 @@ const BUBBLE_INSET: f64 = 10.0;
 
 /// Renders a speech bubble. Hints aren't numbered, because numbers on the scene denote the steps of "Why?".
 fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
-    let edge = n(if tip.y < at.y { at.y + 0.8 } else { at.bottom() - 0.8 });
-    let beak = format!("M{} {edge}L{} {}L{} {edge}", n(tip.x - 6.0), n(tip.x), n(tip.y), n(tip.x + 6.0));
+    let edge = svg_number(if tip.y < at.y { at.y + 0.8 } else { at.bottom() - 0.8 });
+    let beak =
+        format!("M{} {edge}L{} {}L{} {edge}", svg_number(tip.x - 6.0), svg_number(tip.x), svg_number(tip.y), svg_number(tip.x + 6.0));
     html! {
         <g class="hint" aria-hidden="true">
             { rect("hint-bubble", at, "6") }
             <path class="hint-tip" d={beak} />
-            <text class="text-12 hint-text" text-anchor="middle" x={n(at.middle_x())} y={n(at.middle_y() + 4.3)}>{ words.into() }</text>
+            <text class="text-12 hint-text" text-anchor="middle" x={svg_number(at.middle_x())} y={svg_number(at.middle_y() + 4.3)}>{ words.into() }</text>
         </g>
     }
 }
@@ -137,7 +139,7 @@ pub(super) fn chain_numbers(props: &StageProps, node_index: &NodeIndex) -> Html 
     let mut taken: BTreeMap<NodeId, f64> = BTreeMap::new();
     let number = |(index, line): (usize, &ChainLine)| {
         let node = line.node?;
-        let corner = match node_index.end(node)? {
+        let corner = match node_index.endpoint(node)? {
             Endpoint::Broker(row) => layout.rows.get(row).map(|row| Point::new(row.x, row.y + 22.0)),
             Endpoint::Producer(card) => layout.producers.get(card).map(|card| Point::new(card.right(), card.y + 14.0)),
             Endpoint::Outside(card) => layout.outside.get(card).map(|card| Point::new(card.right(), card.y + 12.0)),
@@ -151,39 +153,41 @@ pub(super) fn chain_numbers(props: &StageProps, node_index: &NodeIndex) -> Html 
     html! { <g aria-hidden="true">{ for why.iter().enumerate().filter_map(number) }</g> }
 }
 
-/// Renders the "acked, safe" callout beside the lane, with a line to the record in the new leader's log.
-pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
+/// Renders the "acked, safe" callout for a record that survived a failover. A line connects the callout to the record in the new leader's
+/// log.
+pub(super) fn survivor_callout(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, survivor, .. } = props;
     let (partition, OffsetAndEpoch { offset, .. }) = survivor.as_ref().filter(|_| layout.zoom == Zoom::Cells)?;
     let shown = view.partition(partition)?;
-    let base = shown.base_on(shown.leader?);
+    let base = shown.base_offset_on(shown.leader?);
     if !(base..base + layout.slots as i64).contains(offset) {
         return None;
     }
     let (row, column) = (node_index.row(shown.leader?)?, node_index.column(partition)?);
-    let text = acked_safe(ui.lang, &format!("{partition}@{offset}"));
+    let text = survived_record_label(ui.lang, &format!("{partition}@{offset}"));
     let width = 32.0 + width(&text, FontFace::Sans, 11.0);
     let x = layout.offset_x(column, base, *offset);
     let (top, from, to) = beside_row(layout, row)?;
-    let lane = layout.columns.get(column).map_or(layout.rack.x, |column| column.cells + 6.0);
+    let lane = layout.columns.get(column).map_or(layout.rack.x, |column| column.cells_left + 6.0);
     let left = (x - width / 2.0).max(lane).min(layout.rack.right() - width - 4.0);
     Some(html! {
         <g class="survivor" aria-hidden="true">
-            <path class="survivor-line" d={format!("M{} {}V{}", n(x), n(from), n(to))} />
-            <rect class="survivor-box" x={n(left)} y={n(top)} width={n(width)} height={n(CALLOUT_HEIGHT_PX)} rx="5" />
-            <path class="tick is-good" d={format!("M{} {}l2.8 3l5 -6.500", n(left + 9.0), n(top + 11.5))} />
-            <text class="text-11" x={n(left + 24.0)} y={n(top + 15.0)}>{ text }</text>
+            <path class="survivor-line" d={format!("M{} {}V{}", svg_number(x), svg_number(from), svg_number(to))} />
+            <rect class="survivor-box" x={svg_number(left)} y={svg_number(top)} width={svg_number(width)} height={svg_number(CALLOUT_HEIGHT_PX)} rx="5" />
+            <path class="tick is-good" d={format!("M{} {}l2.8 3l5 -6.500", svg_number(left + 9.0), svg_number(top + 11.5))} />
+            <text class="text-11" x={svg_number(left + 24.0)} y={svg_number(top + 15.0)}>{ text }</text>
         </g>
     })
 }
 
 const CALLOUT_HEIGHT_PX: f64 = 22.0;
 
-/// Places a callout above a row, or below it for the first row. Returns the y of the callout's top, and the start and end y of its line.
+/// Places a callout above a broker's row, or below the row if it is the first. Returns three y coordinates: the callout's top, and the
+/// start and end of its pointer line.
 fn beside_row(layout: &Layout, row: usize) -> Option<(f64, f64, f64)> {
     let at = layout.rows.get(row)?;
     let gap = |upper: usize| layout.rows.get(upper + 1).zip(layout.rows.get(upper)).map_or(30.0, |(below, above)| below.y - above.bottom());
-    let (cells, height) = layout.anatomy.leader;
+    let (cells, height) = layout.row_geometry.leader;
     Some(match row.checked_sub(1) {
         Some(above) => {
             let top = at.y - gap(above) / 2.0 - CALLOUT_HEIGHT_PX / 2.0;

@@ -1,6 +1,6 @@
 //! Pointer and keyboard input on the stage, with one delegated handler for all of its elements.
 //!
-//! One grid cell and one link are tab stops. The arrow keys move on from there.
+//! The Tab key stops at only one grid cell and one network link. The arrow keys reach the others.
 
 use super::hit::HitTarget;
 use super::links;
@@ -23,7 +23,7 @@ pub(super) type GridCell = (usize, usize);
 #[derive(Clone, Copy)]
 pub(super) enum FocusTarget {
     Cell(GridCell),
-    /// A link, as an index into the drawn links.
+    /// A network link, as an index into the drawn links.
     Link(usize),
 }
 
@@ -48,7 +48,7 @@ impl FocusTarget {
     }
 }
 
-/// The `tabindex` for an element that is either a tab stop or reachable only with the arrow keys.
+/// Returns an element's `tabindex`. Elements that are not tab stops are reachable only with the arrow keys.
 pub(super) fn tab_index(is_tab_stop: bool) -> &'static str {
     if is_tab_stop { "0" } else { "-1" }
 }
@@ -56,7 +56,7 @@ pub(super) fn tab_index(is_tab_stop: bool) -> &'static str {
 impl Stage {
     /// Handles a click. A message in flight takes priority over the static element below it. Returns true if the click moved the visible
     /// part of the grid.
-    pub(super) fn click(&mut self, props: &StageProps, event: &MouseEvent) -> bool {
+    pub(super) fn on_click(&mut self, props: &StageProps, event: &MouseEvent) -> bool {
         let Some(target) = event.target_dyn_into::<Element>() else { return false };
         let is_card = closest(&target, "foreignObject").is_some();
         if is_card && closest(&target, "button, select, label").is_some() {
@@ -88,7 +88,7 @@ impl Stage {
     }
 
     /// Handles a key press on the stage. Returns true if it moved the focus.
-    pub(super) fn key(&mut self, props: &StageProps, event: &KeyboardEvent) -> bool {
+    pub(super) fn on_key(&mut self, props: &StageProps, event: &KeyboardEvent) -> bool {
         let Some(target) = event.target_dyn_into::<Element>() else { return false };
         if event.ctrl_key() || event.alt_key() || event.meta_key() {
             return false;
@@ -99,7 +99,7 @@ impl Stage {
                 next_cell(&key, cell, (props.layout.rows.len(), props.layout.columns.len())).map(FocusTarget::Cell)
             }
             Some(FocusTarget::Link(at)) => {
-                next_link(&key, at, links::lines(&props.view, &props.layout, &self.node_index).len()).map(FocusTarget::Link)
+                next_link(&key, at, links::link_lines(&props.view, &props.layout, &self.node_index).len()).map(FocusTarget::Link)
             }
             None => None,
         };
@@ -116,7 +116,7 @@ impl Stage {
         next.is_some()
     }
 
-    /// Makes the focused element the tab stop, also when it was focused by pointer. Returns true if the tab stop changed.
+    /// Makes the focused element the tab stop, even if a click focused it. Returns true if the tab stop changed.
     pub(super) fn on_focus(&mut self, event: &FocusEvent) -> bool {
         let focus = event.target_dyn_into::<Element>().and_then(|target| focus_of(&target));
         focus.is_some_and(|focus| self.set_tab_stop(focus))
@@ -131,7 +131,7 @@ impl Stage {
         before != (self.cell, self.link)
     }
 
-    /// Focuses a cell or a link. Returns false if it isn't rendered.
+    /// Focuses a grid cell or a network link. Returns false if the target isn't rendered.
     pub(super) fn move_focus(&self, to: FocusTarget) -> bool {
         let found = self.svg.cast::<Element>().and_then(|svg| svg.query_selector(&format!("[data-focus={to}]")).ok().flatten());
         found.and_then(|element| element.dyn_into::<SvgElement>().ok()).is_some_and(|element| element.focus().is_ok())
@@ -157,7 +157,7 @@ fn next_cell(key: &str, (row, column): GridCell, (last_row, last_column): GridCe
     })
 }
 
-/// The index of the link that `key` moves the focus to, out of `count` links.
+/// Returns the index of the network link that pressing `key` moves the focus to. `count` is the number of links.
 fn next_link(key: &str, at: usize, count: usize) -> Option<usize> {
     let count = count.max(1);
     match key {

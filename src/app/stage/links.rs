@@ -1,13 +1,13 @@
-//! The lines for the network links between nodes. Each has a click handle, and a marker if the link has a fault.
+//! Draws the network links between nodes as lines. Each line has a clickable handle, and a marker if the link has a fault.
 
 use super::hit::HitTarget;
 use super::input::{FocusTarget, tab_index};
 use crate::app::act::Selected;
-use crate::app::ui::{Ui, aria};
+use crate::app::ui::{Ui, aria_bool};
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Endpoint, Layout, LayoutMode, Zoom};
 use kafka_playground::scene::measure::{FontFace, width};
-use kafka_playground::scene::path::{Path, Point, n};
+use kafka_playground::scene::path::{Path, Point, svg_number};
 use kafka_playground::scene::view::{ClusterView, LinkView};
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Word, span};
@@ -16,12 +16,13 @@ use yew::prelude::*;
 /// The kinds of nodes that a line connects.
 #[derive(Clone, Copy, PartialEq)]
 enum LinkKind {
-    /// A producer or the admin client, and a broker.
+    /// A link from a producer or the admin client to a broker.
     Producer,
-    /// A consumer and a broker.
+    /// A link from a consumer to a broker.
     Consumer,
     Brokers,
-    /// A controller and a broker, or two controllers. One dotted line represents all these links, so only their fault markers are drawn.
+    /// A link from a controller to a broker or to another controller. These links are drawn together as one dotted line, so each adds only
+    /// its fault marker.
     Controllers,
 }
 
@@ -41,7 +42,7 @@ impl LinkKind {
     }
 }
 
-/// The geometry of a link's line.
+/// The geometry of the line that is drawn for a network link.
 pub(super) struct LinkLine<'a> {
     link: &'a LinkView,
     ends: LinkKind,
@@ -57,10 +58,10 @@ pub(super) struct LinkLine<'a> {
 }
 
 impl<'a> LinkLine<'a> {
-    /// Builds a link's line starting at `from`. An external application can have two cards, and so two starting points.
+    /// Builds the line for a network link, starting at `from`. The start is a parameter because an external application can have two cards.
     fn of(link: &'a LinkView, from: Endpoint, layout: &Layout, node_index: &NodeIndex) -> Option<LinkLine<'a>> {
         let has_room = layout.zoom <= Zoom::Bars;
-        let (ends, path, is_reversed, stands) = match (from, node_index.end(link.to)?) {
+        let (ends, path, is_reversed, stands) = match (from, node_index.endpoint(link.to)?) {
             (client @ Endpoint::Consumer(_), Endpoint::Broker(row)) => {
                 (LinkKind::Consumer, layout.client_line(client, row), true, has_room)
             }
@@ -78,7 +79,7 @@ impl<'a> LinkLine<'a> {
         Some(LinkLine { link, ends, path, is_reversed, is_always_drawn: stands, handle: Point::default(), hit_radius: 12.0 })
     }
 
-    /// The position of the handle, given that `before` other handles are between it and the broker's port.
+    /// Returns the position of this line's click handle. `before` is the number of other handles between this handle and the broker's port.
     fn handle_at(&self, layout: &Layout, before: usize) -> Point {
         if self.ends == LinkKind::Controllers {
             return self.path.at_length(self.path.length() - 20.0);
@@ -86,12 +87,12 @@ impl<'a> LinkLine<'a> {
         if layout.mode == LayoutMode::Wide || self.ends == LinkKind::Brokers {
             return self.path.at(0.5);
         }
-        // In portrait layouts, lines overlap along shared tracks, so the handle is placed near the port.
+        // In portrait layouts, the lines overlap for most of their length, so place the handle near the broker's port.
         let way = if layout.mode == LayoutMode::Narrow && self.is_reversed { 30.0 } else { 10.0 } + 26.0 * before as f64;
         self.path.at_length(if self.is_reversed { way } else { self.path.length() - way })
     }
 
-    /// The fraction of the path's length at which it is closest to the handle.
+    /// The position on the path that is closest to the handle, as a fraction of the path's length.
     fn fraction_at_handle(&self) -> f64 {
         let distance = |share: &f64| {
             let at = self.path.at(*share);
@@ -102,12 +103,12 @@ impl<'a> LinkLine<'a> {
     }
 }
 
-/// The lines to draw, each with its handle placed.
-pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<LinkLine<'a>> {
+/// Returns the lines to draw for the cluster's network links, with their click handles positioned.
+pub(super) fn link_lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<LinkLine<'a>> {
     let mut found: Vec<LinkLine> = Vec::new();
     // An external application that both produces and consumes has two cards.
     let ends = |link: &LinkView| {
-        let (end, writer) = (node_index.end(link.from), node_index.writer(link.from));
+        let (end, writer) = (node_index.endpoint(link.from), node_index.producer_endpoint(link.from));
         end.into_iter().chain(writer.filter(|_| writer != end))
     };
     let all = view.links.iter().flat_map(|link| ends(link).map(move |from| (link, from)));
@@ -115,7 +116,7 @@ pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &Nod
         let Some(mut line) = LinkLine::of(link, from, layout, node_index).filter(|line| line.is_always_drawn || link.changed) else {
             continue;
         };
-        // In portrait layouts, clients share the track to a port, so their handles are lined up along it.
+        // In portrait layouts, the clients' lines to a broker overlap, so space their handles out along the common section.
         let before = found.iter().filter(|other| other.link.to == link.to && other.ends == line.ends).count();
         line.handle = line.handle_at(layout, before);
         found.push(line);
@@ -128,7 +129,7 @@ pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &Nod
 
 /// Enlarges the handles for touch in portrait layouts. Each hit area extends halfway to the nearest other target.
 fn enlarge_hit_areas(lines: &mut [LinkLine], layout: &Layout) {
-    let power = layout.anatomy.power;
+    let power = layout.row_geometry.power;
     let powers = layout.rows.iter().map(|row| Point::new(row.x + power.middle_x(), row.y + power.middle_y()));
     let targets: Vec<Point> = lines.iter().map(|line| line.handle).chain(powers).collect();
     for (own, line) in lines.iter_mut().enumerate() {
@@ -146,7 +147,7 @@ pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
     html! {
         if layout.zoom <= Zoom::Bars {
             for end in ends {
-                <circle class="plug" cx={n(end.x)} cy={n(end.y)} r="5" />
+                <circle class="plug" cx={svg_number(end.x)} cy={svg_number(end.y)} r="5" />
             }
         }
     }
@@ -164,23 +165,23 @@ pub(super) fn client_lines(ui: &Ui, lines: &[LinkLine], layout: &Layout) -> Html
 }
 
 /// Renders the lines between brokers and controllers, which are drawn in front of the broker rows.
-pub(super) fn rails(ui: &Ui, lines: &[LinkLine], layout: &Layout) -> Html {
+pub(super) fn server_lines(ui: &Ui, lines: &[LinkLine], layout: &Layout) -> Html {
     html! {
         for line in lines.iter().filter(|line| !line.ends.is_client()) {
             { stroke(ui, line, layout) }
             if line.ends == LinkKind::Brokers {
                 for stop in [line.path.at(0.0), line.path.end()] {
-                    <circle class={classes!("link-stop", line.link.is_down.then_some("is-off"))} cx={n(stop.x)} cy={n(stop.y)} r="2.2" />
+                    <circle class={classes!("link-stop", line.link.is_down.then_some("is-off"))} cx={svg_number(stop.x)} cy={svg_number(stop.y)} r="2.2" />
                 }
             }
         }
     }
 }
 
-/// A link with a higher latency than this is drawn as slow.
+/// The latency above which a network link is drawn as slow.
 const SLOW_LINK_DELAY: Micros = 5_000;
 
-/// Renders a line with its faults: a gap if it is cut, and a label with its latency or loss.
+/// Renders a network link's line and its faults. A cut is drawn as a gap, and latency or packet loss as a label.
 fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     let (link, at) = (line.link, line.handle);
     let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW_LINK_DELAY);
@@ -188,14 +189,14 @@ fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
     // On a phone the lines run along the scene's edge, where a label fits only if it is turned.
     let placement = |label: &str| match width(label, FontFace::Sans, 10.0) / 2.0 > at.x.min(layout.size.0 - at.x) {
-        true => format!("translate({} {}) rotate(-90)", n((at.x + 3.0).min(layout.size.0 - 2.0).max(9.0)), n(at.y)),
-        false => format!("translate({} {})", n(at.x), n(at.y - 9.0)),
+        true => format!("translate({} {}) rotate(-90)", svg_number((at.x + 3.0).min(layout.size.0 - 2.0).max(9.0)), svg_number(at.y)),
+        false => format!("translate({} {})", svg_number(at.x), svg_number(at.y - 9.0)),
     };
     let gap = (link.forward.cut && link.backward.cut).then(|| {
         let length = line.path.length();
         let is_centred = layout.mode == LayoutMode::Wide || line.ends == LinkKind::Brokers;
         let middle = length * if is_centred { 0.5 } else { line.fraction_at_handle() };
-        format!("{} 16 {}", n((middle - 8.0).max(0.0)), n(length))
+        format!("{} 16 {}", svg_number((middle - 8.0).max(0.0)), svg_number(length))
     });
     html! {
         <>
@@ -216,15 +217,15 @@ fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     }
 }
 
-/// Renders the marker of a cut. A full cut is two bars. A one-way cut is a bar with an arrowhead on the blocked side, plus an arrowhead for
-/// the open direction.
+/// Renders the marker of a cut link. A full cut is drawn as two bars. A one-way cut is drawn as one bar with two arrowheads: one stopped at
+/// the bar, and one for the open direction.
 fn cut_mark(line: &LinkLine) -> Html {
     let at = line.handle;
     let heading = line.path.heading(line.fraction_at_handle());
     let along = if line.is_reversed { Point::new(-heading.x, -heading.y) } else { heading };
     let point = |way: f64, aside: f64| {
         let (x, y) = (at.x + along.x * way - along.y * aside, at.y + along.y * way + along.x * aside);
-        format!("{} {}", n(x), n(y))
+        format!("{} {}", svg_number(x), svg_number(y))
     };
     let bar = |way: f64| format!("M{}L{}", point(way, -6.0), point(way, 6.0));
     let arrow = |tip: f64, tail: f64| format!("M{}L{}L{}", point(tail, -4.5), point(tip, 0.0), point(tail, 4.5));
@@ -243,14 +244,14 @@ fn cut_mark(line: &LinkLine) -> Html {
     }
 }
 
-/// Renders the handles of all drawn lines. The handle at index `tab_stop` is the tab stop.
+/// Renders the click handles of all drawn network links. The Tab key stops only at the handle with index `tab_stop`.
 pub(super) fn handles(ui: &Ui, view: &ClusterView, lines: &[LinkLine], tab_stop: usize, selected: &Option<Selected>) -> Html {
     let is_selected = |link: &LinkView| match selected {
         Some(Selected::Link(a, b)) => (link.from, link.to) == (*a, *b) || (link.from, link.to) == (*b, *a),
         _ => false,
     };
     html! {
-        <g role="group" aria-label={ui.say(Word::Links)}>
+        <g role="group" aria-label={ui.translate(Word::Links)}>
             for (at, LinkLine { link, handle, hit_radius, .. }) in lines.iter().enumerate() {
                 <g
                     class={classes!("link-handle", is_selected(link).then_some("is-selected"))}
@@ -258,10 +259,10 @@ pub(super) fn handles(ui: &Ui, view: &ClusterView, lines: &[LinkLine], tab_stop:
                     role="button"
                     tabindex={tab_index(at == tab_stop)}
                     aria-label={label(ui, view, link)}
-                    aria-pressed={aria(is_selected(link))}
+                    aria-pressed={aria_bool(is_selected(link))}
                     data-hit={HitTarget::Link(link.from, link.to).to_string()}
                 >
-                    <circle class="hit-area" cx={n(handle.x)} cy={n(handle.y)} r={n(*hit_radius)} />
+                    <circle class="hit-area" cx={svg_number(handle.x)} cy={svg_number(handle.y)} r={svg_number(*hit_radius)} />
                 </g>
             }
         </g>
@@ -274,7 +275,7 @@ fn label(ui: &Ui, view: &ClusterView, link: &LinkView) -> String {
         (false, false) => Word::UpState,
         _ => Word::CutOneWayState,
     };
-    format!("{} {} – {}: {}", ui.say(Word::Link), name(view, link.from), name(view, link.to), ui.say(state))
+    format!("{} {} – {}: {}", ui.translate(Word::Link), name(view, link.from), name(view, link.to), ui.translate(state))
 }
 
 fn name(view: &ClusterView, node: NodeId) -> String {

@@ -26,14 +26,14 @@ pub(crate) mod why;
 
 use crate::app::act::{NextRecord, Selected};
 use crate::app::ui::{Ui, XHTML};
-use group_card::{GroupCard, consumer, consumer_selection};
-pub(crate) use hints::{Hint, clicks};
+use group_card::{GroupCard, consumer_card, consumer_selection};
+pub(crate) use hints::{Hint, count_clicks};
 use hit::HitTarget;
 use input::{FocusTarget, GridCell};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{CardSize, Layout, LayoutMode, Rect, Zoom};
-use kafka_playground::scene::path::{Point, n};
+use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, outside};
@@ -41,20 +41,20 @@ use kafka_playground::world::fate::OffsetAndEpoch;
 use outside_card::OutsideCard;
 use pieces::rect;
 use producer_card::ProducerCard;
-use rings::{Ring, rings};
+use rings::{CandidateRing, render_rings};
 use rows::BrokerGrid;
 use side_by_side::side::{SideView, render_side, side_name};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use supposed::{WhatIfOverlay, what_if_overlay};
-use targets::{AnswerTargets, targets};
+use targets::{AnswerTargets, render_answer_targets};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{Element, ResizeObserver};
 use why::ChainLine;
 use yew::prelude::*;
 
-/// The next record of each producer card, for the producers where the user has chosen it.
+/// The record that each producer's card sends next. Contains only the producers for which the user has changed that record.
 pub(crate) type NextRecords = BTreeMap<NodeId, NextRecord>;
 
 #[derive(Clone, PartialEq, Properties)]
@@ -81,10 +81,10 @@ pub(crate) struct StageProps {
     pub(crate) targets: Option<Rc<AnswerTargets>>,
     /// The nodes that may fail in a search.
     #[prop_or_default]
-    pub(crate) rings: Vec<Ring>,
+    pub(crate) rings: Vec<CandidateRing>,
     #[prop_or_default]
     pub(crate) hint: Hint,
-    /// If two runs are shown side by side, the one that this stage shows.
+    /// The side-by-side run that this stage shows, or `None` if only one run is shown.
     #[prop_or_default]
     pub(crate) side: Option<Rc<SideView>>,
     /// The canvas over the stage, on which `Painter` draws the moving parts.
@@ -103,9 +103,9 @@ pub(crate) enum StageMsg {
 
 pub(crate) struct Stage {
     svg: NodeRef,
-    /// The grid cell that is the tab stop.
+    /// The grid cell at which the Tab key stops.
     cell: GridCell,
-    /// The link that is the tab stop, as an index into the drawn links.
+    /// The network link at which the Tab key stops, as an index into the drawn links.
     link: usize,
     /// The element to focus after the next render. In a large cluster, its part of the grid may not be rendered yet.
     next_focus: Option<FocusTarget>,
@@ -123,14 +123,14 @@ impl Component for Stage {
             cell: (1, 0),
             link: 0,
             next_focus: None,
-            node_index: NodeIndex::of(&ctx.props().view),
+            node_index: NodeIndex::from_view(&ctx.props().view),
             observer: None,
         }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _: &Self::Properties) -> bool {
         let StageProps { view, layout, .. } = ctx.props();
-        self.node_index = NodeIndex::of(view);
+        self.node_index = NodeIndex::from_view(view);
         self.cell = (self.cell.0.min(layout.rows.len()), self.cell.1.min(layout.columns.len()));
         true
     }
@@ -161,8 +161,8 @@ impl Component for Stage {
 
     fn update(&mut self, ctx: &Context<Self>, msg: StageMsg) -> bool {
         match msg {
-            StageMsg::Click(event) => self.click(ctx.props(), &event),
-            StageMsg::Key(event) => self.key(ctx.props(), &event),
+            StageMsg::Click(event) => self.on_click(ctx.props(), &event),
+            StageMsg::Key(event) => self.on_key(ctx.props(), &event),
             StageMsg::Focus(event) => self.on_focus(&event),
         }
     }
@@ -184,7 +184,7 @@ impl Component for Stage {
                     ref={self.svg.clone()}
                     viewBox={layout.view_box()}
                     role="group"
-                    aria-label={side.as_ref().map_or_else(|| ui.say(Word::Cluster).to_owned(), |side| side_name(side))}
+                    aria-label={side.as_ref().map_or_else(|| ui.translate(Word::Cluster).to_owned(), |side| side_name(side))}
                     onclick={link.callback(StageMsg::Click)}
                     onkeydown={link.callback(StageMsg::Key)}
                     onfocusin={link.callback(StageMsg::Focus)}
@@ -214,28 +214,28 @@ impl Stage {
     /// Renders the broker grid and all static elements around it.
     fn scene(&self, props: &StageProps) -> Html {
         let StageProps { ui, view, layout, selected, .. } = props;
-        let lines = links::lines(view, layout, &self.node_index);
+        let lines = links::link_lines(view, layout, &self.node_index);
         html! {
             <>
                 { lanes(props) }
                 { links::client_lines(ui, &lines, layout) }
                 { quorum::card(ui, view, layout, selected) }
-                { BrokerGrid { ui, view, layout, selected, tab_stop: self.cell, first: (0, 0), differs: None }.draw() }
-                { quorum::bus(view, layout) }
-                { links::rails(ui, &lines, layout) }
+                { BrokerGrid { ui, view, layout, selected, tab_stop: self.cell, first_row_and_column: (0, 0), differences: None }.draw() }
+                { quorum::controller_line(view, layout) }
+                { links::server_lines(ui, &lines, layout) }
                 { links::handles(ui, view, &lines, self.link, selected) }
                 { links::plugs(view, layout) }
                 { outside_cards(props) }
                 { producers(props) }
                 { consumers(props) }
-                { hints::survivor(props, &self.node_index).unwrap_or_default() }
+                { hints::survivor_callout(props, &self.node_index).unwrap_or_default() }
                 if let Some(of) = &props.supposed {
                     { what_if_overlay(ui, view, layout, of) }
                 }
                 if let Some(of) = &props.targets {
-                    { targets(ui, view, layout, &self.node_index, of) }
+                    { render_answer_targets(ui, view, layout, &self.node_index, of) }
                 }
-                { rings(ui, view, layout, &self.node_index, &props.rings) }
+                { render_rings(ui, view, layout, &self.node_index, &props.rings) }
                 { hints::hints(props, &self.node_index) }
                 { hints::chain_numbers(props, &self.node_index) }
             </>
@@ -258,10 +258,10 @@ fn lanes(props: &StageProps) -> Html {
                 }
             }
             for (head, topic) in layout.topics.iter().zip(&view.topics) {
-                { rows::topic_head(ui, head, topic, layout, *selected == Some(Selected::Topic(topic.name.clone()))) }
+                { rows::render_topic_heading(ui, head, topic, layout, *selected == Some(Selected::Topic(topic.name.clone()))) }
             }
             if view.topics.is_empty() && !layout.rows.is_empty() {
-                { empty_card(Rect::new(layout.rack.middle_x() - 70.0, layout.rack.y - 34.0, 140.0, 28.0), ui.say(Word::AddTopic)) }
+                { empty_card(Rect::new(layout.rack.middle_x() - 70.0, layout.rack.y - 34.0, 140.0, 28.0), ui.translate(Word::AddTopic)) }
             }
         </>
     }
@@ -275,8 +275,8 @@ fn chosen_partition(selected: &Option<Selected>) -> Option<&TopicPartition> {
     }
 }
 
-/// The producer that the S shortcut sends with: the selected one, or else the first that is running.
-pub(crate) fn sender(view: &ClusterView, selected: Option<&Selected>) -> Option<NodeId> {
+/// Returns the producer that sends a record when the user presses S. This is the selected producer, or else the first running producer.
+pub(crate) fn shortcut_producer(view: &ClusterView, selected: Option<&Selected>) -> Option<NodeId> {
     match selected {
         Some(Selected::Producer(node)) => Some(*node),
         // The page can't send on behalf of an external application.
@@ -285,27 +285,27 @@ pub(crate) fn sender(view: &ClusterView, selected: Option<&Selected>) -> Option<
     }
 }
 
-/// Renders the cards of external applications that produce or haven't done anything yet.
+/// Renders the cards of the external applications that are producers or are still idle.
 fn outside_cards(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, .. } = props;
     let more = layout.outside.get(view.outside.len()).filter(|_| view.more_outside > 0);
     html! {
         <>
             for (client, at) in view.outside.iter().zip(&layout.outside) {
-                <foreignObject key={client.node.0} x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
+                <foreignObject key={client.node.0} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
                     <div xmlns={XHTML}>
                         <OutsideCard {ui} view={client} card={layout.outside_card} is_selected={*selected == Some(Selected::Outside(client.node))} />
                     </div>
                 </foreignObject>
             }
             if let Some(at) = more {
-                <text class="text-12 dim" x={n(at.x + 10.0)} y={n(at.y + 16.0)}>{ outside::more_outside(ui.lang, view.more_outside) }</text>
+                <text class="text-12 dim" x={svg_number(at.x + 10.0)} y={svg_number(at.y + 16.0)}>{ outside::more_clients_label(ui.lang, view.more_outside) }</text>
             }
         </>
     }
 }
 
-/// The placeholder cards for applications that haven't connected yet: their offset from the top of the broker grid, and their height.
+/// The vertical offset (from the top of the broker grid) and the height of the placeholder cards that are shown until applications connect.
 const PLACEHOLDER_OFFSET_AND_HEIGHT: (f64, f64) = (36.0, 172.0);
 
 fn producers(props: &StageProps) -> Html {
@@ -319,12 +319,12 @@ fn producers(props: &StageProps) -> Html {
         LayoutMode::Middle => Rect::new(30.0, 18.0, 528.0, 44.0),
         LayoutMode::Narrow | LayoutMode::Half | LayoutMode::Strip => Rect::new(16.0, 14.0, 328.0, 44.0),
     };
-    let sends = sender(view, selected.as_ref());
+    let sends = shortcut_producer(view, selected.as_ref());
     let topics: Rc<[_]> = view.topics.iter().map(|topic| (topic.name.clone(), topic.partitions.len().max(1) as u32)).collect();
     html! {
         <>
             for (producer, at) in view.producers.iter().zip(&layout.producers) {
-                <foreignObject key={producer.node.0} x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
+                <foreignObject key={producer.node.0} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
                     <div xmlns={XHTML}>
                         <ProducerCard
                             {ui}
@@ -341,9 +341,9 @@ fn producers(props: &StageProps) -> Html {
             }
             if view.producers.is_empty() && view.outside.is_empty() {
                 if is_awaited {
-                    { hints::placeholder_card(vacant, ui.say(Word::ProducersAppear)) }
+                    { hints::placeholder_card(vacant, ui.translate(Word::ProducersAppear)) }
                 } else {
-                    { empty_card(vacant, ui.say(Word::AddProducer)) }
+                    { empty_card(vacant, ui.translate(Word::AddProducer)) }
                 }
             }
         </>
@@ -359,7 +359,7 @@ fn consumers(props: &StageProps) -> Html {
     html! {
         <>
             if is_awaited {
-                { hints::placeholder_card(Rect::new(layout.rack.right() + 48.0, layout.rack.y + PLACEHOLDER_OFFSET_AND_HEIGHT.0, 156.0, PLACEHOLDER_OFFSET_AND_HEIGHT.1), ui.say(Word::ConsumersAppear)) }
+                { hints::placeholder_card(Rect::new(layout.rack.right() + 48.0, layout.rack.y + PLACEHOLDER_OFFSET_AND_HEIGHT.0, 156.0, PLACEHOLDER_OFFSET_AND_HEIGHT.1), ui.translate(Word::ConsumersAppear)) }
             }
             for (group, at) in view.groups.iter().zip(&layout.groups) {
                 { group_box(at.rect, layout.mode, html! { <GroupCard {ui} view={group} {card} selected={selected.clone()} /> }) }
@@ -368,11 +368,11 @@ fn consumers(props: &StageProps) -> Html {
                 { group_box(at.rect, layout.mode, html! {
                     <>
                         if card != CardSize::Line {
-                            <div class="group-head"><span class="dim">{ ui.say(Word::NoGroup) }</span></div>
+                            <div class="group-head"><span class="dim">{ ui.translate(Word::NoGroup) }</span></div>
                         }
                         <div class={(card != CardSize::Full).then_some("group-members")}>
                             for one in &view.ungrouped {
-                                { consumer(ui, one, card, *selected == Some(consumer_selection(one)), false) }
+                                { consumer_card(ui, one, card, *selected == Some(consumer_selection(one)), false) }
                             }
                         </div>
                     </>
@@ -386,7 +386,7 @@ fn group_box(at: Rect, fold: LayoutMode, inside: Html) -> Html {
     html! {
         <>
             { rect("group-box", at, if fold == LayoutMode::Wide { "10" } else { "8" }) }
-            <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
+            <foreignObject x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
                 <div xmlns={XHTML}>{ inside }</div>
             </foreignObject>
         </>
@@ -398,7 +398,7 @@ fn empty_card(at: Rect, word: &'static str) -> Html {
     html! {
         <g class="empty-card" role="button" tabindex="0" aria-label={word} data-hit={HitTarget::Add.to_string()}>
             { rect("", at, "8") }
-            <text class="text-12" text-anchor="middle" x={n(at.middle_x())} y={n(at.middle_y() + 4.0)}>{ "+ " }{ word }</text>
+            <text class="text-12" text-anchor="middle" x={svg_number(at.middle_x())} y={svg_number(at.middle_y() + 4.0)}>{ "+ " }{ word }</text>
         </g>
     }
 }

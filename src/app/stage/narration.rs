@@ -24,7 +24,7 @@ pub(crate) struct CaptionHistory {
     pub(crate) count: usize,
     /// How many captions back the user has paged. 0 is the current caption.
     pub(crate) back: usize,
-    /// The instant that the displayed earlier caption describes.
+    /// The instant that the displayed caption describes, while the user is viewing an earlier caption.
     pub(crate) at: Micros,
 }
 
@@ -44,7 +44,7 @@ pub(crate) struct Narration {
     pub(crate) is_question: bool,
     /// Whether the caption only says that nothing is happening.
     pub(crate) is_idle: bool,
-    /// The user's record or the failure that a caption described most recently.
+    /// The subject of the most recent caption that was about a failure or about a record that the user sent.
     pub(crate) subject: Option<Selected>,
 }
 
@@ -55,8 +55,8 @@ impl Narration {
         self.earlier = CaptionHistory::default();
     }
 
-    /// Shows the caption from `back` captions ago. 0 returns to the current caption.
-    pub(crate) fn reread(&mut self, back: usize) {
+    /// Goes back by `back` captions and shows that caption. 0 returns to the current caption.
+    pub(crate) fn show_earlier(&mut self, back: usize) {
         self.earlier.back = back;
         self.narrator.set_override(None);
     }
@@ -68,7 +68,7 @@ impl Narration {
         self.narrator.is_held = !self.is_question
             && matches_media("(hover: hover)")
             && self.place.cast::<Element>().is_some_and(|place| place.matches(":is(:hover, :focus-within)").unwrap_or(false));
-        let present = self.narrator.refresh(player, cluster, &|caption| text::caption_time(lang, caption));
+        let present = self.narrator.refresh(player, cluster, &|caption| text::caption_reading_time(lang, caption));
         self.subject = match space_time::subject_for_caption(player.lab.world(), &present) {
             Some(WhyTarget::Record(partition, position)) => Some(Selected::Record(partition, position)),
             Some(WhyTarget::Partition(partition)) => Some(Selected::Partition(partition)),
@@ -83,18 +83,19 @@ impl Narration {
         };
         let caption = self.earlier_caption(lang, player).unwrap_or(present);
         (self.why, self.is_idle) = (caption.why_target(), caption.is_idle());
-        let (headline, because) = text::caption(lang, &caption, !self.is_question);
+        let (headline, because) = text::describe_caption(lang, &caption, !self.is_question);
         self.set_caption(headline, because);
     }
 
-    /// The earlier caption that the user requested, if any. Playback waits for its reading time, and then the current caption returns.
+    /// Returns the earlier caption that the user paged back to, if any. During playback, returns `None` once the user has had time to read
+    /// it.
     fn earlier_caption(&mut self, lang: Lang, player: &Player) -> Option<Caption> {
         let happened: Vec<&PastCaption> = self.narrator.past().filter(|past| has_happened(&player.lab, past)).collect();
         let (count, back) = (happened.len(), self.earlier.back);
         self.earlier = CaptionHistory { count, ..CaptionHistory::default() };
         let PastCaption { caption, entry } = (*happened.get(back.checked_sub(1)?)?).clone();
         self.narrator
-            .set_override(Some(CaptionOverride { reading_time: text::caption_time(lang, &caption).whole, last_true_at: entry.at }));
+            .set_override(Some(CaptionOverride { reading_time: text::caption_reading_time(lang, &caption).whole, last_true_at: entry.at }));
         if player.playing && self.narrator.is_override_read() {
             return None;
         }
@@ -107,8 +108,8 @@ impl Narration {
         set_if_changed(&mut self.because, because);
     }
 
-    /// Registers a question's own caption and the last instant at which it applies, or clears it. Playback then waits for that text instead
-    /// of the normal caption.
+    /// Sets or clears a question's own caption. `words` is the text and the last instant at which it applies. Playback then waits for the
+    /// user to read this text instead of the normal caption.
     pub(crate) fn set_question_caption(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
         if self.earlier.back == 0 {
             self.narrator.set_override(
@@ -120,5 +121,5 @@ impl Narration {
 
 /// Whether a past caption belongs to this run and precedes the playhead.
 fn has_happened(lab: &Lab, told: &PastCaption) -> bool {
-    lab.facts().of_step(told.entry.step).any(|(_, entry)| Rc::ptr_eq(entry, &told.entry))
+    lab.facts().in_step(told.entry.step).any(|(_, entry)| Rc::ptr_eq(entry, &told.entry))
 }

@@ -1,10 +1,10 @@
-//! The card of an external application: its client library, the time since its last ack, and the outcomes of its latest writes. It has no
-//! Send button, because the page can't send on its behalf.
+//! The card of an external application. It shows the client library, the time since the last acknowledged write, and the outcomes of the
+//! latest writes. It has no Send button, because the page can't send on the application's behalf.
 
 use super::hit::HitTarget;
 use super::producer_card::outcome_row;
 use crate::app::act::Selected;
-use crate::app::ui::{Ui, XHTML, aria, icon};
+use crate::app::ui::{Ui, XHTML, aria_bool, icon};
 use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::layout::CardSize;
@@ -14,7 +14,7 @@ use kafka_playground::text::{Word, outside};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// How many lines the card has for writes. An error's name takes an extra line.
+/// How many lines of text the card has for write outcomes. An error's name takes an extra line.
 const MAX_WRITE_LINES: usize = 4;
 
 #[derive(PartialEq, Properties)]
@@ -35,7 +35,7 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
         CardSize::Line => Some("is-line"),
     };
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(*is_selected)} onclick={ui.select(Selected::Outside(view.node), *is_selected)}>
+        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(*is_selected)} onclick={ui.select_callback(Selected::Outside(view.node), *is_selected)}>
             { &*view.name }
         </button>
     };
@@ -45,22 +45,22 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
             class={classes!("client-card", "outside", size, (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
             data-hit={HitTarget::Outside(view.node).to_string()}
         >
-            { head(ui, name, (!view.up).then(|| ui.say(Word::Ended).to_owned())) }
+            { card_header(ui, name, (!view.up).then(|| ui.translate(Word::Ended).to_owned())) }
             <div class="outside-body">
-                { library(&view.library) }
+                { library_label(&view.library) }
                 { last_ack(ui, view.ack) }
-                { writes(ui, view.node, &view.writes, MAX_WRITE_LINES) }
+                { write_outcomes(ui, view.node, &view.writes, MAX_WRITE_LINES) }
             </div>
         </div>
     }
 }
 
 /// Renders the card's header. A solid fill and a plug icon distinguish real applications from simulated clients.
-pub(super) fn head(ui: &Ui, name: Html, state: Option<String>) -> Html {
+pub(super) fn card_header(ui: &Ui, name: Html, state: Option<String>) -> Html {
     html! {
         <div class="client-head outside-head">
             { icon("plug") }
-            <span class="visually-hidden">{ ui.say(Word::YourApplication) }</span>
+            <span class="visually-hidden">{ ui.translate(Word::YourApplication) }</span>
             { name }
             if let Some(state) = state {
                 <span class="client-state">{ state }</span>
@@ -69,7 +69,7 @@ pub(super) fn head(ui: &Ui, name: Html, state: Option<String>) -> Html {
     }
 }
 
-pub(super) fn library(library: &Option<Library>) -> Html {
+pub(super) fn library_label(library: &Option<Library>) -> Html {
     let name = library.as_ref().map(ToString::to_string);
     html! { if let Some(name) = name { <p class="outside-library" title={name.clone()}>{ name }</p> } }
 }
@@ -77,14 +77,15 @@ pub(super) fn library(library: &Option<Library>) -> Html {
 fn last_ack(ui: &Ui, ack: AckView) -> Html {
     let class = classes!("outside-ack", matches!(ack, AckView::Missing(_)).then_some("bad"));
     html! {
-        if let Some((label, time)) = outside::ack(ui.lang, ack) {
+        if let Some((label, time)) = outside::ack_status_label(ui.lang, ack) {
             <p {class}><span>{ label }</span><b class="num">{ time }</b></p>
         }
     }
 }
 
-/// Renders the outcome of the latest write to each partition in at most `lines` lines, problems first. Clicking an outcome explains it.
-pub(crate) fn writes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) -> Html {
+/// Renders the outcome of the latest write to each partition, with problems first. `lines` limits the lines of text. Clicking an outcome
+/// opens its explanation.
+pub(crate) fn write_outcomes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) -> Html {
     let mut left = lines;
     let has_room = |write: &&WriteView| {
         let needed = if matches!(write.outcome, OutcomeView::Failed { .. }) { 2 } else { 1 };
@@ -98,5 +99,5 @@ pub(crate) fn writes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) ->
     if list.is_empty() {
         return Html::default();
     }
-    html! { <ol class="outcomes" aria-label={ui.say(Word::Outcomes)}>{ for list.iter().take(lines).take_while(has_room).map(row) }</ol> }
+    html! { <ol class="outcomes" aria-label={ui.translate(Word::Outcomes)}>{ for list.iter().take(lines).take_while(has_room).map(row) }</ol> }
 }

@@ -2,13 +2,13 @@
 
 use kafka_playground::scene::compose::{DisplayList, Draw};
 use kafka_playground::scene::layout::Layout;
-use kafka_playground::scene::path::{Point, n};
+use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::theme::Ink;
 use std::f64::consts::TAU;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement, HtmlElement, Window};
 
-/// The highest device pixel ratio that the canvas follows.
+/// The highest device pixel ratio at which the canvas is rendered.
 const MAX_PIXEL_RATIO: f64 = 2.0;
 /// The width and height of a digit in the sprite sheet.
 const DIGIT_SIZE_PX: (f64, f64) = (8.0, 14.0);
@@ -51,18 +51,18 @@ impl Painter {
             labels: Vec::new(),
             shown: Vec::new(),
         };
-        painter.theme_changed();
+        painter.reload_colours();
         Some(painter)
     }
 
     /// Reloads the theme's colours.
-    pub(crate) fn theme_changed(&mut self) {
+    pub(crate) fn reload_colours(&mut self) {
         self.colours = Ink::ALL.iter().map(|ink| self.look_up(*ink).unwrap_or_else(|| "#808080".to_owned())).collect();
         self.scale = 0.0;
     }
 
-    /// Resolves a colour through a temporary element beside the canvas, because a CSS custom property has its final colour only where an
-    /// element uses it.
+    /// Resolves a theme colour to its actual value. This needs a temporary element beside the canvas, because the browser computes a CSS
+    /// custom property's colour only for an element that uses it.
     fn look_up(&self, ink: Ink) -> Option<String> {
         let parent = self.canvas.parent_element()?;
         let probe = self.document.create_element("span").ok()?.dyn_into::<HtmlElement>().ok()?;
@@ -168,7 +168,7 @@ impl Painter {
                 self.stroke(*edge, *line);
             }
             Draw::Digits { x, y, number, ink } => self.digits(*x, *y, *number, *ink),
-            Draw::Verdict { x, y, good } => {
+            Draw::CheckOrCross { x, y, good } => {
                 c.set_global_alpha(1.0);
                 let (points, ink): (&[&[(f64, f64)]], Ink) = if *good {
                     (&[&[(-3.2, 0.2), (-0.8, 2.8), (3.4, -2.4)]], Ink::Ink)
@@ -311,7 +311,7 @@ impl Painter {
         let _ = self.context.set_line_dash(&list);
     }
 
-    /// Draws an offset. From 100 on, only its last two digits are drawn.
+    /// Draws a record's offset. For offsets of 100 or more, draws only the last two digits.
     fn digits(&self, x: f64, y: f64, number: i64, ink: Ink) {
         let shown = number.rem_euclid(100);
         if number >= 10 { self.sprite_digits(x, y, &[shown / 10, shown % 10], ink) } else { self.sprite_digits(x, y, &[shown], ink) }
@@ -362,7 +362,7 @@ impl Painter {
                 Some(label) => {
                     let _ = group.set_attribute("transform", &format!("translate({})", label.at));
                     if was != label.text {
-                        let _ = back.set_attribute("width", &n(label.width));
+                        let _ = back.set_attribute("width", &svg_number(label.width));
                         let _ = text.set_attribute("x", "4");
                         text.set_text_content(Some(&label.text));
                         let _ = group.set_attribute("visibility", "visible");

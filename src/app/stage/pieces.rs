@@ -2,12 +2,12 @@
 
 use kafka_playground::kafka::record::{BatchKind, TopicPartition};
 use kafka_playground::scene::layout::Rect;
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use yew::prelude::*;
 
 /// Renders a rectangle with rounded corners.
 pub(super) fn rect(class: impl Into<Classes>, at: Rect, radius: &'static str) -> Html {
-    html! { <rect {class} x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)} rx={radius} /> }
+    html! { <rect {class} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)} rx={radius} /> }
 }
 
 /// Renders the client's kind in front of its name, unless the name is too long to leave room.
@@ -17,7 +17,7 @@ pub(super) fn client_kind(kind: &'static str, name: &str) -> Html {
 
 /// Renders an 8 × 8 cross with its top left corner at (`x`, `y`).
 pub(super) fn cross(x: f64, y: f64, class: &'static str) -> Html {
-    html! { <path {class} d={format!("M{} {}l8 8m0 -8l-8 8", n(x), n(y))} /> }
+    html! { <path {class} d={format!("M{} {}l8 8m0 -8l-8 8", svg_number(x), svg_number(y))} /> }
 }
 
 /// Renders a partition's name, optionally with an offset, as in `orders-0@5`. If space is short, the topic is truncated and the number is
@@ -31,11 +31,12 @@ pub(crate) fn partition_name(partition: &TopicPartition, offset: &str) -> Html {
 /// Renders the controller's hexagon, centred at (`x`, `y`).
 pub(crate) fn hexagon(x: f64, y: f64, size: f64, class: &'static str) -> Html {
     let corners = [(7.8, 4.5), (0.0, 9.0), (-7.8, 4.5), (-7.8, -4.5), (0.0, -9.0), (7.8, -4.5)];
-    let corners = corners.map(|(dx, dy)| format!("{} {}", n(x + dx * size), n(y + dy * size)));
+    let corners = corners.map(|(dx, dy)| format!("{} {}", svg_number(x + dx * size), svg_number(y + dy * size)));
     html! { <path {class} d={format!("M{}z", corners.join(" "))} /> }
 }
 
-/// Formats ascending numbers with consecutive ones as ranges, as in `0, 2–5`. Anything after the first `most` printed numbers becomes `…`.
+/// Formats ascending numbers, joining consecutive ones into ranges, as in `0, 2–5`. Prints at most `most` numbers and replaces the rest
+/// with `…`.
 pub(crate) fn number_ranges(numbers: impl Iterator<Item = i32>, most: usize) -> String {
     let numbers: Vec<i32> = numbers.collect();
     let runs = numbers.chunk_by(|a, b| a + 1 == *b).flat_map(|run| match run {
@@ -57,7 +58,7 @@ pub(crate) fn number_ranges(numbers: impl Iterator<Item = i32>, most: usize) -> 
 }
 
 /// The symbol for a transaction marker (commit or abort), which occupies an offset like a record. `None` for other batches.
-pub(crate) fn marker(kind: BatchKind) -> Option<&'static str> {
+pub(crate) fn transaction_marker_symbol(kind: BatchKind) -> Option<&'static str> {
     match kind {
         BatchKind::Commit => Some("✓"),
         BatchKind::Abort => Some("✕"),

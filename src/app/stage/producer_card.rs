@@ -1,10 +1,11 @@
-//! A producer's card: the key, the partition it maps to, the Send and "Keep sending" controls, and the outcomes of the latest records.
+//! A producer's card. It shows the next record's key and partition, the Send and "Keep sending" controls, and the outcomes of the latest
+//! records.
 
 use super::hit::HitTarget;
 use super::pieces::{client_kind, partition_name};
 use crate::app::act::{Act, ConfigTarget, NextRecord, Selected};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
-use crate::app::ui::{Ui, XHTML, aria, selected_value};
+use crate::app::ui::{Ui, XHTML, aria_bool, selected_value};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
 use kafka_playground::kafka::fact::{Fact, PartitionChoice};
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
@@ -12,7 +13,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::view::{ClusterView, OutcomeView, ProducerView, TopicColumnsView};
-use kafka_playground::text::{Word, key_choice};
+use kafka_playground::text::{Word, key_hash_formula};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -59,7 +60,7 @@ pub(super) struct ProducerCardProps {
     /// The card's level of detail.
     pub(super) card: CardSize,
     pub(super) is_selected: bool,
-    /// Whether the S shortcut sends with this producer.
+    /// Whether pressing S sends a record from this producer.
     pub(super) has_key: bool,
 }
 
@@ -71,9 +72,9 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
         CardSize::Short => Some("is-short"),
         CardSize::Line => Some("is-line"),
     };
-    let select = ui.select(Selected::Producer(view.node), *is_selected);
+    let select = ui.select_callback(Selected::Producer(view.node), *is_selected);
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(*is_selected)} onclick={select}>{ &*view.name }</button>
+        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(*is_selected)} onclick={select}>{ &*view.name }</button>
     };
     html! {
         <div
@@ -81,7 +82,7 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
             class={classes!("client-card", "producer", size, is_default.then_some("has-default-key"), (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
             data-hit={HitTarget::Producer(view.node).to_string()}
         >
-            <div class="client-head">{ client_kind(ui.say(Word::Producer), &view.name) }{ name }</div>
+            <div class="client-head">{ client_kind(ui.translate(Word::Producer), &view.name) }{ name }</div>
             { acks(ui, view) }
             if *card != CardSize::Line {
                 { key_field(props) }
@@ -91,23 +92,23 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
                 type="button"
                 class="send-button"
                 disabled={!view.up || topics.is_empty()}
-                onclick={ui.act(Act::Send(view.node))}
+                onclick={ui.callback(Act::Send(view.node))}
             >
-                { ui.say(Word::Send) }
+                { ui.translate(Word::Send) }
                 if *has_key {
                     <kbd class="detail" aria-hidden="true">{ "S" }</kbd>
                 }
                 <span class="visually-hidden">{ " (" }{ &*view.name }{ ")" }</span>
             </button>
             if *card != CardSize::Line {
-                <label class="producer-stream" title={ui.say(Word::RateWhy)}>
+                <label class="producer-stream" title={ui.translate(Word::RateWhy)}>
                     <input
                         type="checkbox"
                         checked={view.rate.is_some()}
                         disabled={!view.up || topics.is_empty()}
-                        onchange={ui.act(Act::KeepSending(view.node))}
+                        onchange={ui.callback(Act::KeepSending(view.node))}
                     />
-                    { ui.say(Word::Rate) }
+                    { ui.translate(Word::Rate) }
                 </label>
                 <div class="producer-last">{ last_sends(ui, view, if *card == CardSize::Full { 2 } else { 1 }) }</div>
             }
@@ -115,20 +116,21 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
     }
 }
 
-/// Explains where records go when no key decides it, with a switch between Kafka's two partitioners.
+/// Renders a note on how records are partitioned when the key doesn't determine the partition, with a switch between Kafka's two
+/// partitioners.
 pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
     let choice = |word: Word, is_round_robin: bool| {
         let is_on = producer.is_round_robin == is_round_robin;
         let class = if is_round_robin { "org.apache.kafka.clients.producer.RoundRobinPartitioner" } else { "" };
         let act = Act::Configure { of: ConfigTarget::Client(producer.name.clone()), name: "partitioner.class".into(), value: class.into() };
         html! {
-            <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={(!is_on).then(|| ui.act(act))}>{ ui.say(word) }</button>
+            <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria_bool(is_on)} onclick={(!is_on).then(|| ui.callback(act))}>{ ui.translate(word) }</button>
         }
     };
     html! {
         <div class="notice partitioner" role="note">
-            <p class="grow">{ ui.say(if producer.is_round_robin { Word::RoundRobinWhy } else { Word::StickyWhy }) }</p>
-            <div class="segmented" role="group" aria-label={ui.say(Word::Partitioner)}>{ choice(Word::Sticky, false) }{ choice(Word::RoundRobin, true) }</div>
+            <p class="grow">{ ui.translate(if producer.is_round_robin { Word::RoundRobinWhy } else { Word::StickyWhy }) }</p>
+            <div class="segmented" role="group" aria-label={ui.translate(Word::Partitioner)}>{ choice(Word::Sticky, false) }{ choice(Word::RoundRobin, true) }</div>
         </div>
     }
 }
@@ -136,10 +138,10 @@ pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
 /// Renders the selector for the producer's `acks` setting.
 fn acks(ui: &Ui, view: &ProducerView) -> Html {
     let name = view.name.clone();
-    let onchange = ui.act_of(move |event: Event| {
+    let onchange = ui.filter_callback(move |event: Event| {
         Some(Act::Configure { of: ConfigTarget::Client(name.clone()), name: "acks".into(), value: selected_value(&event)?.into() })
     });
-    let why = ui.say(Word::AcksWhy);
+    let why = ui.translate(Word::AcksWhy);
     // Never disable the selector: changing it closes the producer briefly, and a disabled field would lose the focus.
     html! {
         <select class="producer-acks mono" aria-label={format!("acks: {why}")} title={why} {onchange}>
@@ -153,7 +155,7 @@ fn acks(ui: &Ui, view: &ProducerView) -> Html {
 fn key_field(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, next, .. } = props;
     let (node, topic) = (view.node, next.topic.clone());
-    let onchange = ui.act_of(move |event: Event| {
+    let onchange = ui.filter_callback(move |event: Event| {
         let key = selected_value(&event)?;
         Some(Act::Next(node, NextRecord { key: (!key.is_empty()).then(|| key.into()), topic: topic.clone() }))
     });
@@ -161,11 +163,11 @@ fn key_field(props: &ProducerCardProps) -> Html {
     let other = (!KEYS.contains(&current)).then_some(current);
     html! {
         <label class="producer-key">
-            <span class="dim">{ ui.say(Word::Key) }</span>
+            <span class="dim">{ ui.translate(Word::Key) }</span>
             <select class="producer-key-value mono" {onchange}>
                 for key in KEYS.into_iter().chain(other) {
                     <option value={key.to_owned()} selected={key == current}>
-                        { if key.is_empty() { ui.say(Word::None) } else { key } }
+                        { if key.is_empty() { ui.translate(Word::None) } else { key } }
                     </option>
                 }
             </select>
@@ -182,14 +184,14 @@ fn partition_choice(props: &ProducerCardProps) -> Html {
     let place = |topic: &Rc<str>, partitions: u32| Some(TopicPartition::new(topic, by.partition(key?.as_bytes(), partitions) as i32));
     let to = place(topic, *partitions);
     html! {
-        <p class="producer-partition" title={key.map(|key| key_choice(by, key, *partitions))}>
+        <p class="producer-partition" title={key.map(|key| key_hash_formula(by, key, *partitions))}>
             if let Some(to) = &to {
                 <span class="detail mono">{ format!("{} mod {partitions} = {}", by.name(), to.partition) }</span>
             } else {
-                { "→ " }{ ui.say(if view.is_round_robin { Word::RoundRobin } else { Word::Sticky }) }
+                { "→ " }{ ui.translate(if view.is_round_robin { Word::RoundRobin } else { Word::Sticky }) }
             }
             if topics.len() > 1 {
-                <select class="producer-partition-name mono" aria-label={ui.say(Word::Topic)} onchange={choose_topic(props)}>
+                <select class="producer-partition-name mono" aria-label={ui.translate(Word::Topic)} onchange={choose_topic(props)}>
                     for (name, partitions) in topics.iter() {
                         <option value={name.to_string()} selected={name == topic}>
                             { "→ " }{ place(name, *partitions).map_or_else(|| name.to_string(), |to| to.to_string()) }
@@ -205,17 +207,18 @@ fn partition_choice(props: &ProducerCardProps) -> Html {
 
 fn choose_topic(ProducerCardProps { ui, view, next, .. }: &ProducerCardProps) -> Callback<Event> {
     let (node, key) = (view.node, next.key.clone());
-    ui.act_of(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(selected_value(&event)?.into()) })))
+    ui.filter_callback(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(selected_value(&event)?.into()) })))
 }
 
-/// Renders the outcomes of the latest records. An open transaction takes one of the lines, because its records may still be aborted.
+/// Renders the outcomes of the latest records in at most `room` lines. If a transaction is open, one line says so, because its records may
+/// still be aborted.
 fn last_sends(ui: &Ui, view: &ProducerView, room: usize) -> Html {
     let is_open = view.transaction == Some(TransactionStatus::InTransaction);
     let room = room - usize::from(is_open);
     html! {
         <>
             if is_open {
-                <p class="producer-transaction">{ ui.say(Word::TransactionOpen) }</p>
+                <p class="producer-transaction">{ ui.translate(Word::TransactionOpen) }</p>
             }
             <Outcomes {ui} list={view.outcomes.clone()} {room} />
         </>
@@ -242,7 +245,7 @@ pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps
     let shown = use_frozen(&place, list, |list| matches_or_contains(list, ":hover"), |shown| shown.len() < list.len());
     let newest = |id: &RecordId| list.iter().find(|(other, _)| other == id);
     html! {
-        <ol ref={place} class="outcomes" aria-label={ui.say(Word::Outcomes)}>
+        <ol ref={place} class="outcomes" aria-label={ui.translate(Word::Outcomes)}>
             for (record, outcome) in shown.iter().map(|known| newest(&known.0).unwrap_or(known)) {
                 { outcome_row(ui, WhyTarget::Send(*record), outcome, differs.contains(record)) }
             }
@@ -250,8 +253,8 @@ pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps
     }
 }
 
-/// Renders one record's outcome. Clicking its state explains `question`. `differs` highlights an outcome that differs in the side-by-side
-/// run.
+/// Renders one record's outcome. Clicking the outcome opens the "Why?" explanation for `question`. If `differs` is true, the row is
+/// highlighted as different from the side-by-side run.
 pub(super) fn outcome_row(ui: &Ui, question: WhyTarget, outcome: &OutcomeView, differs: bool) -> Html {
     let at = |partition: &TopicPartition, offset: &Option<i64>| match offset {
         Some(offset) => partition_name(partition, &format!("@{offset}")),
@@ -259,30 +262,30 @@ pub(super) fn outcome_row(ui: &Ui, question: WhyTarget, outcome: &OutcomeView, d
     };
     let plain = |partition: &TopicPartition| partition_name(partition, "");
     let (class, sign, record, word) = match outcome {
-        OutcomeView::Sent { partition, retried: true } => ("is-waiting", "", plain(partition), ui.say(Word::Retried)),
-        OutcomeView::Sent { partition, .. } => ("is-sent", "", plain(partition), ui.say(Word::Sent)),
-        OutcomeView::Waiting { partition, .. } => ("is-waiting", "", plain(partition), ui.say(Word::Waiting)),
-        OutcomeView::Acknowledged { partition, offset } => ("is-acked", "✓", at(partition, offset), ui.say(Word::Acked)),
-        OutcomeView::Unasked { partition, gone: true, .. } => ("is-lost", "✕", plain(partition), ui.say(Word::Gone)),
-        OutcomeView::Unasked { partition, .. } => ("is-sent", "", plain(partition), ui.say(Word::Sent)),
+        OutcomeView::Sent { partition, retried: true } => ("is-waiting", "", plain(partition), ui.translate(Word::Retried)),
+        OutcomeView::Sent { partition, .. } => ("is-sent", "", plain(partition), ui.translate(Word::Sent)),
+        OutcomeView::Waiting { partition, .. } => ("is-waiting", "", plain(partition), ui.translate(Word::Waiting)),
+        OutcomeView::Acknowledged { partition, offset } => ("is-acked", "✓", at(partition, offset), ui.translate(Word::Acked)),
+        OutcomeView::Unasked { partition, gone: true, .. } => ("is-lost", "✕", plain(partition), ui.translate(Word::Gone)),
+        OutcomeView::Unasked { partition, .. } => ("is-sent", "", plain(partition), ui.translate(Word::Sent)),
         OutcomeView::Failed { partition, error } => ("is-lost", "✕", partition.as_ref().map(plain).unwrap_or_default(), &**error),
-        OutcomeView::Unanswered { partition } => ("is-lost", "✕", plain(partition), ui.say(Word::NoAnswer)),
-        OutcomeView::Aborted { partition, offset } => ("is-acked", "✕", at(partition, offset), ui.say(Word::AbortedRecord)),
-        OutcomeView::Lost { partition, offset } => ("is-lost", "✕", at(partition, offset), ui.say(Word::Lost)),
+        OutcomeView::Unanswered { partition } => ("is-lost", "✕", plain(partition), ui.translate(Word::NoAnswer)),
+        OutcomeView::Aborted { partition, offset } => ("is-acked", "✕", at(partition, offset), ui.translate(Word::AbortedRecord)),
+        OutcomeView::Lost { partition, offset } => ("is-lost", "✕", at(partition, offset), ui.translate(Word::Lost)),
     };
-    let why = ui.act(Act::Select(Some(Selected::Why(question))));
+    let why = ui.callback(Act::Select(Some(Selected::Why(question))));
     // The row has room for only one word, so the tooltip explains it.
     let title = match outcome {
-        OutcomeView::Unasked { gone: true, .. } => ui.say(Word::GoneWhy),
-        OutcomeView::Unasked { .. } => ui.say(Word::UnaskedWhy),
-        OutcomeView::Unanswered { .. } => ui.say(Word::NoAnswerWhy),
+        OutcomeView::Unasked { gone: true, .. } => ui.translate(Word::GoneWhy),
+        OutcomeView::Unasked { .. } => ui.translate(Word::UnaskedWhy),
+        OutcomeView::Unanswered { .. } => ui.translate(Word::NoAnswerWhy),
         _ => word,
     };
     html! {
         <li class={classes!(class, differs.then_some("is-different"))} title={title.to_owned()}>
             <span class="outcomes-sign" aria-hidden="true">{ sign }</span>
             { record }
-            <button type="button" class="outcomes-state" aria-label={format!("{title}: {}", ui.say(Word::Why))} onclick={why}>{ word }</button>
+            <button type="button" class="outcomes-state" aria-label={format!("{title}: {}", ui.translate(Word::Why))} onclick={why}>{ word }</button>
         </li>
     }
 }

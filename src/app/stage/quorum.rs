@@ -3,14 +3,14 @@
 use super::hit::HitTarget;
 use super::pieces::{cross, hexagon, rect};
 use crate::app::act::Selected;
-use crate::app::ui::{Ui, aria};
+use crate::app::ui::{Ui, aria_bool};
 use kafka_playground::scene::layout::{Layout, LayoutMode, Rect, Zoom};
-use kafka_playground::scene::path::{Point, n};
+use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
-use kafka_playground::text::{Word, controller_line, controller_state, zookeeper_line};
+use kafka_playground::text::{Word, controller_state_label, controller_status_label, zookeeper_status_label};
 use yew::prelude::*;
 
-/// Renders the card with one line per voter. Layouts other than the wide one have room only for the active controller.
+/// Renders the controllers' card, with one line of text per voter. Narrow layouts have room only for the active controller.
 pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Option<Selected>) -> Html {
     let voters = view.controllers.len();
     let mut shown: Vec<&ControllerView> = view.controllers.iter().collect();
@@ -26,7 +26,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
                     class={classes!("controller", (*selected == Some(Selected::Controller(controller.id))).then_some("is-selected"))}
                     role="button"
                     tabindex="0"
-                    aria-pressed={aria(*selected == Some(Selected::Controller(controller.id)))}
+                    aria-pressed={aria_bool(*selected == Some(Selected::Controller(controller.id)))}
                     data-hit={HitTarget::Controller(controller.id).to_string()}
                 >
                     <title>{ controller.name() }{ ", " }{ status(ui, controller, voters) }</title>
@@ -47,18 +47,19 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
 fn status(ui: &Ui, controller: &ControllerView, voters: usize) -> String {
     let offset = controller.metadata_offset;
     match controller.zookeeper {
-        Some(broker) if controller.up => zookeeper_line(ui.lang, broker, offset),
-        _ if controller.up && voters == 1 => controller_line(ui.lang, controller.active, offset),
+        Some(broker) if controller.up => zookeeper_status_label(ui.lang, broker, offset),
+        _ if controller.up && voters == 1 => controller_status_label(ui.lang, controller.active, offset),
         _ if controller.up && controller.active => {
-            format!("{} · {} {}", controller_state(ui.lang, controller), ui.say(Word::Epoch), controller.epoch)
+            format!("{} · {} {}", controller_state_label(ui.lang, controller), ui.translate(Word::Epoch), controller.epoch)
         }
-        _ => controller_state(ui.lang, controller).to_owned(),
+        _ => controller_state_label(ui.lang, controller).to_owned(),
     }
 }
 
-/// Renders a controller's symbol: a hexagon, which is filled for the leader of several voters, or a cross if the controller is down.
+/// Renders a controller's symbol. A running controller is a hexagon, and a stopped one is a cross. The hexagon is filled for the leader of
+/// a quorum with several voters.
 fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) -> Html {
-    // The symbol is smaller in the lines below the first, and on a phone.
+    // The symbol is smaller for every voter but the first, and on a phone.
     let (y, size) = if is_first && at.h > 30.0 { (at.y + 22.0, 1.0) } else { (at.middle_y(), 0.8) };
     let class = match (controller.up, controller.active) {
         (false, _) => return cross(at.x + 16.0, y - 4.0, "role-down"),
@@ -71,7 +72,7 @@ fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) ->
 
 /// Renders only the name, for layouts in which the card has a single line.
 fn name_alone(controller: &ControllerView, at: Rect) -> Html {
-    html! { <text class="text-11 strong" x={n(at.x + 33.0)} y={n(at.middle_y() + 4.0)}>{ controller.name() }</text> }
+    html! { <text class="text-11 strong" x={svg_number(at.x + 33.0)} y={svg_number(at.middle_y() + 4.0)}>{ controller.name() }</text> }
 }
 
 fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> Html {
@@ -81,8 +82,8 @@ fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> 
     let (state, number) = status.split_at(status.find(" · ").unwrap_or(status.len()));
     html! {
         <>
-            <text class="text-13 strong" x={n(at.x + 38.0)} y={n(at.y + 19.0)}>{ controller.name() }</text>
-            <text {class} x={n(at.x + 38.0)} y={n(at.y + 35.0)}>{ state }<tspan class="detail">{ number }</tspan></text>
+            <text class="text-13 strong" x={svg_number(at.x + 38.0)} y={svg_number(at.y + 19.0)}>{ controller.name() }</text>
+            <text {class} x={svg_number(at.x + 38.0)} y={svg_number(at.y + 35.0)}>{ state }<tspan class="detail">{ number }</tspan></text>
         </>
     }
 }
@@ -90,15 +91,15 @@ fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> 
 fn voter(ui: &Ui, controller: &ControllerView, at: Rect) -> Html {
     let class = if controller.up { "dim" } else { "fault-text" };
     html! {
-        <text class="text-12" x={n(at.x + 38.0)} y={n(at.middle_y() + 4.0)}>
+        <text class="text-12" x={svg_number(at.x + 38.0)} y={svg_number(at.middle_y() + 4.0)}>
             <tspan>{ controller.id }</tspan>
-            <tspan {class}>{ " " }{ controller_state(ui.lang, controller) }</tspan>
+            <tspan {class}>{ " " }{ controller_state_label(ui.lang, controller) }</tspan>
         </text>
     }
 }
 
-/// Renders the line from the active controller, with a dot at every broker.
-pub(super) fn bus(view: &ClusterView, layout: &Layout) -> Html {
+/// Renders the dotted line that connects the active controller to the brokers, with a dot at each broker.
+pub(super) fn controller_line(view: &ClusterView, layout: &Layout) -> Html {
     if layout.mode == LayoutMode::Narrow || layout.zoom > Zoom::Bars || layout.rows.is_empty() {
         return Html::default();
     }
@@ -115,7 +116,9 @@ pub(super) fn bus(view: &ClusterView, layout: &Layout) -> Html {
 
 fn stop(state: BrokerStatus, at: Point) -> Html {
     match state {
-        BrokerStatus::Down => html! { <path class="bus-stop-down" d={format!("M{} {}l6 6m0 -6l-6 6", n(at.x - 3.0), n(at.y - 3.0))} /> },
-        _ => html! { <circle class="bus-stop" cx={n(at.x)} cy={n(at.y)} r="2.2" /> },
+        BrokerStatus::Down => {
+            html! { <path class="bus-stop-down" d={format!("M{} {}l6 6m0 -6l-6 6", svg_number(at.x - 3.0), svg_number(at.y - 3.0))} /> }
+        }
+        _ => html! { <circle class="bus-stop" cx={svg_number(at.x)} cy={svg_number(at.y)} r="2.2" /> },
     }
 }

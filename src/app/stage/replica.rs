@@ -2,14 +2,14 @@
 
 use super::hit::HitTarget;
 use super::input::{FocusTarget, GridCell, tab_index};
-use super::pieces::{cross, marker, rect};
+use super::pieces::{cross, rect, transaction_marker_symbol};
 use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::{RecordDifference, ReplicaDifference};
 use kafka_playground::scene::layout::{Rect, RowGeometry, Zoom};
 use kafka_playground::scene::measure::{FontFace, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{CellMark, CellView, DisplayedRole, ReplicaListing, ReplicaView};
-use kafka_playground::text::{Term, Word, behind, replica_listing, replica_name};
+use kafka_playground::text::{Term, Word, replica_aria_label, replica_lag_label, replica_listing_label};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -21,7 +21,7 @@ pub(super) struct ReplicaGeometry {
     pub(super) top: f64,
     /// The positions of the elements within the row.
     pub(super) anatomy: RowGeometry,
-    /// The lane's left edge and width.
+    /// The left edge and the width of the partition's column.
     pub(super) lane: (f64, f64),
     /// The left edge of the first record slot.
     pub(super) cells: f64,
@@ -35,7 +35,7 @@ impl ReplicaGeometry {
         self.lane.0 + self.lane.1
     }
 
-    /// The top edge and the height of the log of a replica with this role.
+    /// Returns the top edge and the height at which the log is drawn, which depend on the replica's role.
     fn log(&self, role: DisplayedRole) -> (f64, f64) {
         let (inset, height) = if role == DisplayedRole::Leader { self.anatomy.leader } else { self.anatomy.follower };
         (self.top + inset, height)
@@ -64,7 +64,7 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
         DisplayedRole::WasLeader | DisplayedRole::WasFollower => "log-frozen",
     };
     let is_out = view.role == DisplayedRole::Follower && !view.in_isr;
-    let label = replica_name(
+    let label = replica_aria_label(
         ui.lang,
         &view.partition.to_string(),
         view.broker,
@@ -76,7 +76,7 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
     let (inset, height) = geometry.anatomy.strip;
     // An `aria-label` must include the element's visible text, so use a `<title>` where there is visible text.
     let has_words = geometry.zoom == Zoom::Cells;
-    // At the other zoom levels, a difference can only be marked on the replica as a whole.
+    // When individual records aren't drawn, a difference from the side-by-side run can only be marked on the replica as a whole.
     let has_words_apart = !has_words && differs.is_some();
     html! {
         <g
@@ -102,7 +102,7 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
 
 /// A one-word description of a replica: its ISR status if it is out of sync, otherwise its role.
 pub(super) fn role_or_isr_status(view: &ReplicaView) -> Word {
-    if view.in_isr || view.role == DisplayedRole::Leader { role_word(view.role) } else { replica_listing(view.listing) }
+    if view.in_isr || view.role == DisplayedRole::Leader { role_word(view.role) } else { replica_listing_label(view.listing) }
 }
 
 fn role_word(role: DisplayedRole) -> Word {
@@ -133,7 +133,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
     };
     let epochs = view.epochs.iter().map(|(_, start)| *start);
     let epochs = epochs.filter(|start| *start > view.base && is_within(*start) && *start > view.start_offset);
-    // The high watermark is only a detail unless there are uncommitted records after it.
+    // Show the high watermark only in the detailed view, unless there are uncommitted records after it.
     let is_committed = view.high_watermark == view.end_offset;
     html! {
         <>
@@ -141,7 +141,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
                 <g class={differs.filter(|differs| differs.role).map(|_| "is-different")}>{ role_line(ui, view, geometry) }</g>
             }
             if view.has_older_records {
-                <path class="log-older" d={format!("M{} {}l-3 4l3 4", n(cells - 2.5), n(top + anatomy.cells_middle() - 4.0))} />
+                <path class="log-older" d={format!("M{} {}l-3 4l3 4", svg_number(cells - 2.5), svg_number(top + anatomy.cells_middle() - 4.0))} />
             }
             for cell in view.cells.iter().filter(|cell| is_within(cell.offset)) {
                 { record(cell, Rect { x: x(cell.offset), y, w: slot - 1.0, h: height }, radius, top + anatomy.digits, beside(cell)) }
@@ -153,7 +153,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
                 { far_behind(ui, view, geometry, x(view.end_offset)) }
             }
             for start in epochs {
-                <path class="log-epoch detail" d={format!("M{} {}V{}", n(x(start) - 0.5), n(y - 3.0), n(y + height + 3.0))} />
+                <path class="log-epoch detail" d={format!("M{} {}V{}", svg_number(x(start) - 0.5), svg_number(y - 3.0), svg_number(y + height + 3.0))} />
             }
             if !view.is_frozen() {
                 <g class={classes!(is_committed.then_some("detail"), differs.filter(|differs| differs.high_watermark).map(|_| "is-different"))}>
@@ -164,26 +164,28 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
     }
 }
 
-/// Renders how far the replica is behind the leader, in the slots after the log's end at `x`, if the text fits.
+/// Renders a label that says how far the replica is behind the leader. The label goes after the log's end at `x`, and is omitted if it
+/// doesn't fit.
 fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, x: f64) -> Html {
     let ReplicaGeometry { anatomy, slot, top, .. } = geometry;
     let x = if view.is_frozen() { x + 4.0 } else { x + slot + 2.0 };
-    let words = behind(ui.lang, view.behind);
+    let words = replica_lag_label(ui.lang, view.behind);
     if x + width(&words, FontFace::Sans, 10.5) > geometry.right() {
         return Html::default();
     }
-    html! { <text class="text-10 dim num" x={n(x)} y={n(top + anatomy.digits)}>{ words }</text> }
+    html! { <text class="text-10 dim num" x={svg_number(x)} y={svg_number(top + anatomy.digits)}>{ words }</text> }
 }
 
 /// Renders the replica's role and its ISR or ELR status.
 fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let (x, y) = (geometry.cells, geometry.top + geometry.anatomy.role);
     let right = geometry.right() - 4.0;
-    let role = |class: &'static str, word: Word| html! { <text {class} x={n(x + 13.0)} y={n(y)}>{ ui.say(word) }</text> };
+    let role =
+        |class: &'static str, word: Word| html! { <text {class} x={svg_number(x + 13.0)} y={svg_number(y)}>{ ui.translate(word) }</text> };
     let is_heir = matches!(view.listing, ReplicaListing::InElr | ReplicaListing::LastKnown);
     // A narrow lane has room for only one of the two labels.
     let has_both = |role: Word, standing: &str| {
-        x + 17.0 + width(ui.say(role), FontFace::Sans, 11.0) + width(standing, FontFace::Strong, 10.5) <= right
+        x + 17.0 + width(ui.translate(role), FontFace::Sans, 11.0) + width(standing, FontFace::Strong, 10.5) <= right
     };
     let is_phone = geometry.anatomy.marks == 0.0;
     let was = if view.role == DisplayedRole::WasLeader { Word::WasLeader } else { Word::WasFollower };
@@ -191,16 +193,16 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
         let class = if is_heir { "text-10 control-text" } else { "text-10 fault-text" };
         let term = if view.listing == ReplicaListing::InElr { Term::Elr } else { Term::Isr };
         html! {
-            <text {class} text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(term)}><title />{ ui.say(replica_listing(view.listing)) }</text>
+            <text {class} text-anchor="end" x={svg_number(right)} y={svg_number(y)} data-term={term_name(term)}><title />{ ui.translate(replica_listing_label(view.listing)) }</text>
         }
     };
     match view.role {
         DisplayedRole::Leader => html! {
             <>
-                <rect class="role-leader" x={n(x)} y={n(y - 8.5)} width="8" height="8" />
+                <rect class="role-leader" x={svg_number(x)} y={svg_number(y - 8.5)} width="8" height="8" />
                 { role("text-11 strong log-leader-word", Word::Leader) }
                 if view.leader_epoch > 0 {
-                    <text class="text-11 control-text detail" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::LeaderEpoch)}>
+                    <text class="text-11 control-text detail" text-anchor="end" x={svg_number(right)} y={svg_number(y)} data-term={term_name(Term::LeaderEpoch)}>
                         <title />{ "e" }{ view.leader_epoch }
                     </text>
                 }
@@ -209,12 +211,12 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
         DisplayedRole::WasFollower if is_phone => Html::default(),
         DisplayedRole::Follower | DisplayedRole::Unknown => html! {
             <>
-                <circle class={classes!("role-follower", (!view.in_isr).then_some("is-out"))} cx={n(x + 4.0)} cy={n(y - 4.5)} r="3.6" />
-                if view.in_isr || has_both(role_word(view.role), ui.say(replica_listing(view.listing))) {
+                <circle class={classes!("role-follower", (!view.in_isr).then_some("is-out"))} cx={svg_number(x + 4.0)} cy={svg_number(y - 4.5)} r="3.6" />
+                if view.in_isr || has_both(role_word(view.role), ui.translate(replica_listing_label(view.listing))) {
                     { role("text-11 dim", role_word(view.role)) }
                 }
                 if view.in_isr && !is_phone && has_both(role_word(view.role), "ISR") {
-                    <text class="text-10 dim num detail" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::Isr)}><title />{ "ISR" }</text>
+                    <text class="text-10 dim num detail" text-anchor="end" x={svg_number(right)} y={svg_number(y)} data-term={term_name(Term::Isr)}><title />{ "ISR" }</text>
                 } else if !view.in_isr {
                     { standing_word() }
                 }
@@ -223,7 +225,7 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
         DisplayedRole::WasLeader | DisplayedRole::WasFollower => html! {
             <>
                 { cross(x, y - 8.0, "role-down") }
-                if !is_heir || has_both(was, ui.say(replica_listing(view.listing))) {
+                if !is_heir || has_both(was, ui.translate(replica_listing_label(view.listing))) {
                     { role("text-11 dim", was) }
                 }
                 if is_heir {
@@ -234,22 +236,23 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     }
 }
 
-/// Renders a record in its slot, with its offset at `baseline`. From 100 on, only the last two digits are shown.
+/// Renders a record's cell, labelled with its offset. `baseline` is the label's y position. Offsets of 100 or more show only their last two
+/// digits.
 fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside: Option<&'static str>) -> Html {
     let is_lost = cell.mark == Some(CellMark::Truncated);
     let state = if is_lost { Some("is-lost") } else { cell.pending.then_some("is-pending") };
     let is_safe = cell.mark == Some(CellMark::Safe);
     let digits = if cell.offset >= 100 { format!("{:02}", cell.offset % 100) } else { cell.offset.to_string() };
-    let marker = marker(cell.kind);
-    let strike = [at.x - 1.0, at.bottom() + 2.0, at.right() + 1.0, at.y - 2.0].map(n);
+    let marker = transaction_marker_symbol(cell.kind);
+    let strike = [at.x - 1.0, at.bottom() + 2.0, at.right() + 1.0, at.y - 2.0].map(svg_number);
     html! {
         <g class={beside} data-offset={cell.offset.to_string()} data-epoch={cell.leader_epoch.to_string()} data-mark={is_safe.then_some("safe")}>
             { rect(classes!("log-record", state, is_safe.then_some("is-safe"), marker.map(|_| "is-marker")), at, radius) }
-            <text class={classes!("log-offset", state, marker.map(|_| "is-marker"))} text-anchor="middle" x={n(at.middle_x())} y={n(baseline)}>
+            <text class={classes!("log-offset", state, marker.map(|_| "is-marker"))} text-anchor="middle" x={svg_number(at.middle_x())} y={svg_number(baseline)}>
                 { marker.map_or(digits, str::to_owned) }
             </text>
             if cell.is_manual {
-                <circle class="log-yours" cx={n(at.middle_x())} cy={n(at.y - 3.2)} r="1.7" />
+                <circle class="log-yours" cx={svg_number(at.middle_x())} cy={svg_number(at.y - 3.2)} r="1.7" />
             }
             if is_lost {
                 <path class="log-strike" d={format!("M{} {}L{} {}", strike[0], strike[1], strike[2], strike[3])} />
@@ -272,9 +275,9 @@ fn watermark(view: &ReplicaView, geometry: &ReplicaGeometry, x: f64, is_selected
     html! {
         <>
             if (view.base..view.base + *slots as i64).contains(&view.high_watermark) {
-                <path class="log-watermark" d={format!("M{} {}V{}", n(x), n(y - overhang), n(foot))} />
+                <path class="log-watermark" d={format!("M{} {}V{}", svg_number(x), svg_number(y - overhang), svg_number(foot))} />
                 if is_leader {
-                    <path class="log-watermark-flag" d={format!("M{} {}h7l-3.5 -5z", n(x - 3.5), n(foot + 4.0))} />
+                    <path class="log-watermark-flag" d={format!("M{} {}h7l-3.5 -5z", svg_number(x - 3.5), svg_number(foot + 4.0))} />
                 }
             }
             if anatomy.marks > 0.0 && (is_leader || is_selected) {
@@ -284,11 +287,14 @@ fn watermark(view: &ReplicaView, geometry: &ReplicaGeometry, x: f64, is_selected
     }
 }
 
-/// Renders the labels below the cells: `HW 5` left of the watermark's line, `LEO 6` at the column's end if it differs, and from 100 on the
-/// full first offset, because cells show only two digits. Less important labels are omitted if they don't fit.
+/// Renders the labels below the record cells. Less important labels are omitted if they don't fit.
+///
+/// - `HW 5` is placed to the left of the high watermark's line.
+/// - `LEO 6` is placed at the end of the column, if the log end offset differs from the high watermark.
+/// - The first offset is shown in full if it is 100 or more, because cells show only two digits.
 fn offset_labels(view: &ReplicaView, geometry: &ReplicaGeometry, line: f64) -> Html {
     const GAP: f64 = 5.5;
-    let y = n(geometry.top + geometry.anatomy.marks);
+    let y = svg_number(geometry.top + geometry.anatomy.marks);
     let first = view.cells.first().map(|first| first.offset).filter(|first| *first >= 100).map(|first| first.to_string());
     let (watermark, log_end) = (format!("HW {}", view.high_watermark), format!("LEO {}", view.end_offset));
     let measure = |words: &str| width(words, FontFace::Strong, 10.5);
@@ -301,11 +307,11 @@ fn offset_labels(view: &ReplicaView, geometry: &ReplicaGeometry, line: f64) -> H
     html! {
         <>
             if let Some(first) = first.filter(|first| left + measure(first) + GAP <= end - own) {
-                <text class="text-10 num dim" x={n(left)} y={y.clone()}>{ first }</text>
+                <text class="text-10 num dim" x={svg_number(left)} y={y.clone()}>{ first }</text>
             }
-            <text class="text-10 num log-watermark-word" text-anchor="end" x={n(end)} y={y.clone()} data-term={term_name(Term::HighWatermark)}><title />{ watermark }</text>
+            <text class="text-10 num log-watermark-word" text-anchor="end" x={svg_number(end)} y={y.clone()} data-term={term_name(Term::HighWatermark)}><title />{ watermark }</text>
             if has_log_end {
-                <text class="text-10 num dim" text-anchor="end" x={n(right)} {y} data-term={term_name(Term::LogEndOffset)}><title />{ log_end }</text>
+                <text class="text-10 num dim" text-anchor="end" x={svg_number(right)} {y} data-term={term_name(Term::LogEndOffset)}><title />{ log_end }</text>
             }
         </>
     }
@@ -328,12 +334,12 @@ fn bar(view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
                 { rect(class, Rect { x: begin, y, w: committed - begin, h: height }, radius) }
             }
             if end > committed {
-                <rect class="flight-record" x={n(committed)} y={n(y)} width={n(end - committed)} height={n(height)} />
+                <rect class="flight-record" x={svg_number(committed)} y={svg_number(y)} width={svg_number(end - committed)} height={svg_number(height)} />
             }
             if view.is_frozen() {
                 { cross(begin - 1.0, y - 3.0, "role-down-small") }
             } else {
-                <path class="log-watermark" d={format!("M{} {}V{}", n(committed), n(y - 4.0), n(y + height + 4.0))} />
+                <path class="log-watermark" d={format!("M{} {}V{}", svg_number(committed), svg_number(y - 4.0), svg_number(y + height + 4.0))} />
             }
         </>
     }
@@ -344,12 +350,14 @@ fn glyph(view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let (x, y) = (geometry.lane.0 + geometry.lane.1 / 2.0, geometry.top + geometry.anatomy.height / 2.0);
     let r = (geometry.lane.1 / 2.0 - 1.0).clamp(2.0, 4.0);
     match view.role {
-        DisplayedRole::Leader => html! { <rect class="role-leader" x={n(x - r)} y={n(y - r)} width={n(2.0 * r)} height={n(2.0 * r)} /> },
+        DisplayedRole::Leader => {
+            html! { <rect class="role-leader" x={svg_number(x - r)} y={svg_number(y - r)} width={svg_number(2.0 * r)} height={svg_number(2.0 * r)} /> }
+        }
         DisplayedRole::Follower | DisplayedRole::Unknown => {
-            html! { <circle class={if view.in_isr { "role-in-sync" } else { "role-follower is-out" }} cx={n(x)} cy={n(y)} r={n(r - 0.4)} /> }
+            html! { <circle class={if view.in_isr { "role-in-sync" } else { "role-follower is-out" }} cx={svg_number(x)} cy={svg_number(y)} r={svg_number(r - 0.4)} /> }
         }
         DisplayedRole::WasLeader | DisplayedRole::WasFollower => {
-            let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(n);
+            let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(svg_number);
             html! { <path class="role-down-small" d={format!("M{left} {top}L{right} {bottom}M{right} {top}L{left} {bottom}")} /> }
         }
     }

@@ -10,18 +10,18 @@ use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::SceneDifference;
 use kafka_playground::scene::layout::{Column, Layout, LayoutMode, Rect, TopicHead, Zoom};
 use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView, DisplayedRole, PartitionView, TopicColumnsView};
-use kafka_playground::text::{Term, Word, list, replicas, topic_shape};
+use kafka_playground::text::{Term, Word, describe_replicas, list, topic_size_label};
 use yew::prelude::*;
 
 /// Renders a topic's heading above its columns: its name, then as many details as fit.
-pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, layout: &Layout, is_selected: bool) -> Html {
+pub(super) fn render_topic_heading(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, layout: &Layout, is_selected: bool) -> Html {
     const SIZE: f64 = 12.0;
     let Some(at) = head.text else { return Html::default() };
     let room = head.right - head.left;
-    let kind = format!("{} ", ui.say(Word::Topic));
-    let shape = format!(" · {}", topic_shape(ui.lang, topic.partitions.len() as i64, i64::from(topic.replication_factor)));
+    let kind = format!("{} ", ui.translate(Word::Topic));
+    let shape = format!(" · {}", topic_size_label(ui.lang, topic.partitions.len() as i64, i64::from(topic.replication_factor)));
     let min_isr = format!(" · min.insync.replicas={}", topic.min_insync_replicas);
     let mut left = room - width(&topic.name, FontFace::Mono, SIZE);
     let is_whole = left >= 0.0;
@@ -34,7 +34,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, la
     html! {
         <>
             if let Some(y) = head.bracket.filter(|_| layout.zoom <= Zoom::Bars) {
-                <path class="hairline" d={format!("M{} {foot}V{}H{}V{foot}", n(head.left), n(y), n(head.right), foot = n(y + 6.0))} />
+                <path class="hairline" d={format!("M{} {foot}V{}H{}V{foot}", svg_number(head.left), svg_number(y), svg_number(head.right), foot = svg_number(y + 6.0))} />
             }
             <g
                 class={classes!("topic-head", is_selected.then_some("is-selected"))}
@@ -46,8 +46,8 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, la
                 if !is_whole {
                     <title>{ &*topic.name }</title>
                 }
-                <rect class="hit-area" x={n(at.x - 4.0)} y={n(at.y - 17.0)} width={n(room.min(380.0) + 8.0)} height="24" rx="5" />
-                <text class="text-12" x={n(at.x)} y={n(at.y)}>
+                <rect class="hit-area" x={svg_number(at.x - 4.0)} y={svg_number(at.y - 17.0)} width={svg_number(room.min(380.0) + 8.0)} height="24" rx="5" />
+                <text class="text-12" x={svg_number(at.x)} y={svg_number(at.y)}>
                     if has_kind {
                         <tspan class="dim">{ kind }</tspan>
                     }
@@ -70,12 +70,12 @@ pub(super) struct BrokerGrid<'a> {
     pub(super) view: &'a ClusterView,
     pub(super) layout: &'a Layout,
     pub(super) selected: &'a Option<Selected>,
-    /// The cell that is the tab stop.
+    /// The grid's only cell that the Tab key can reach.
     pub(super) tab_stop: GridCell,
     /// The indexes of the layout's first row and first column. They can be nonzero for the lens, which magnifies a part of a large grid.
-    pub(super) first: (usize, usize),
+    pub(super) first_row_and_column: (usize, usize),
     /// The differences from the side-by-side run, if there is one.
-    pub(super) differs: Option<&'a SceneDifference>,
+    pub(super) differences: Option<&'a SceneDifference>,
 }
 
 impl BrokerGrid<'_> {
@@ -85,19 +85,19 @@ impl BrokerGrid<'_> {
 
     /// The columns, each with its 1-based index in the whole grid.
     fn columns(&self) -> impl Iterator<Item = (usize, (&Column, &PartitionView))> {
-        let before = self.first.1;
+        let before = self.first_row_and_column.1;
         (before + 1..).zip(self.layout.columns.iter().zip(self.view.partitions().skip(before)))
     }
 
     /// The rows, each with its 1-based index in the whole grid.
     fn rows(&self) -> impl Iterator<Item = (usize, (Rect, &BrokerView))> {
-        let before = self.first.0;
+        let before = self.first_row_and_column.0;
         (before + 1..).zip(self.layout.rows.iter().copied().zip(self.view.brokers.iter().skip(before)))
     }
 
     fn grid(&self) -> Html {
         html! {
-            <g role="grid" aria-label={self.ui.say(Word::BrokersByPartitions)}>
+            <g role="grid" aria-label={self.ui.translate(Word::BrokersByPartitions)}>
                 <g role="row">
                     for (number, (column, partition)) in self.columns() {
                         { self.header(number, column, partition) }
@@ -113,9 +113,9 @@ impl BrokerGrid<'_> {
     fn header(&self, number: usize, column: &Column, partition: &PartitionView) -> Html {
         let BrokerGrid { ui, layout, .. } = self;
         let (head, cell) = (column.head, (0, number));
-        let no_leader = partition.leader.is_none().then(|| ui.say(Word::NoLeader));
-        let under_min_isr = partition.under_min_isr.then(|| ui.say(Word::UnderMinIsr));
-        let replicas = replicas(ui.lang, &partition.replicas, &partition.isr);
+        let no_leader = partition.leader.is_none().then(|| ui.translate(Word::NoLeader));
+        let under_min_isr = partition.under_min_isr.then(|| ui.translate(Word::UnderMinIsr));
+        let replicas = describe_replicas(ui.lang, &partition.replicas, &partition.isr);
         let name = partition.partition.to_string();
         let label = [Some(&*name), no_leader, Some(&replicas), under_min_isr].into_iter().flatten().collect::<Vec<_>>().join(", ");
         let is_bad = partition.leader.is_none() || partition.is_under_replicated();
@@ -134,12 +134,12 @@ impl BrokerGrid<'_> {
                     // This layout shows a single partition, so it needs no column header.
                     Zoom::Cells if layout.mode == LayoutMode::Strip => Html::default(),
                     Zoom::Cells => {
-                        let differs = self.differs.is_some_and(|differs| differs.partitions.contains(&partition.partition));
+                        let differs = self.differences.is_some_and(|differs| differs.partitions.contains(&partition.partition));
                         named_header(ui, head, partition, layout.mode == LayoutMode::Narrow, differs)
                     }
                     Zoom::Bars => html! {
                         <>
-                            <text class="text-11 mono" text-anchor="middle" x={n(head.middle_x())} y={n(head.y + 20.0)}>
+                            <text class="text-11 mono" text-anchor="middle" x={svg_number(head.middle_x())} y={svg_number(head.y + 20.0)}>
                                 { partition.partition.partition }
                             </text>
                             if is_bad {
@@ -151,9 +151,9 @@ impl BrokerGrid<'_> {
                         if is_bad {
                             <rect
                                 class="fill-fault"
-                                x={n(head.middle_x() - (head.w / 2.0).min(4.0))}
-                                y={n(layout.rack.y - 8.0)}
-                                width={n(head.w.min(8.0))}
+                                x={svg_number(head.middle_x() - (head.w / 2.0).min(4.0))}
+                                y={svg_number(layout.rack.y - 8.0)}
+                                width={svg_number(head.w.min(8.0))}
                                 height="4"
                             />
                         }
@@ -165,8 +165,8 @@ impl BrokerGrid<'_> {
 
     fn row(&self, number: usize, at: Rect, broker: &BrokerView) -> Html {
         let BrokerGrid { layout, selected, .. } = self;
-        let height = layout.anatomy.height;
-        let (wire, has_wire) = (n(at.y + layout.anatomy.wire), height > 20.0 && layout.mode != LayoutMode::Strip);
+        let height = layout.row_geometry.height;
+        let (wire, has_wire) = (svg_number(at.y + layout.row_geometry.wire), height > 20.0 && layout.mode != LayoutMode::Strip);
         let (state, texture) = match broker.state {
             BrokerStatus::Down => (Some("is-down"), Some("broker-hatch")),
             BrokerStatus::Fenced => (Some("is-fenced"), None),
@@ -184,22 +184,22 @@ impl BrokerGrid<'_> {
             >
                 { rect("stage-card", at, radius) }
                 if let Some((_, (Column { lane, .. }, _))) = chosen {
-                    <rect class="lane is-selected" x={n(lane.x.max(at.x + 1.0))} y={n(at.y + 1.0)} width={n(lane.w)} height={n(at.h - 2.0)} />
+                    <rect class="lane is-selected" x={svg_number(lane.x.max(at.x + 1.0))} y={svg_number(at.y + 1.0)} width={svg_number(lane.w)} height={svg_number(at.h - 2.0)} />
                 }
                 if let Some(texture) = texture.filter(|_| height > 4.0) {
                     { rect(texture, at, radius) }
                 }
                 if has_wire {
-                    <line class="broker-wire" x1={n(at.x)} y1={wire.clone()} x2={n(at.right())} y2={wire.clone()} />
+                    <line class="broker-wire" x1={svg_number(at.x)} y1={wire.clone()} x2={svg_number(at.right())} y2={wire.clone()} />
                 }
-                { self.face(number, at, broker) }
+                { self.broker_header(number, at, broker) }
                 { self.replicas(number, at, broker) }
                 if layout.zoom == Zoom::Glyphs {
                     { lead_count(at, broker.leads.len(), layout.mode) }
                 }
                 if has_wire {
-                    <circle class="broker-port" cx={n(at.x)} cy={wire.clone()} r="3.2" />
-                    <circle class="broker-port" cx={n(at.right())} cy={wire} r="3.2" />
+                    <circle class="broker-port" cx={svg_number(at.x)} cy={wire.clone()} r="3.2" />
+                    <circle class="broker-port" cx={svg_number(at.right())} cy={wire} r="3.2" />
                 }
             </g>
         }
@@ -209,39 +209,38 @@ impl BrokerGrid<'_> {
         let BrokerGrid { ui, layout, .. } = *self;
         let chosen = chosen_partition(self.selected);
         let replica = |(number, (column, partition)): (usize, (&Column, &PartitionView))| {
-            let view = partition.log_on(broker.id)?;
+            let view = partition.replica_on(broker.id)?;
             let geometry = ReplicaGeometry {
                 zoom: layout.zoom,
                 top: at.y,
-                anatomy: layout.anatomy,
+                anatomy: layout.row_geometry,
                 lane: (column.lane.x, column.lane.w),
-                cells: column.cells,
+                cells: column.cells_left,
                 slot: layout.slot_width,
                 slots: layout.slots,
             };
             let (grid_cell, is_selected) = ((row, number), chosen == Some(&partition.partition));
             let is_tab_stop = grid_cell == self.tab_stop;
             // The key is relative to the layout, so that the focused element is reused when the lens moves.
-            let key = number - self.first.1;
-            let differs = self.differs.and_then(|differs| differs.replicas.get(&(broker.id, partition.partition.clone())));
+            let key = number - self.first_row_and_column.1;
+            let differs = self.differences.and_then(|differs| differs.replicas.get(&(broker.id, partition.partition.clone())));
             Some(html! { <Replica {key} {ui} {view} {geometry} {grid_cell} {is_selected} {is_tab_stop} differs={differs.cloned()} /> })
         };
         self.columns().filter_map(replica).collect()
     }
 
-    /// Renders the pixel zoom level: an overview of the whole grid without text, and a lens that shows a part of it at the glyph zoom
-    /// level.
+    /// Renders the grid at `Zoom::Pixels`: an overview without text, and a lens that magnifies a part of the grid at `Zoom::Glyphs`.
     fn overview(&self) -> Html {
         let BrokerGrid { view, layout, .. } = self;
         let bad = self.columns().filter(|(_, (_, partition))| partition.leader.is_none() || partition.is_under_replicated());
         let bad: String = bad.map(|(_, (column, _))| bar(column.lane.x, layout.rack.y - 8.0, column.lane.w, 4.0)).collect();
         let Rect { x, y, w, h } = layout.rack;
         let through = layout.lens_layout(self.tab_stop);
-        let lens = through.as_ref().map(|(layout, first)| BrokerGrid { layout, first: *first, ..*self });
+        let lens = through.as_ref().map(|(layout, first)| BrokerGrid { layout, first_row_and_column: *first, ..*self });
         html! {
             <>
                 <g class="pixels" data-overview="true" aria-hidden="true">
-                    <rect class="stage-card" x={n(x)} y={n(y)} width={n(w)} height={n(h)} />
+                    <rect class="stage-card" x={svg_number(x)} y={svg_number(y)} width={svg_number(w)} height={svg_number(h)} />
                     for (at, broker) in layout.rows.iter().zip(&view.brokers) {
                         { self.pixels(*at, broker) }
                     }
@@ -252,7 +251,7 @@ impl BrokerGrid<'_> {
                 </g>
                 if let Some(lens) = lens {
                     if let Some(title) = lens.title() {
-                        <text class="text-11 mono dim" x={n(layout.lens.x)} y={n(layout.lens.y + 6.0)}>{ title }</text>
+                        <text class="text-11 mono dim" x={svg_number(layout.lens.x)} y={svg_number(layout.lens.y + 6.0)}>{ title }</text>
                     }
                     { lens.grid() }
                     { rect("lens", lens.frame(), "2") }
@@ -265,7 +264,7 @@ impl BrokerGrid<'_> {
     fn pixels(&self, at: Rect, broker: &BrokerView) -> Html {
         let [mut leaders, mut followers, mut others] = [const { String::new() }; 3];
         for (_, (column, partition)) in self.columns() {
-            let Some(replica) = partition.log_on(broker.id) else { continue };
+            let Some(replica) = partition.replica_on(broker.id) else { continue };
             let path = match replica.role {
                 DisplayedRole::Leader => &mut leaders,
                 DisplayedRole::Follower | DisplayedRole::Unknown if replica.in_isr => &mut followers,
@@ -282,9 +281,9 @@ impl BrokerGrid<'_> {
         }
     }
 
-    /// The rectangle that this lens covers in the overview.
+    /// The rectangle of the overview that this lens magnifies.
     fn area_in_overview(&self, field: &Layout) -> Option<Rect> {
-        let (row, column) = self.first;
+        let (row, column) = self.first_row_and_column;
         let rows = field.rows.get(row..row + self.layout.rows.len())?;
         let columns = field.columns.get(column..column + self.layout.columns.len())?;
         let (top, bottom) = (rows.first()?, rows.last()?);
@@ -292,7 +291,7 @@ impl BrokerGrid<'_> {
         Some(Rect::new(left.x - 1.0, top.y - 1.0, right.right() - left.x + 2.0, bottom.bottom() - top.y + 2.0))
     }
 
-    /// The lens's title: its first and last partition and broker.
+    /// The lens's title, which names the range of partitions and the range of brokers that the lens shows.
     fn title(&self) -> Option<String> {
         let ((_, (_, from)), (_, (_, to))) = (self.columns().next()?, self.columns().last()?);
         let ((_, (_, top)), (_, (_, bottom))) = (self.rows().next()?, self.rows().last()?);
@@ -305,16 +304,16 @@ impl BrokerGrid<'_> {
     }
 }
 
-/// Renders a header with the partition's name and, below it, its replicas. The replicas are shown only as a detail unless the partition is
-/// unhealthy.
+/// Renders a header with the partition's name and, below it, its replicas. For a healthy partition, the replicas are visible only when the
+/// user has turned on details.
 fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
-    let (x, room) = (n(head.x + inset), head.w - 2.0 * inset);
+    let (x, room) = (svg_number(head.x + inset), head.w - 2.0 * inset);
     let fits = |words: &str| width(words, FontFace::Sans, 11.0) <= room;
-    let (kind, ids) = (format!("{} ", ui.say(Word::OnBrokers)), list(partition.replicas.iter().map(i32::to_string)));
+    let (kind, ids) = (format!("{} ", ui.translate(Word::OnBrokers)), list(partition.replicas.iter().map(i32::to_string)));
     let is_bad = partition.leader.is_none() || partition.is_under_replicated();
     let state = match partition.leader {
-        None => html! { <tspan class="fault-text">{ ui.say(Word::NoLeader) }</tspan> },
+        None => html! { <tspan class="fault-text">{ ui.translate(Word::NoLeader) }</tspan> },
         Some(_) if fits(&ids) => {
             html! { <>if fits(&format!("{kind}{ids}")) { <tspan class="dim">{ kind }</tspan> }{ replica_list(partition) }</> }
         }
@@ -327,15 +326,15 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
     html! {
         <>
             if partition.under_min_isr {
-                <rect class="fill-fault" x={n(head.x)} y={n(head.y + state_y + 3.0)} width={n(head.w)} height="3" />
+                <rect class="fill-fault" x={svg_number(head.x)} y={svg_number(head.y + state_y + 3.0)} width={svg_number(head.w)} height="3" />
             }
-            <text class={classes!(class, (!is_bad).then_some("partition-head-name"))} x={x.clone()} y={n(head.y + name_y)}>
+            <text class={classes!(class, (!is_bad).then_some("partition-head-name"))} x={x.clone()} y={svg_number(head.y + name_y)}>
                 { truncate_partition_name(&partition.partition, FontFace::Mono, size, room) }
             </text>
             <text
                 class={classes!("text-11", "num", (!is_bad).then_some("detail"), differs.then_some("is-different"))}
                 {x}
-                y={n(head.y + state_y)}
+                y={svg_number(head.y + state_y)}
                 data-term={term_name(Term::Replicas)}
             >
                 { state }
@@ -353,9 +352,9 @@ fn replica_list(partition: &PartitionView) -> Html {
     partition.replicas.iter().enumerate().map(replica).collect()
 }
 
-/// Renders the mark for an unhealthy partition below its header, where there is no room for text.
+/// Renders a warning mark below the header of an unhealthy partition. It is used when the header has no room for text.
 fn bad_mark(x: f64, head: Rect) -> Html {
-    html! { <rect class="fill-fault" x={n(x)} y={n(head.y + 24.0)} width="12" height="3" /> }
+    html! { <rect class="fill-fault" x={svg_number(x)} y={svg_number(head.y + 24.0)} width="12" height="3" /> }
 }
 
 /// Renders the number of partitions that a broker leads, at the right end of its row.
@@ -363,14 +362,14 @@ fn lead_count(at: Rect, count: usize, fold: LayoutMode) -> Html {
     html! {
         <>
             if fold == LayoutMode::Wide {
-                <rect class="fill-leader" x={n(at.right() - 70.0)} y={n(at.middle_y() - 4.0)} width={n((count as f64 * 6.0).min(46.0))} height="8" />
+                <rect class="fill-leader" x={svg_number(at.right() - 70.0)} y={svg_number(at.middle_y() - 4.0)} width={svg_number((count as f64 * 6.0).min(46.0))} height="8" />
             }
-            <text class="text-10 num dim" text-anchor="end" x={n(at.right() - 4.0)} y={n(at.middle_y() + 4.0)}>{ count }</text>
+            <text class="text-10 num dim" text-anchor="end" x={svg_number(at.right() - 4.0)} y={svg_number(at.middle_y() + 4.0)}>{ count }</text>
         </>
     }
 }
 
 /// A rectangle as SVG path data.
 fn bar(x: f64, y: f64, w: f64, h: f64) -> String {
-    format!("M{} {}h{w}v{}h-{w}z", n(x), n(y), n(h), w = n(w.max(1.0)))
+    format!("M{} {}h{w}v{}h-{w}z", svg_number(x), svg_number(y), svg_number(h), w = svg_number(w.max(1.0)))
 }

@@ -3,7 +3,7 @@
 use super::painter::Painter;
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::compose::{Composer, DisplayList, FrameInput, MessageKind, NodeIndex};
-use kafka_playground::scene::flight::{FlightView, flights};
+use kafka_playground::scene::flight::{FlightView, messages_in_flight};
 use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::path::Point;
@@ -18,7 +18,7 @@ use yew::{Callback, NodeRef};
 
 /// Kinds of messages that are background traffic.
 const BACKGROUND_KINDS: &[MessageKind] = &[MessageKind::Heartbeat, MessageKind::Metadata, MessageKind::Fetch, MessageKind::Group];
-/// The most leadership changes that are drawn at once.
+/// The maximum number of leadership changes that are drawn at once.
 const MAX_LEADER_MOVES: usize = 8;
 
 /// In a live run, messages with a shorter flight time are hidden, because they would only flicker.
@@ -44,7 +44,7 @@ pub(crate) struct Scene {
 
 /// Options for painting the moving parts of the scene.
 pub(crate) struct PaintOptions {
-    /// The playback speed, in millionths of real time.
+    /// The playback speed. 1,000,000 is real time.
     pub(crate) rate: u64,
     pub(crate) is_paused: bool,
     /// Whether the run follows a live cluster in real time.
@@ -67,7 +67,7 @@ impl Scene {
             composer: Composer::default(),
             flights: None,
             drawn,
-            probe: Callback::from(move |point| probed.borrow().hit(point)),
+            probe: Callback::from(move |point| probed.borrow().message_at(point)),
             on_size,
             canvas: NodeRef::default(),
             painter: None,
@@ -83,16 +83,17 @@ impl Scene {
         is_new
     }
 
-    /// Reads the cluster state and the messages in flight. Reads again if the new layout changes the number of record slots per replica.
+    /// Reads the cluster state and the messages in flight, and updates the layout. If the new layout shows a different number of records
+    /// per replica, the cluster is read a second time.
     pub(crate) fn refresh(&mut self, lab: &Lab, fold: LayoutMode, options: ViewOptions) {
-        self.memory.follow(lab.facts());
+        self.memory.catch_up(lab.facts());
         let slots = self.layout.slots;
         let view = view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
         if *self.view != view {
             self.view = Rc::new(view);
-            self.node_index = NodeIndex::of(&self.view);
+            self.node_index = NodeIndex::from_view(&self.view);
         }
-        let plan = LayoutInput { mode: fold, size: self.size, counts: SceneCounts::of(&self.view) };
+        let plan = LayoutInput { mode: fold, size: self.size, counts: SceneCounts::from_view(&self.view) };
         if self.layout.input != plan {
             self.layout = Rc::new(Layout::new(plan));
             self.composer.layout_changed();
@@ -100,11 +101,11 @@ impl Scene {
                 return self.refresh(lab, fold, options);
             }
         }
-        self.flights = Some(flights(lab.world()));
+        self.flights = Some(messages_in_flight(lab.world()));
     }
 
     /// Called after each render, which may have replaced or removed the canvas element.
-    pub(crate) fn rendered(&mut self) {
+    pub(crate) fn on_rendered(&mut self) {
         let canvas = self.canvas.cast::<HtmlCanvasElement>();
         if self.painter.as_ref().map(|painter| &painter.canvas) != canvas.as_ref() {
             self.painter = canvas.and_then(Painter::new);
@@ -114,18 +115,18 @@ impl Scene {
     /// Reloads the canvas colours after a theme change.
     pub(crate) fn apply_theme(&mut self) {
         if let Some(painter) = &mut self.painter {
-            painter.theme_changed();
+            painter.reload_colours();
         }
     }
 
-    /// Composes and paints the moving parts at the playhead.
+    /// Paints the moving parts of the scene as they are at the playhead.
     pub(crate) fn paint(&mut self, lab: &Lab, options: &PaintOptions) {
         let Some(painter) = &mut self.painter else { return };
         if self.layout.mode == LayoutMode::Strip {
             // This layout has no room for messages between its rows.
             return painter.paint(&DisplayList::default(), &self.layout);
         }
-        let mut flights = self.flights.take().unwrap_or_else(|| flights(lab.world()));
+        let mut flights = self.flights.take().unwrap_or_else(|| messages_in_flight(lab.world()));
         if options.is_live {
             flights.retain(|flight| flight.held || flight.arrives_at - flight.sent_at >= MIN_VISIBLE_FLIGHT_DURATION);
         }

@@ -6,37 +6,37 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::question::SceneObject;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Endpoint, Layout, Rect, Zoom};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::ClusterView;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct AnswerTargets {
     /// The answer options that are items on the scene, each with its option index.
-    pub(crate) things: Vec<(usize, SceneObject)>,
+    pub(crate) options: Vec<(usize, SceneObject)>,
     /// The partition that the question is about. For a broker option, only its replica of this partition is framed.
     pub(crate) partition: Option<TopicPartition>,
 }
 
 /// Renders the frames. They are hidden from screen readers, because the buttons below the scene offer the same choices.
-pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &AnswerTargets) -> Html {
+pub(crate) fn render_answer_targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &AnswerTargets) -> Html {
     let frame = |(option, thing): &(usize, SceneObject)| {
         let at = bounds(view, layout, node_index, thing, targets.partition.as_ref())?;
         let act = Act::Questions(QuestionAct::Guess(*option));
-        let onclick = ui.act_of(move |event: MouseEvent| {
+        let onclick = ui.filter_callback(move |event: MouseEvent| {
             event.stop_propagation();
             Some(act.clone())
         });
         let (x, y) = (at.right() - 15.0, at.bottom() - 15.0);
         Some(html! {
             <g class="target" data-target="true" {onclick}>
-                <rect x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)} rx="6" />
-                <circle cx={n(x)} cy={n(y)} r="9" />
-                <text class="text-12 strong" text-anchor="middle" x={n(x)} y={n(y + 4.2)}>{ "?" }</text>
+                <rect x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)} rx="6" />
+                <circle cx={svg_number(x)} cy={svg_number(y)} r="9" />
+                <text class="text-12 strong" text-anchor="middle" x={svg_number(x)} y={svg_number(y + 4.2)}>{ "?" }</text>
             </g>
         })
     };
-    html! { <g aria-hidden="true">{ for targets.things.iter().filter_map(frame) }</g> }
+    html! { <g aria-hidden="true">{ for targets.options.iter().filter_map(frame) }</g> }
 }
 
 /// An item's bounding box on the scene. For a broker, `about` narrows it to that partition's replica.
@@ -49,11 +49,11 @@ pub(super) fn bounds(
 ) -> Option<Rect> {
     let lane = |partition: &TopicPartition| layout.columns.get(node_index.column(partition)?).map(|column| column.lane);
     match thing {
-        SceneObject::Node(node) => match node_index.end(*node)? {
+        SceneObject::Node(node) => match node_index.endpoint(*node)? {
             Endpoint::Broker(row) => {
                 let row = *layout.rows.get(row)?;
                 let lane = about.and_then(lane).filter(|_| layout.zoom <= Zoom::Bars);
-                let (inset, height) = layout.anatomy.strip;
+                let (inset, height) = layout.row_geometry.strip;
                 Some(lane.map_or(row, |lane| Rect::new(lane.x - 1.5, row.y + inset, lane.w + 3.0, height)))
             }
             Endpoint::Controller(at) => layout.controllers.get(at).copied(),

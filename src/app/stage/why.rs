@@ -1,9 +1,9 @@
-//! "Why?": the numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
+//! The answer to "Why?": a numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
 
 use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, why_all};
+use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, combined_cause_chain};
 use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Lang, Rich, Sentence, SubjectRole, Word, describe_cause_step, describe_command};
@@ -12,7 +12,7 @@ use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// One step of a chain of causes, with its sentence.
+/// One row in the list of causes: a step of the chain and the sentence that describes it.
 #[derive(Debug, PartialEq)]
 pub(crate) struct ChainLine {
     pub(crate) at: Micros,
@@ -23,20 +23,20 @@ pub(crate) struct ChainLine {
 }
 
 impl ChainLine {
-    pub(crate) fn new(lang: Lang, world: &World, told: &CauseStep) -> ChainLine {
-        ChainLine { sentence: describe_cause_step(lang, world, told), node: told.node(world), at: told.at, moment: told.clone() }
+    pub(crate) fn new(lang: Lang, world: &World, step: &CauseStep) -> ChainLine {
+        ChainLine { sentence: describe_cause_step(lang, world, step), node: step.node(world), at: step.at, moment: step.clone() }
     }
 
-    /// Builds a line for a step of a question's scenario or of the scene's setup. Its commands aren't attributed to the user.
-    pub(crate) fn scripted(lang: Lang, world: &World, told: &CauseStep) -> ChainLine {
-        let line = ChainLine::new(lang, world, told);
-        match &told.what {
-            CauseKind::Command(command) => ChainLine { sentence: describe_command(lang, world, command, told.acks.as_deref()), ..line },
+    /// Builds the row for a step that was scripted by a question or by the scene's setup. Scripted commands aren't attributed to the user.
+    pub(crate) fn scripted(lang: Lang, world: &World, step: &CauseStep) -> ChainLine {
+        let line = ChainLine::new(lang, world, step);
+        match &step.what {
+            CauseKind::Command(command) => ChainLine { sentence: describe_command(lang, world, command, step.acks.as_deref()), ..line },
             _ => line,
         }
     }
 
-    pub(crate) fn is_yours(&self) -> bool {
+    pub(crate) fn is_user_action(&self) -> bool {
         self.sentence.voice == SubjectRole::You
     }
 }
@@ -45,12 +45,12 @@ impl ChainLine {
 #[derive(Default)]
 pub(crate) struct CauseChain {
     pub(crate) lines: Rc<Vec<ChainLine>>,
-    /// Whether the run belongs to a question.
-    pub(crate) is_story: bool,
+    /// Whether the run belongs to a quiz question.
+    pub(crate) is_question_run: bool,
     selected: Option<Selected>,
     question: Option<WhyTarget>,
-    /// The subject of a question that has just been decided. For a partition, it includes the deciding fact, with which the chain ends.
-    /// Other subjects get no chain, because the question explains them better.
+    /// The item that a just-decided quiz question was about, and the deciding fact, with which the chain ends. The fact is stored only if
+    /// the item is a partition. Other items get no chain, because the question explains them better.
     outcome: Option<(Selected, Option<Rc<TraceEntry>>)>,
     lang: Lang,
     /// How far the run's facts have been read.
@@ -69,16 +69,16 @@ impl CauseChain {
     pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, selected: Option<&Selected>) {
         let (facts, all) = (lab.facts(), lab.first_facts(usize::MAX));
         let is_same = self.selected.as_ref() == selected && self.lang == lang;
-        let read = self.cursor.next(all).filter(|_| is_same);
-        // Keep the chain when the playhead moves back: clicking a line seeks into the past, and that must not shorten the chain.
-        if read.is_some_and(|read| facts.end() <= read) {
+        let read = self.cursor.next_unread(all).filter(|_| is_same);
+        // Keep the chain when the playhead moves back: clicking a row of the chain seeks into the past, which must not shorten the chain.
+        if read.is_some_and(|read| facts.next_number() <= read) {
             return;
         }
         let world = lab.world();
         self.outcome.take_if(|(of, _)| Some(&*of) != selected);
         // Keep explaining a selected message after it has arrived.
         let is_gone = is_same && matches!(selected, Some(Selected::Message(_)));
-        let question = selected.and_then(|selected| why_target(world, selected)).map(|question| question.resolved(world));
+        let question = selected.and_then(|selected| why_target(world, selected)).map(|question| question.resolve_send_to_record(world));
         let question = question.or_else(|| self.question.clone().filter(|_| is_gone));
         let changes = |(_, entry): (u64, &Rc<TraceEntry>)| question.as_ref().is_some_and(|question| question.is_affected_by(entry));
         if question != self.question || read.is_none_or(|read| facts.since(read).any(changes)) {
@@ -89,10 +89,10 @@ impl CauseChain {
                 Some((_, Some(fact))) => question.iter().cloned().chain(number(fact).map(WhyTarget::Fact)).collect(),
                 None => question.iter().cloned().collect(),
             };
-            let chain = why_all(lab, &asked);
+            let chain = combined_cause_chain(lab, &asked);
             let set_up = || lab.commands().iter().take(lab.setup_len());
             let is_of_scene = |told: &CauseStep| match &told.what {
-                CauseKind::Command(command) => self.is_story || set_up().any(|recorded| Rc::ptr_eq(&recorded.command, command)),
+                CauseKind::Command(command) => self.is_question_run || set_up().any(|recorded| Rc::ptr_eq(&recorded.command, command)),
                 _ => false,
             };
             let line = |told| if is_of_scene(told) { ChainLine::scripted(lang, world, told) } else { ChainLine::new(lang, world, told) };
@@ -118,22 +118,22 @@ fn why_target(world: &World, selected: &Selected) -> Option<WhyTarget> {
     })
 }
 
-pub(crate) fn chain(ui: &Ui, lines: &[ChainLine]) -> Html {
-    html! { <ol class="chain" aria-label={ui.say(Word::Why)}>{ for lines.iter().enumerate().map(|line| row(ui, line)) }</ol> }
+pub(crate) fn render_chain(ui: &Ui, lines: &[ChainLine]) -> Html {
+    html! { <ol class="chain" aria-label={ui.translate(Word::Why)}>{ for lines.iter().enumerate().map(|line| render_row(ui, line)) }</ol> }
 }
 
-/// Renders a numbered line of a chain. Clicking it seeks to its instant.
-pub(crate) fn row(ui: &Ui, line: (usize, &ChainLine)) -> Html {
-    row_with_action(ui, line, Act::Time(TimeAct::At(line.1.at)))
+/// Renders one numbered row of a chain of causes. Clicking the row moves the playhead to the time of that cause.
+pub(crate) fn render_row(ui: &Ui, line: (usize, &ChainLine)) -> Html {
+    render_row_with_action(ui, line, Act::Time(TimeAct::At(line.1.at)))
 }
 
-/// Renders a numbered line of a chain. Clicking it emits `act`.
-pub(crate) fn row_with_action(ui: &Ui, (index, line): (usize, &ChainLine), act: Act) -> Html {
+/// Renders one numbered row of a chain of causes. Clicking the row emits `act`.
+pub(crate) fn render_row_with_action(ui: &Ui, (index, line): (usize, &ChainLine), act: Act) -> Html {
     html! {
-        <li class={voice_class(line.sentence.voice)}>
-            <button type="button" onclick={ui.act(act)}>
+        <li class={subject_class(line.sentence.voice)}>
+            <button type="button" onclick={ui.callback(act)}>
                 <span class="chain-number num">{ index + 1 }</span>
-                <span class="chain-said">{ statement(ui, &line.sentence.who, &line.sentence.said) }</span>
+                <span class="chain-said">{ render_statement(ui, &line.sentence.who, &line.sentence.said) }</span>
                 <time>{ &*clock_at(line.at) }</time>
             </button>
         </li>
@@ -141,12 +141,12 @@ pub(crate) fn row_with_action(ui: &Ui, (index, line): (usize, &ChainLine), act: 
 }
 
 /// Renders a subject's name followed by a sentence about it. Korean needs a colon between them, because the name has no particle.
-pub(crate) fn statement(ui: &Ui, who: &str, said: &Rich) -> Html {
-    html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(said) }</> }
+pub(crate) fn render_statement(ui: &Ui, who: &str, sentence: &Rich) -> Html {
+    html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(sentence) }</> }
 }
 
 /// The CSS class for a sentence, by the kind of its subject.
-pub(crate) fn voice_class(voice: SubjectRole) -> &'static str {
+pub(crate) fn subject_class(voice: SubjectRole) -> &'static str {
     match voice {
         SubjectRole::Producer => "voice-producer",
         SubjectRole::Consumer => "voice-consumer",

@@ -1,9 +1,9 @@
 //! Two timeline lanes that compare the record outcomes of a run and its twin. Only the differences are coloured.
 
 use super::lanes::{mark_symbol, percent};
-use super::read::{MarkKind, X, kind};
+use super::read::{MarkKind, X, mark_kind};
 use kafka_playground::scene::measure::{FontFace, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::timeline::{PlacedMark, TimelineLayout, TimelineMark};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
@@ -25,17 +25,19 @@ pub(crate) struct TwinLanes {
     first: Option<(X, Rc<str>)>,
 }
 
-/// Builds the lanes of both runs, on the axis of `own`.
+/// Builds the record lanes for a run (`own`) and its twin (`other`). Both lanes use the time axis of `own`.
 pub(super) fn read(own: &TimelineLayout, other: &TimelineLayout, first: Option<(Micros, &'static str)>) -> TwinLanes {
     let lane = |of: &TimelineLayout, other: &TimelineLayout| {
         let records = of.marks.iter().filter(|placed| matches!(placed.mark, TimelineMark::Record { .. }));
         let is_there = |placed: &PlacedMark| other.marks.iter().any(|there| there.mark == placed.mark);
-        records.map(|placed| RecordMark { x: own.axis.x(placed.at), kind: kind(&placed.mark), differs: !is_there(placed) }).collect()
+        records
+            .map(|placed| RecordMark { x: own.axis.x_at(placed.at), kind: mark_kind(&placed.mark), differs: !is_there(placed) })
+            .collect()
     };
-    TwinLanes { lanes: [lane(own, other), lane(other, own)], first: first.map(|(at, words)| (own.axis.x(at), words.into())) }
+    TwinLanes { lanes: [lane(own, other), lane(other, own)], first: first.map(|(at, words)| (own.axis.x_at(at), words.into())) }
 }
 
-pub(super) fn lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
+pub(super) fn render_lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
     let beat = |beat: &RecordMark| {
         let class = if beat.differs { "timeline-beat is-different" } else { "timeline-beat" };
         html! { <svg x={percent(beat.x)} overflow="visible"><g {class}>{ mark_symbol(beat.kind) }</g></svg> }
@@ -50,7 +52,7 @@ pub(super) fn lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
                 <svg x={percent(*x)} overflow="visible">
                     <path class="timeline-difference" d="M0 16v72" />
                     <g class="timeline-label timeline-difference-words">
-                        <rect y="18" width={n(width(words, FontFace::Strong, 11.0) + 10.0)} height="15" />
+                        <rect y="18" width={svg_number(width(words, FontFace::Strong, 11.0) + 10.0)} height="15" />
                         <text x="5" y="29">{ &**words }</text>
                     </g>
                 </svg>

@@ -1,5 +1,5 @@
-//! Charts above the timeline, on the same folded axis. A gauge is a step chart, and a meter has a bar per count. Tall charts label their
-//! steps with values.
+//! The metric charts above the timeline, which share its time axis. A gauge is drawn as a step chart and a meter as a bar chart. Tall
+//! charts also print their values.
 
 use super::lanes::percent;
 use super::read::X;
@@ -13,13 +13,13 @@ pub(crate) struct ChartView {
     pub(crate) name: AttrValue,
     pub(crate) is_meter: bool,
     /// Whether any value above zero indicates a problem.
-    pub(crate) is_trouble: bool,
+    pub(crate) indicates_problem: bool,
     /// The height, in multiples of a small chart's height.
     pub(crate) rows: usize,
-    /// For a gauge, the value from each position onwards. For a meter, the count at each position.
+    /// The data points as (axis position, value). A gauge's value holds until the next point. A meter's value is an event count.
     pub(crate) points: Vec<(X, i64)>,
     /// The value at the playhead.
-    pub(crate) now: i64,
+    pub(crate) value_at_playhead: i64,
     /// A highlighted instant and its label.
     pub(crate) mark: Option<(X, AttrValue)>,
 }
@@ -38,12 +38,12 @@ impl ChartsView {
     }
 }
 
-/// The chosen metrics as charts.
+/// Builds one chart for each metric in `chosen`.
 pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis, now: Micros) -> ChartsView {
     let chart = |metric: &Metric| {
         let mut points: Vec<(X, i64)> = Vec::new();
         for (at, value) in metrics.points(*metric) {
-            let x = axis.x(*at);
+            let x = axis.x_at(*at);
             match points.last_mut().filter(|(before, _)| *before == x) {
                 Some((_, count)) if metric.is_meter() => *count += value,
                 Some((_, last)) => *last = *value,
@@ -51,12 +51,12 @@ pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis, now: M
             }
         }
         ChartView {
-            name: metric.names().0.into(),
+            name: metric.jmx_names().0.into(),
             is_meter: metric.is_meter(),
-            is_trouble: metric.indicates_problem(),
+            indicates_problem: metric.indicates_problem(),
             rows: 1,
             points,
-            now: metrics.at(*metric, now),
+            value_at_playhead: metrics.value_at(*metric, now),
             mark: None,
         }
     };
@@ -77,7 +77,7 @@ impl ChartView {
     }
 
     fn colour(&self) -> Option<&'static str> {
-        self.is_trouble.then_some("bad")
+        self.indicates_problem.then_some("bad")
     }
 
     /// The chart's height in CSS pixels.
@@ -94,14 +94,14 @@ impl ChartView {
 
 /// The height of a small chart.
 const ROW_HEIGHT_PX: i64 = 33;
-/// The space left free above the highest value, per row of height. A tall chart has two lines of text there.
+/// The space left free above a chart's highest value, for each row of the chart's height. A tall chart prints two lines of text there.
 const HEADROOM_PX: i64 = 17;
-/// A step is labelled with its value only if it is at least this wide.
+/// The minimum width that a segment of a step chart needs to be labelled with its value.
 const MIN_LABELLED_STEP_WIDTH: X = 400;
 
-/// Renders the charts, showing their values at `looks_at`, or else at the playhead. The part after the playhead is dimmed, except in tall
-/// charts, which show other runs.
-pub(crate) fn charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) -> Html {
+/// Renders the charts. Each shows its value at position `looks_at`, or at the playhead if that is `None`. The part after the playhead is
+/// dimmed, except in tall charts, because their data comes from other runs.
+pub(crate) fn render_charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) -> Html {
     let line = |class: &'static str, x: X| html! { <line {class} x1={percent(x)} x2={percent(x)} y1="0" y2="100%" /> };
     let clear = ROW_HEIGHT_PX * view.charts.iter().filter(|chart| chart.rows > 1).map(|chart| chart.rows as i64).sum::<i64>();
     html! {
@@ -119,8 +119,8 @@ pub(crate) fn charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) 
 }
 
 fn chart(chart: &ChartView, lived: X, looks_at: Option<X>) -> Html {
-    let value = looks_at.map_or(chart.now, |x| chart.at(x));
-    let is_bad = value > 0 && chart.is_trouble;
+    let value = looks_at.map_or(chart.value_at_playhead, |x| chart.at(x));
+    let is_bad = value > 0 && chart.indicates_problem;
     let ground = (chart.height() - 1).to_string();
     let mark = |(x, words): &(X, AttrValue)| {
         let (side, anchor) = if *x < WIDTH / 2 { ("6", "start") } else { ("-6", "end") };
@@ -149,7 +149,7 @@ fn chart(chart: &ChartView, lived: X, looks_at: Option<X>) -> Html {
     }
 }
 
-/// A meter: a bar for each count.
+/// Draws a meter as one bar per data point.
 fn bars(chart: &ChartView) -> Html {
     let bar = |(x, count): &(X, i64)| {
         let (y, height) = chart.bar_extent(*count);

@@ -1,14 +1,15 @@
-//! The timeline's lanes: the ruler, folded idle periods, and the marks for the user, the cluster, the brokers and the records.
+//! The timeline's lanes: the ruler, the compressed idle periods, and one lane of marks each for user commands, the cluster, brokers and
+//! records.
 
 use super::beside::{self, TwinLanes};
-use super::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
-use super::rhythm::{self, Rhythm};
+use super::read::{Interval, Mark, MarkKind, TimelineView, ValueBar, X};
+use super::rhythm::{self, ActivityLanes};
 use crate::app::ui::badge;
 use kafka_playground::scene::timeline::WIDTH;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The distance from the end of the run to the line that marks the target of skipping ahead.
+/// The distance from the end of the run to the vertical line that shows where "skip ahead" will jump to.
 const SKIP_LINE_OFFSET: X = 600;
 
 /// Formats an axis position as a CSS percentage of the width.
@@ -20,7 +21,7 @@ pub(crate) fn percent(x: X) -> String {
 pub(crate) struct LanesProps {
     pub(crate) view: Rc<TimelineView>,
     #[prop_or_default]
-    pub(crate) rhythm: Option<Rc<Rhythm>>,
+    pub(crate) rhythm: Option<Rc<ActivityLanes>>,
     #[prop_or_default]
     pub(crate) beside: Option<Rc<TwinLanes>>,
 }
@@ -28,7 +29,7 @@ pub(crate) struct LanesProps {
 /// The static part of the timeline: everything that does not move with the playhead.
 #[function_component]
 pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
-    let rows = view.brokers.len();
+    let rows = view.broker_downtimes.len();
     let is_of_record = |kind: MarkKind| matches!(kind, MarkKind::Acknowledged | MarkKind::Pending | MarkKind::Lost);
     let is_shown =
         |mark: &&Mark| (rhythm.is_none() || mark.kind == MarkKind::UserCommand) && (beside.is_none() || !is_of_record(mark.kind));
@@ -38,25 +39,25 @@ pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
             { for view.gaps.iter().map(gap) }
             { for view.ticks.iter().map(tick) }
             if rhythm.is_none() {
-                { for view.groups.iter().map(group) }
+                { for view.rebalances.iter().map(group) }
             }
             if let Some(beside) = beside {
-                { beside::lanes(beside) }
+                { beside::render_lanes(beside) }
             } else {
-                { for view.brokers.iter().enumerate().map(|(row, downs)| broker(row, rows, downs, view.simulated_until)) }
+                { for view.broker_downtimes.iter().enumerate().map(|(row, downs)| broker(row, rows, downs, view.simulated_until)) }
             }
-            if let Some(words) = &view.next {
+            if let Some(words) = &view.next_event_label {
                 <svg x={percent(view.simulated_until)} overflow="visible">
                     <rect class="timeline-next" x="34" y="39.5" width="52" height="9" rx="2" />
                     <text class="timeline-note" x="14" y="29">{ &**words }</text>
                 </svg>
             }
-            if view.skips {
+            if view.shows_skip_target {
                 <line class="timeline-skip" x1={percent(view.simulated_until + SKIP_LINE_OFFSET)} x2={percent(view.simulated_until + SKIP_LINE_OFFSET)} y1="16" y2="88" />
             }
             { for view.levels.iter().map(level) }
             { for view.marks.iter().filter(is_shown).map(mark) }
-            { rhythm.as_deref().map(rhythm::lanes) }
+            { rhythm.as_deref().map(rhythm::render_lanes) }
         </svg>
     }
 }
@@ -70,7 +71,7 @@ fn gap(gap: &Interval) -> Html {
     }
 }
 
-fn level(level: &Level) -> Html {
+fn level(level: &ValueBar) -> Html {
     let height = 4 + level.share * 9 / 100;
     html! {
         <>
@@ -98,7 +99,8 @@ fn group(group: &Interval) -> Html {
     }
 }
 
-/// A broker's line and its downtimes. With more than five brokers the lines would merge, so only the first and last are drawn.
+/// Draws a broker's horizontal line and its downtimes. With more than five brokers the lines would merge, so only the first and last
+/// brokers get a line.
 fn broker(row: usize, rows: usize, downs: &[(X, X)], lived: X) -> Html {
     let y = if rows <= 1 { 61 } else { 56 + row * 10 / (rows - 1) }.to_string();
     let line = |class: &'static str, from: String, to: X| {
@@ -128,7 +130,7 @@ fn mark(mark: &Mark) -> Html {
 
 /// Draws the step numbers of a causal chain at their instants, with user commands in their own lane. Overlapping numbers are shifted to the
 /// right.
-pub(super) fn numbers(why: &[(X, bool)], track: u32) -> Html {
+pub(super) fn render_step_numbers(why: &[(X, bool)], track: u32) -> Html {
     const NUMBER_SPACING_PX: f64 = 17.0;
     // The first free x coordinate in each lane, in CSS pixels.
     let mut taken = [0.0; 2];

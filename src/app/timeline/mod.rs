@@ -17,7 +17,7 @@ use charts::ChartsView;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::pair::TwinPair;
 use kafka_playground::lab::player::Player;
-use kafka_playground::scene::control::fenced_next;
+use kafka_playground::scene::control::next_fencing;
 use kafka_playground::scene::director::{Director, PaceReason, PlaybackPace};
 use kafka_playground::scene::narrator::Narrator;
 use kafka_playground::scene::timeline::{CloseUp, TimelineBuilder, TimelineInput, TimelineLayout as Axes};
@@ -27,16 +27,16 @@ use kafka_playground::text::{self, Lang, Word};
 use kafka_playground::world::command::Command;
 pub(crate) use lanes::{mark_symbol, percent};
 use read::{TimelineView, X};
-use rhythm::Rhythm;
+use rhythm::ActivityLanes;
 use std::rc::Rc;
+pub(crate) use transport::ExpandedSections;
 use transport::Transport;
-pub(crate) use transport::Unfolded;
 use view::Timeline;
 use yew::{Html, html};
 
 /// Skipping ahead stops this long before the next event.
 const SKIP_LEAD_DURATION: Micros = MILLISECOND;
-/// The skip button is only offered for longer idle periods: a shorter one ends before the user can read the button.
+/// The shortest idle period for which the skip button is offered. A shorter period would end before the user could read the button.
 const MIN_SKIP_DURATION: Micros = 4 * SECOND;
 
 /// The page shows "catching up" when it lags the server's cluster by more than this.
@@ -54,8 +54,8 @@ pub(crate) struct Horizon {
 
 impl Horizon {
     /// A horizon at the current playhead.
-    pub(crate) fn of(lab: &Lab, is_asking: bool) -> Horizon {
-        Horizon { facts: lab.fact_count_at_playhead(), commands: lab.applied(), at: lab.now(), is_asking }
+    pub(crate) fn at_playhead(lab: &Lab, is_asking: bool) -> Horizon {
+        Horizon { facts: lab.fact_count_at_playhead(), commands: lab.applied_count(), at: lab.now(), is_asking }
     }
 }
 
@@ -73,23 +73,23 @@ pub(crate) struct TimelineState {
     director: Director,
     pub(crate) pace: PlaybackPace,
     pub(crate) horizon: Option<Horizon>,
-    /// The time ranges shown by the space-time view, which shares its axis and playhead with the timeline.
+    /// The time ranges shown by the space-time view. That view shares the timeline's axis and playhead.
     pub(crate) close_up: Option<CloseUp>,
-    /// Whether the run belongs to a question, so that its commands were not issued by the user.
-    pub(crate) is_story: bool,
+    /// Whether the run belongs to a quiz question. If so, its commands are not attributed to the user.
+    pub(crate) is_question_run: bool,
 }
 
 impl TimelineState {
     /// Advances playback by `real` wall-clock microseconds, unless it is paused. Returns true if anything may have changed.
-    pub(crate) fn run(&mut self, session: &mut Session, narrator: &mut Narrator, real: i64) -> bool {
+    pub(crate) fn advance(&mut self, session: &mut Session, narrator: &mut Narrator, real: i64) -> bool {
         session.catch_up();
         let player = &mut session.player;
         if !player.playing && !player.is_live() {
             // The server's cluster keeps running while the page is paused.
-            return self.director.look_ahead(&player.lab) | player.lab.is_followed();
+            return self.director.look_ahead(&player.lab) | player.lab.is_remote();
         }
         let fixed = match session.speed {
-            Speed::Fixed(rate) if !player.lab.is_followed() => Some(rate),
+            Speed::Fixed(rate) if !player.lab.is_remote() => Some(rate),
             Speed::Director | Speed::Fixed(_) => None,
         };
         self.pace = narrator.play(player, &mut self.director, fixed, real);
@@ -97,7 +97,7 @@ impl TimelineState {
     }
 
     /// Applies a playback action: moves the playhead or changes the speed.
-    pub(crate) fn act(&mut self, session: &mut Session, time: TimeAct) {
+    pub(crate) fn apply_action(&mut self, session: &mut Session, time: TimeAct) {
         let player = &mut session.player;
         let lab = &mut player.lab;
         match time {
@@ -121,18 +121,18 @@ impl TimelineState {
                 if let Some(at) = self.axes.adjacent_mark(lab.now(), time == TimeAct::NextMark) {
                     lab.seek(at);
                     player.playing = false;
-                } else if let Some(at) = self.director.next_event().filter(|at| time == TimeAct::NextMark && *at > lab.now()) {
+                } else if let Some(at) = self.director.next_event_at().filter(|at| time == TimeAct::NextMark && *at > lab.now()) {
                     // Stop just before the event so that the user sees it happen. A second skip goes to the event itself.
                     lab.seek(if at - SKIP_LEAD_DURATION > lab.now() { at - SKIP_LEAD_DURATION } else { at });
                 }
             }
-            TimeAct::Scrub(x) => lab.seek(self.axes.axis.at(x).clamp(EPOCH, lab.end_at())),
+            TimeAct::Scrub(x) => lab.seek(self.axes.axis.time_at(x).clamp(EPOCH, lab.end_at())),
             TimeAct::At(at) => {
                 lab.seek(at);
                 player.playing = false;
             }
             TimeAct::First => lab.seek(EPOCH),
-            TimeAct::Last if lab.is_followed() => player.go_live(),
+            TimeAct::Last if lab.is_remote() => player.go_live(),
             TimeAct::Last => lab.seek(lab.end_at()),
             TimeAct::Replay => {
                 lab.seek(self.axes.replay_start(lab.now()) - SKIP_LEAD_DURATION);
@@ -143,17 +143,17 @@ impl TimelineState {
 
     /// Whether the `]` key would skip an idle period longer than `MIN_SKIP_DURATION`.
     fn can_skip(&self, lab: &Lab) -> bool {
-        let has_silence = self.director.next_event().is_some_and(|at| at - lab.now() > MIN_SKIP_DURATION);
-        has_silence && !lab.is_followed() && self.horizon.is_none() && self.axes.adjacent_mark(lab.now(), true).is_none()
+        let has_silence = self.director.next_event_at().is_some_and(|at| at - lab.now() > MIN_SKIP_DURATION);
+        has_silence && !lab.is_remote() && self.horizon.is_none() && self.axes.adjacent_mark(lab.now(), true).is_none()
     }
 
     /// The timeline's width in CSS pixels.
-    pub(crate) fn track(&self) -> u32 {
-        self.view.track
+    pub(crate) fn width_px(&self) -> u32 {
+        self.view.width_px
     }
 
-    /// Call this when the playhead was moved by anything other than playback.
-    pub(crate) fn moved(&mut self) {
+    /// Resets the automatic playback speed. Call this when anything other than playback has moved the playhead.
+    pub(crate) fn on_seek(&mut self) {
         self.director.on_seek();
     }
 
@@ -165,15 +165,17 @@ impl TimelineState {
         }
         let whole = Horizon { facts: lab.all_facts().len(), commands: lab.commands().len(), at: lab.end_at(), is_asking: false };
         let shown = self.horizon.unwrap_or(whole);
-        self.chronicle.follow(lab.first_facts(shown.facts));
+        self.chronicle.catch_up(lab.first_facts(shown.facts));
         let brokers: Vec<i32> = cluster.brokers.iter().map(|b| b.id).collect();
         let close_up = self.close_up.as_ref();
-        self.axes =
-            self.chronicle.timeline(&TimelineInput { lab, commands: shown.commands, brokers: &brokers, end_at: shown.at, close_up });
+        self.axes = self.chronicle.layout(&TimelineInput { lab, commands: shown.commands, brokers: &brokers, end_at: shown.at, close_up });
         let track = if window < 560.0 { window - 24.0 } else { window - 112.0 };
         let skips = self.can_skip(lab);
-        let next = if lab.is_in_past() { None } else { fenced_next(lab.world(), cluster) };
-        set_if_changed(&mut self.view, read::timeline(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips));
+        let next = if lab.is_in_past() { None } else { next_fencing(lab.world(), cluster) };
+        set_if_changed(
+            &mut self.view,
+            read::build_timeline_view(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips),
+        );
     }
 
     /// Updates the comparison lanes from the twin run, if there is one.
@@ -184,8 +186,8 @@ impl TimelineState {
             return;
         };
         let lab = &pair.twin.lab;
-        self.twin.follow(lab.first_facts(usize::MAX));
-        let other = self.twin.timeline(&TimelineInput { lab, commands: 0, brokers: &[], end_at: lab.end_at(), close_up: None });
+        self.twin.catch_up(lab.first_facts(usize::MAX));
+        let other = self.twin.layout(&TimelineInput { lab, commands: 0, brokers: &[], end_at: lab.end_at(), close_up: None });
         let first = pair.differences().first().map(|first| (first.entry.at, Word::FirstDifference.of(lang)));
         let beside = beside::read(&self.axes, &other, first);
         if self.beside.as_deref() != Some(&beside) {
@@ -193,18 +195,18 @@ impl TimelineState {
         }
     }
 
-    /// Renders the dock below the stage. `shown` is the number of charts that the user chose, or `None` if charts are hidden. `chain` is
-    /// the causal chain of the selection.
+    /// Renders the dock (the timeline and playback controls) below the stage. `shown` is the number of charts that the user chose, or
+    /// `None` if charts are hidden. `chain` is the causal chain of the selected item.
     pub(crate) fn view(
         &self,
         ui: &Ui,
         session: &Session,
         (charts, shown): &(Rc<ChartsView>, Option<usize>),
-        rhythm: &Option<Rc<Rhythm>>,
+        rhythm: &Option<Rc<ActivityLanes>>,
         chain: &[ChainLine],
-        unfolded: Unfolded,
+        unfolded: ExpandedSections,
     ) -> Html {
-        let chain: Rc<Vec<(X, bool)>> = Rc::new(chain.iter().map(|line| (self.axes.axis.x(line.at), line.is_yours())).collect());
+        let chain: Rc<Vec<(X, bool)>> = Rc::new(chain.iter().map(|line| (self.axes.axis.x_at(line.at), line.is_user_action())).collect());
         let player = &session.player;
         let lab = &player.lab;
         let clock = clock_at(lab.now());
@@ -212,18 +214,18 @@ impl TimelineState {
             Speed::Director => None,
             Speed::Fixed(rate) => Some(rate),
         };
-        let acts = if self.is_story { Word::LaneActs } else { Word::LaneYou };
+        let acts = if self.is_question_run { Word::LaneActs } else { Word::LaneYou };
         let is_asking = self.horizon.is_some_and(|horizon| horizon.is_asking);
         let why = match self.pace.reason {
             _ if is_asking => Word::WaitsForGuess,
             PaceReason::Live if lab.remote_end_at() - lab.end_at() > MAX_LIVE_LAG_DURATION => Word::CatchingUp,
-            reason => text::reason(reason),
+            reason => text::pace_reason_label(reason),
         };
-        let is_live = lab.is_followed().then_some(player.is_live());
+        let is_live = lab.is_remote().then_some(player.is_live());
         let live = (is_live == Some(false)).then(|| clock_at(lab.end_at()));
         // The style sheet derives the dock's height from this class.
         let height = Some(charts.rows()).filter(|count| *count > 0).map(|count| format!("charts-{count}"));
-        // Charts, comparisons and the space-time view refer to the lanes.
+        // Keep the timeline expanded while charts, a comparison or the space-time view are shown, because they refer to its lanes.
         let needs_lanes = height.is_some() || rhythm.is_some() || self.beside.is_some() || self.close_up.is_some();
         let folded = (!unfolded.timeline && !needs_lanes).then_some("is-folded");
         html! {
@@ -253,7 +255,7 @@ impl TimelineState {
                     {rhythm}
                     beside={&self.beside}
                     why={chain}
-                    head={self.axes.axis.x(lab.now())}
+                    head={self.axes.axis.x_at(lab.now())}
                     {clock}
                     {live}
                 />
@@ -263,8 +265,8 @@ impl TimelineState {
 }
 
 /// Whether the server's cluster is running but no application has connected yet.
-pub(crate) fn is_waiting(player: &Player) -> bool {
-    player.is_live() && player.lab.user_actions(player.setup_len()).next().is_none() && !player.lab.world().has_been_connected()
+pub(crate) fn is_waiting_for_clients(player: &Player) -> bool {
+    player.is_live() && player.lab.user_actions(player.setup_len()).next().is_none() && !player.lab.world().has_outside_clients()
 }
 
 /// The command that the user issued at the current instant, if playback is paused and the command has had no effect yet.

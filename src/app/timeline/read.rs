@@ -2,7 +2,7 @@
 
 use kafka_playground::scene::timeline::{self, PlacedMark, TimelineLayout, WIDTH};
 use kafka_playground::sim::EPOCH;
-use kafka_playground::text::{Lang, Word, clock_short, span, to_be_fenced};
+use kafka_playground::text::{Lang, Word, clock_short, span, upcoming_fencing_label};
 use std::rc::Rc;
 
 /// A position on the timeline, in ten-thousandths of its width.
@@ -42,13 +42,13 @@ pub(crate) struct Mark {
 pub(crate) struct Interval {
     pub(crate) from: X,
     pub(crate) to: X,
-    /// Empty if the text does not fit.
+    /// The text shown on the interval. It is empty if it would not fit.
     pub(crate) label: Rc<str>,
 }
 
-/// A quantity over a time range. `share` is its percentage of the maximum.
+/// A value that holds over a time range, drawn as a bar. The `share` field is the value as a percentage of the maximum.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Level {
+pub(crate) struct ValueBar {
     pub(crate) from: X,
     pub(crate) to: X,
     pub(crate) share: u32,
@@ -59,46 +59,46 @@ pub(crate) struct Level {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct TimelineView {
     /// The timeline's width in CSS pixels.
-    pub(crate) track: u32,
+    pub(crate) width_px: u32,
     /// Labels of the ruler.
     pub(crate) ticks: Vec<(X, Rc<str>)>,
-    /// Folded idle periods, labelled with their duration.
+    /// The idle periods that the axis compresses, each labelled with its duration.
     pub(crate) gaps: Vec<Interval>,
     /// Marks of all lanes.
     pub(crate) marks: Vec<Mark>,
     /// The periods in which a group was rebalancing.
-    pub(crate) groups: Vec<Interval>,
-    /// For each broker, when it was down.
-    pub(crate) brokers: Vec<Vec<(X, X)>>,
+    pub(crate) rebalances: Vec<Interval>,
+    /// For each broker, the axis ranges during which it was down.
+    pub(crate) broker_downtimes: Vec<Vec<(X, X)>>,
     /// The number of leaderless partitions over time, shown in the lowest lane. A simulated run shows its records there instead.
-    pub(crate) levels: Vec<Level>,
+    pub(crate) levels: Vec<ValueBar>,
     /// The position up to which the run has been simulated.
     pub(crate) simulated_until: X,
-    /// The label of the next expected event (a broker being fenced), unless something intervenes.
-    pub(crate) next: Option<Rc<str>>,
-    /// Whether to draw the line that marks the target of skipping ahead.
-    pub(crate) skips: bool,
+    /// The label that announces the next broker to be fenced, or `None` if no fencing is expected.
+    pub(crate) next_event_label: Option<Rc<str>>,
+    /// Whether to draw the vertical line that shows where "skip ahead" will jump to.
+    pub(crate) shows_skip_target: bool,
 }
 
 /// Builds the view model. `width` is the timeline's width in CSS pixels, and `next` is the broker that will be fenced next.
-pub(crate) fn timeline(lang: Lang, timeline: &TimelineLayout, width: u32, next: Option<i32>, skips: bool) -> TimelineView {
+pub(crate) fn build_timeline_view(lang: Lang, timeline: &TimelineLayout, width: u32, next: Option<i32>, skips: bool) -> TimelineView {
     let track = Track(width);
     let (marks, flags) = marks(timeline, &track);
     let next = next.map(|broker| {
         let is_free = flags.iter().all(|(_, end)| *end <= timeline.end);
-        if is_free { to_be_fenced(lang, broker).into() } else { Rc::default() }
+        if is_free { upcoming_fencing_label(lang, broker).into() } else { Rc::default() }
     });
     TimelineView {
-        track: width,
+        width_px: width,
         ticks: ticks(timeline, &track),
         gaps: gaps(lang, timeline, &track, &flags),
         marks,
-        groups: groups(lang, timeline, &track),
-        brokers: timeline.brokers.iter().map(|(_, downs)| downs.iter().map(|down| down.x).collect()).collect(),
+        rebalances: groups(lang, timeline, &track),
+        broker_downtimes: timeline.brokers.iter().map(|(_, downs)| downs.iter().map(|down| down.x).collect()).collect(),
         levels: Vec::new(),
         simulated_until: timeline.end,
-        next,
-        skips,
+        next_event_label: next,
+        shows_skip_target: skips,
     }
 }
 
@@ -111,7 +111,7 @@ impl Track {
         pixels * WIDTH / self.0
     }
 
-    /// The estimated width of a text in axis units, given the width of a letter and the padding in CSS pixels.
+    /// Estimates the width of `words` in axis units. `letter` is the width of one letter and `beside` is the padding, both in CSS pixels.
     fn text_width(&self, words: &str, letter: u32, beside: u32) -> X {
         // A syllable of Hangul is as wide as two Latin letters.
         let letters: u32 = words.chars().map(|c| if c.is_ascii() { 1 } else { 2 }).sum();
@@ -119,13 +119,13 @@ impl Track {
     }
 }
 
-/// Returns the marks, and the range covered by each user command's flag and label.
+/// Returns the timeline's marks, and the axis range that each user command occupies with its flag and label.
 fn marks(timeline: &TimelineLayout, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     let (mut marks, mut flags) = (Vec::<Mark>::new(), Vec::new());
-    // The first free position in the cluster lane, the current instant, and the index of that instant's first mark.
+    // `free_from` is the first free position in the cluster lane. `first` is the index of the first mark at the time `instant`.
     let (mut free_from, mut instant, mut first) = (0, EPOCH, 0);
     for (at, placed) in timeline.marks.iter().enumerate() {
-        let kind = kind(&placed.mark);
+        let kind = mark_kind(&placed.mark);
         let (mut x, mut label) = (placed.x, None);
         if let timeline::TimelineMark::Command { line, .. } = &placed.mark {
             let next = timeline.marks.iter().skip(at + 1).find(|other| matches!(other.mark, timeline::TimelineMark::Command { .. }));
@@ -150,7 +150,7 @@ fn marks(timeline: &TimelineLayout, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     (marks, flags)
 }
 
-pub(super) fn kind(mark: &timeline::TimelineMark) -> MarkKind {
+pub(super) fn mark_kind(mark: &timeline::TimelineMark) -> MarkKind {
     match mark {
         timeline::TimelineMark::Command { .. } => MarkKind::UserCommand,
         timeline::TimelineMark::Election => MarkKind::Election,

@@ -1,11 +1,11 @@
-//! Two timeline lanes for a run's report: when acks arrived and when records were read, with a bar for each stall.
+//! Two timeline lanes for a run's report. One marks acknowledgements and the other marks reads. Each stall is drawn as a bar.
 
 use super::lanes::percent;
 use super::read::{Interval, X};
 use kafka_playground::scene::measure::{FontFace, width};
 use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
 use kafka_playground::text::Lang;
-use kafka_playground::text::promise::stall;
+use kafka_playground::text::promise::describe_stall;
 use kafka_playground::world::account::{AccountReport, ActivityTimeline, ClientWait};
 use yew::prelude::*;
 
@@ -18,29 +18,29 @@ struct ActivityLane {
     stalls: Vec<Interval>,
 }
 
-/// The lanes of acks and of reads.
+/// Two timeline lanes: the times at which records were acknowledged, and the times at which they were read.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Rhythm([ActivityLane; 2]);
+pub(crate) struct ActivityLanes([ActivityLane; 2]);
 
-/// `track` is the timeline's width in CSS pixels.
-pub(crate) fn read(lang: Lang, report: &AccountReport, axis: &TimeAxis, track: u32) -> Rhythm {
+/// Builds both lanes from a report. `track` is the timeline's width in CSS pixels.
+pub(crate) fn read(lang: Lang, report: &AccountReport, axis: &TimeAxis, track: u32) -> ActivityLanes {
     let beats = |lane: &ActivityTimeline, is_ack: bool| {
-        let mut beats: Vec<X> = lane.event_times.iter().map(|at| axis.x(*at)).collect();
+        let mut beats: Vec<X> = lane.event_times.iter().map(|at| axis.x_at(*at)).collect();
         // Drop marks that are less than 5 pixels after the previous one.
         let apart = 5 * WIDTH / track.max(1);
         beats.dedup_by(|next, before| *next < *before + apart);
         let stall = |wait: &ClientWait| {
-            let (from, to) = (axis.x(wait.from), axis.x(wait.to));
-            let words = stall(lang, wait, is_ack);
+            let (from, to) = (axis.x_at(wait.from), axis.x_at(wait.to));
+            let words = describe_stall(lang, wait, is_ack);
             let has_room = f64::from((to - from) * track / WIDTH) >= width(&words, FontFace::Sans, FONT_SIZE_PX) + 10.0;
             Interval { from, to, label: if has_room { words.into() } else { "".into() } }
         };
         ActivityLane { beats, stalls: lane.stalls.iter().map(stall).collect() }
     };
-    Rhythm([beats(&report.acks, true), beats(&report.reads, false)])
+    ActivityLanes([beats(&report.acks, true), beats(&report.reads, false)])
 }
 
-pub(super) fn lanes(Rhythm(lanes): &Rhythm) -> Html {
+pub(super) fn render_lanes(ActivityLanes(lanes): &ActivityLanes) -> Html {
     // The two lanes replace the cluster lane and the records lane.
     let lane = |(beats, y): (&ActivityLane, u32)| {
         let beat = |x: &X| html! { <svg x={percent(*x)} overflow="visible"><rect class="mark-record" x="-1.5" y={y.to_string()} width="3" height="11" rx="1" /></svg> };

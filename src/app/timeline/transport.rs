@@ -1,19 +1,19 @@
 //! The playback controls: play and step buttons, the clock, the speed and the reason for it, undo, and toggles for parts of the page.
 
 use crate::app::act::{Act, Setting, TimeAct};
-use crate::app::ui::{Ui, aria, icon, selected_value};
+use crate::app::ui::{Ui, aria_bool, icon, selected_value};
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Word, speed};
+use kafka_playground::text::{Word, format_speed};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The fixed speeds that the user can choose, in millionths of real time.
+/// The fixed playback speeds that the user can choose. 1,000,000 is real time.
 const SPEEDS: [PlaybackRate; 8] = [1_000, 5_000, 20_000, 100_000, 500_000, 1_000_000, 10_000_000, 100_000_000];
 
 /// Which parts of the page the user has expanded.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) struct Unfolded {
+pub(crate) struct ExpandedSections {
     pub(crate) details: bool,
     pub(crate) events: bool,
     pub(crate) timeline: bool,
@@ -24,9 +24,9 @@ pub(crate) struct TransportProps {
     pub(crate) ui: Ui,
     pub(crate) playing: bool,
     pub(crate) clock: Rc<str>,
-    /// The speed that the user chose, or `None` if the director chooses it.
+    /// The playback speed that the user chose, or `None` if the speed is automatic.
     pub(crate) fixed: Option<PlaybackRate>,
-    /// Whether the playhead follows the server's cluster. `None` if there is no server.
+    /// Whether the playhead keeps up with the live server's cluster, or `None` if there is no server.
     pub(crate) is_live: Option<bool>,
     /// The current speed.
     pub(crate) speed: PlaybackRate,
@@ -34,7 +34,7 @@ pub(crate) struct TransportProps {
     pub(crate) why: Word,
     /// Whether the user has issued a command that will only take effect when playback resumes.
     pub(crate) has_asked: bool,
-    /// Whether there is only background traffic until the next known event, so that skipping ahead is offered.
+    /// Whether to offer skipping ahead. True if there is only background traffic until the next known event.
     pub(crate) skips: bool,
     /// The time of the next difference from the twin run.
     pub(crate) difference: Option<Micros>,
@@ -43,7 +43,7 @@ pub(crate) struct TransportProps {
     pub(crate) in_past: bool,
     /// How many charts are shown, or `None` if charts are hidden.
     pub(crate) charts: Option<usize>,
-    pub(crate) unfolded: Unfolded,
+    pub(crate) unfolded: ExpandedSections,
 }
 
 #[function_component]
@@ -51,35 +51,35 @@ pub(crate) fn Transport(props: &TransportProps) -> Html {
     let TransportProps { ui, playing, clock, .. } = props;
     let time = |name: &'static str, word: Word, time: TimeAct| ui.icon_button(name, word, Act::Time(time));
     let (name, play) = if *playing { ("pause", Word::Pause) } else { ("play", Word::Play) };
-    let play = ui.say(play);
+    let play = ui.translate(play);
     html! {
         <div class="transport">
-            <div class="transport-steps" role="group" aria-label={ui.say(Word::Transport)}>
+            <div class="transport-steps" role="group" aria-label={ui.translate(Word::Transport)}>
                 { time("prev", Word::PrevMark, TimeAct::PreviousMark) }
                 { time("stepb", Word::StepBack, TimeAct::Steps(-1)) }
-                <button type="button" class="transport-play" aria-label={play} title={play} onclick={ui.act(Act::Time(TimeAct::Toggle))}>
+                <button type="button" class="transport-play" aria-label={play} title={play} onclick={ui.callback(Act::Time(TimeAct::Toggle))}>
                     { icon(name) }
                 </button>
                 { time("stepf", Word::Step, TimeAct::Steps(1)) }
                 { time("next", Word::NextMark, TimeAct::NextMark) }
             </div>
-            <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.say(Word::Clock)}>{ &**clock }</div>
+            <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.translate(Word::Clock)}>{ &**clock }</div>
             { pacing(props) }
             if props.has_asked {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::Toggle))}>
-                    { icon("play") }<span>{ ui.say(Word::PressPlay) }</span>
+                <button type="button" class="button transport-ahead" onclick={ui.callback(Act::Time(TimeAct::Toggle))}>
+                    { icon("play") }<span>{ ui.translate(Word::PressPlay) }</span>
                 </button>
             } else if let Some(at) = props.difference {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::At(at)))} title={ui.say(Word::NextDifference)}>
-                    { icon("next") }<span>{ ui.say(Word::NextDifference) }</span><kbd aria-hidden="true">{ "]" }</kbd>
+                <button type="button" class="button transport-ahead" onclick={ui.callback(Act::Time(TimeAct::At(at)))} title={ui.translate(Word::NextDifference)}>
+                    { icon("next") }<span>{ ui.translate(Word::NextDifference) }</span><kbd aria-hidden="true">{ "]" }</kbd>
                 </button>
             } else if props.in_past && props.is_live.is_none() {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::Last))} title={ui.say(Word::BackToNow)}>
-                    { icon("next") }<span>{ ui.say(Word::Now) }</span><kbd aria-hidden="true">{ "End" }</kbd>
+                <button type="button" class="button transport-ahead" onclick={ui.callback(Act::Time(TimeAct::Last))} title={ui.translate(Word::BackToNow)}>
+                    { icon("next") }<span>{ ui.translate(Word::Now) }</span><kbd aria-hidden="true">{ "End" }</kbd>
                 </button>
             } else if props.skips {
-                <button type="button" class="button transport-ahead" onclick={ui.act(Act::Time(TimeAct::NextMark))} title={ui.say(Word::SkipAhead)}>
-                    { icon("next") }<span>{ ui.say(Word::SkipAhead) }</span><kbd aria-hidden="true">{ "]" }</kbd>
+                <button type="button" class="button transport-ahead" onclick={ui.callback(Act::Time(TimeAct::NextMark))} title={ui.translate(Word::SkipAhead)}>
+                    { icon("next") }<span>{ ui.translate(Word::SkipAhead) }</span><kbd aria-hidden="true">{ "]" }</kbd>
                 </button>
             }
             <span class="grow" />
@@ -96,17 +96,17 @@ fn pacing(props: &TransportProps) -> Html {
         (false, true) => Word::InThePast,
         (false, false) => Word::Paused,
     };
-    let printed = |rate: PlaybackRate| speed(i64::try_from(rate).unwrap_or(i64::MAX), ui.lang);
+    let printed = |rate: PlaybackRate| format_speed(i64::try_from(rate).unwrap_or(i64::MAX), ui.lang);
     let choice = |word: Word, is_on: bool, time: TimeAct| {
         html! {
-            <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={ui.act(Act::Time(time))}>
-                { ui.say(word) }
+            <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria_bool(is_on)} onclick={ui.callback(Act::Time(time))}>
+                { ui.translate(word) }
             </button>
         }
     };
     html! {
         <div class="pace">
-            <div class={classes!("segmented", is_live.map(|_| "pace-live"))} role="group" aria-label={ui.say(Word::Pacing)}>
+            <div class={classes!("segmented", is_live.map(|_| "pace-live"))} role="group" aria-label={ui.translate(Word::Pacing)}>
                 if let Some(is_live) = *is_live {
                     { choice(Word::Live, is_live, TimeAct::Last) }
                     { choice(Word::Replay, !is_live, TimeAct::Replay) }
@@ -118,8 +118,8 @@ fn pacing(props: &TransportProps) -> Html {
             if let Some(fixed) = fixed.filter(|_| is_live.is_none()) {
                 <select
                     class="pace-speed num picker"
-                    aria-label={ui.say(Word::Speed)}
-                    onchange={ui.act_of(|event| Some(Act::Time(TimeAct::Fixed(selected_value(&event)?.parse().ok()?))))}
+                    aria-label={ui.translate(Word::Speed)}
+                    onchange={ui.filter_callback(|event| Some(Act::Time(TimeAct::Fixed(selected_value(&event)?.parse().ok()?))))}
                 >
                     for rate in SPEEDS {
                         <option value={rate.to_string()} selected={rate == fixed}>{ printed(rate) }</option>
@@ -128,7 +128,7 @@ fn pacing(props: &TransportProps) -> Html {
             } else {
                 <span class="pace-speed num">{ printed(*present) }</span>
             }
-            <span class="pace-why dim">{ ui.say(why) }</span>
+            <span class="pace-why dim">{ ui.translate(why) }</span>
         </div>
     }
 }
@@ -137,17 +137,17 @@ fn tools(props: &TransportProps) -> Html {
     let TransportProps { ui, can_undo, charts, unfolded, .. } = props;
     let toggle = |class: &'static str, word: Word, why: Word, is_on: bool, act: Act| {
         html! {
-            <button type="button" class={classes!("text-button", class)} title={ui.say(why)} aria-pressed={aria(is_on)} onclick={ui.act(act)}>
-                { ui.say(word) }
+            <button type="button" class={classes!("text-button", class)} title={ui.translate(why)} aria-pressed={aria_bool(is_on)} onclick={ui.callback(act)}>
+                { ui.translate(word) }
             </button>
         }
     };
-    let Unfolded { details, events, timeline } = *unfolded;
+    let ExpandedSections { details, events, timeline } = *unfolded;
     html! {
         <div class="transport-tools">
             if *can_undo {
-                <button type="button" class="text-button" title={ui.say(Word::Undo)} onclick={ui.act(Act::Undo)}>
-                    { icon("undo") }<span>{ ui.say(Word::Undo) }</span>
+                <button type="button" class="text-button" title={ui.translate(Word::Undo)} onclick={ui.callback(Act::Undo)}>
+                    { icon("undo") }<span>{ ui.translate(Word::Undo) }</span>
                 </button>
             }
             if charts.is_some() {

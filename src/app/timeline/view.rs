@@ -1,10 +1,11 @@
-//! The timeline component: the run's events on the director's folded time axis, and a playhead that responds to dragging, clicks and keys.
+//! The timeline component. It shows the run's events on a time axis that compresses idle periods, and a playhead that responds to dragging,
+//! clicks and keys.
 
 use super::beside::{LANE_NAMES, TwinLanes};
-use super::charts::{ChartsView, charts};
-use super::lanes::{Lanes, numbers, percent};
+use super::charts::{ChartsView, render_charts};
+use super::lanes::{Lanes, percent, render_step_numbers};
 use super::read::{TimelineView, X};
-use super::rhythm::Rhythm;
+use super::rhythm::ActivityLanes;
 use crate::app::act::{Act, TimeAct};
 use crate::app::ui::{Ui, clock_at};
 use kafka_playground::scene::timeline::WIDTH;
@@ -22,17 +23,17 @@ pub(crate) struct TimelineProps {
     pub(crate) acts: Word,
     /// The label of the lowest lane.
     pub(crate) records: Word,
-    /// If set, lanes of acks and reads replace the cluster and records lanes.
+    /// The lanes of acknowledgements and reads, if any. They replace the cluster lane and the records lane.
     #[prop_or_default]
-    pub(crate) rhythm: Option<Rc<Rhythm>>,
-    /// If set, the records of two runs replace the brokers and records lanes.
+    pub(crate) rhythm: Option<Rc<ActivityLanes>>,
+    /// The record lanes of a run and its twin, if the two are being compared. They replace the brokers lane and the records lane.
     #[prop_or_default]
     pub(crate) beside: Option<Rc<TwinLanes>>,
     /// The position of each step of the causal chain that answers "Why?", and whether the step was a user command.
     pub(crate) why: Rc<Vec<(X, bool)>>,
     /// The position of the playhead.
     pub(crate) head: X,
-    /// The clock at the playhead.
+    /// The simulated time at the playhead, formatted for display.
     pub(crate) clock: Rc<str>,
     /// The current time of the server's cluster, if it is ahead of the playhead.
     #[prop_or_default]
@@ -96,12 +97,12 @@ impl Component for Timeline {
                 if !charts.charts.is_empty() {
                     { self.charts(ctx) }
                 }
-                <div class="timeline" role="group" aria-label={ui.say(Word::Timeline)}>
+                <div class="timeline" role="group" aria-label={ui.translate(Word::Timeline)}>
                     <div class="timeline-names" aria-hidden="true">
-                        <span>{ ui.say(*acts) }</span>
-                        <span>{ ui.say(cluster) }</span>
-                        <span>{ ui.say(brokers) }</span>
-                        <span>{ ui.say(records) }</span>
+                        <span>{ ui.translate(*acts) }</span>
+                        <span>{ ui.translate(cluster) }</span>
+                        <span>{ ui.translate(brokers) }</span>
+                        <span>{ ui.translate(records) }</span>
                     </div>
                     <div
                         ref={&self.track}
@@ -113,7 +114,7 @@ impl Component for Timeline {
                     >
                         <Lanes {view} {rhythm} {beside} />
                         { playhead(ctx.props()) }
-                        { numbers(why, view.track) }
+                        { render_step_numbers(why, view.width_px) }
                     </div>
                 </div>
             </>
@@ -145,7 +146,7 @@ impl Timeline {
         let TimelineProps { ui, view, charts: shown, head, .. } = ctx.props();
         let (link, looks_at, lived) = (ctx.link(), self.chart_cursor, view.simulated_until);
         let x = looks_at.unwrap_or(*head);
-        let time = clock_at(shown.axis.at(x));
+        let time = clock_at(shown.axis.time_at(x));
         let onkeydown = link.batch_callback(move |event: KeyboardEvent| {
             let next = match event.key().as_str() {
                 "ArrowLeft" => Some(x.saturating_sub(50)),
@@ -158,7 +159,8 @@ impl Timeline {
             event.stop_propagation();
             Some(TimelineMsg::SetChartCursor(next))
         });
-        let label = shown.charts.first().filter(|chart| chart.rows > 1).map_or(ui.say(Word::Metrics).into(), |chart| chart.name.clone());
+        let label =
+            shown.charts.first().filter(|chart| chart.rows > 1).map_or(ui.translate(Word::Metrics).into(), |chart| chart.name.clone());
         let flag = |x: X| {
             html! {
                 <svg class="charts-time" width="100%" height="16">
@@ -183,7 +185,7 @@ impl Timeline {
                 onpointermove={link.callback(TimelineMsg::Hover)}
                 onpointerleave={link.callback(|_| TimelineMsg::SetChartCursor(None))}
             >
-                { charts(shown, *head, lived, looks_at) }
+                { render_charts(shown, *head, lived, looks_at) }
                 { looks_at.map(flag) }
             </div>
         }
@@ -208,12 +210,12 @@ fn playhead(props: &TimelineProps) -> Html {
                 overflow="visible"
                 tabindex="0"
                 role="slider"
-                aria-label={ui.say(Word::Playhead)}
+                aria-label={ui.translate(Word::Playhead)}
                 aria-valuemin="0"
                 aria-valuemax={view.simulated_until.max(*head).to_string()}
                 aria-valuenow={head.to_string()}
                 aria-valuetext={clock.clone()}
-                onkeydown={ui.act_of(playhead_key_act)}
+                onkeydown={ui.filter_callback(playhead_key_act)}
             >
                 <path class="playhead-line" d="M0 8V92" />
                 <rect class="hit-area" x="-12" y="-6" width="24" height="24" rx="4" />
@@ -225,9 +227,9 @@ fn playhead(props: &TimelineProps) -> Html {
 
 /// Marks the current time of the server's cluster. The label goes on the left if it does not fit on the right.
 fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
-    let words = format!("{} {clock}", ui.say(Word::LiveAt));
+    let words = format!("{} {clock}", ui.translate(Word::LiveAt));
     let width = 24 + 7 * words.chars().count() as u32;
-    let has_room = (WIDTH - view.simulated_until) * view.track / WIDTH > width;
+    let has_room = (WIDTH - view.simulated_until) * view.width_px / WIDTH > width;
     let x = if has_room { 4 } else { -4 - width as i32 };
     html! {
         <svg class="timeline-live" x={percent(view.simulated_until)} overflow="visible">

@@ -39,8 +39,8 @@ fn nearest(all: &Element, here: &Element, (right, down): (f64, f64)) -> Option<E
     reachable.min_by(|(one, _), (other, _)| one.total_cmp(other)).map(|(_, shape)| shape)
 }
 
-/// Whether the key activates the focused shape; if so, its default action is prevented. W (why) counts, because selecting an item shows its
-/// explanation.
+/// Returns whether the key activates the focused shape, and if so prevents the key's default action. The W key ("Why?") also activates it,
+/// because selecting an item shows its explanation.
 pub(crate) fn is_activation_key(event: &KeyboardEvent) -> bool {
     let presses = matches!(event.key().as_str(), "Enter" | " " | "w" | "W");
     if presses {

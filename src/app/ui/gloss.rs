@@ -1,4 +1,4 @@
-//! Tooltips for Kafka terms. One card serves the whole page and is shown on hover, focus and tap.
+//! Tooltips for Kafka terms. The whole page shares one tooltip card, which appears on hover, focus and tap.
 
 use super::{Ui, term_name};
 use crate::app::browser::listener::Listener;
@@ -8,11 +8,11 @@ use web_sys::{DomRect, Element, Event, HtmlElement, KeyboardEvent};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
-pub(crate) struct GlossProps {
+pub(crate) struct TermTooltipProps {
     pub(crate) ui: Ui,
 }
 
-pub(crate) enum GlossMsg {
+pub(crate) enum TermTooltipMsg {
     /// The pointer is over an element, or a finger touched it.
     Over(Element),
     /// An element received focus.
@@ -20,23 +20,23 @@ pub(crate) enum GlossMsg {
     Hide,
 }
 
-pub(crate) struct Gloss {
+pub(crate) struct TermTooltip {
     /// The term being explained, and the bounds of its word on screen.
     shown: Option<(Term, DomRect)>,
     card: NodeRef,
     _listeners: Vec<Listener>,
 }
 
-impl Component for Gloss {
-    type Message = GlossMsg;
-    type Properties = GlossProps;
+impl Component for TermTooltip {
+    type Message = TermTooltipMsg;
+    type Properties = TermTooltipProps;
 
     fn create(ctx: &Context<Self>) -> Self {
         let element = |event: &Event| event.target()?.dyn_into::<Element>().ok();
-        let over = ctx.link().batch_callback(move |event: Event| element(&event).map(GlossMsg::Over));
-        let focus = ctx.link().batch_callback(move |event: Event| element(&event).map(GlossMsg::Focus));
+        let over = ctx.link().batch_callback(move |event: Event| element(&event).map(TermTooltipMsg::Over));
+        let focus = ctx.link().batch_callback(move |event: Event| element(&event).map(TermTooltipMsg::Focus));
         let escape = ctx.link().batch_callback(|event: Event| {
-            event.dyn_into::<KeyboardEvent>().ok().filter(|event| event.key() == "Escape").map(|_| GlossMsg::Hide)
+            event.dyn_into::<KeyboardEvent>().ok().filter(|event| event.key() == "Escape").map(|_| TermTooltipMsg::Hide)
         });
         let listeners = web_sys::window().map(|window| {
             vec![
@@ -45,22 +45,22 @@ impl Component for Gloss {
                 Listener::new(&window, "keydown", move |event| escape.emit(event)),
             ]
         });
-        Gloss { shown: None, card: NodeRef::default(), _listeners: listeners.unwrap_or_default() }
+        TermTooltip { shown: None, card: NodeRef::default(), _listeners: listeners.unwrap_or_default() }
     }
 
-    fn update(&mut self, _: &Context<Self>, msg: GlossMsg) -> bool {
+    fn update(&mut self, _: &Context<Self>, msg: TermTooltipMsg) -> bool {
         let before = self.shown.as_ref().map(|(term, _)| *term);
         match msg {
             // Keep the card open while the pointer is over it, so that it can be read with a screen magnifier.
-            GlossMsg::Over(element) if before.is_some() && element.closest(".gloss").ok().flatten().is_some() => {}
-            GlossMsg::Over(element) => self.shown = term_at(&element),
+            TermTooltipMsg::Over(element) if before.is_some() && element.closest(".gloss").ok().flatten().is_some() => {}
+            TermTooltipMsg::Over(element) => self.shown = term_at(&element),
             // A tap is followed by a focus event, which must not hide the card.
-            GlossMsg::Focus(element) => {
+            TermTooltipMsg::Focus(element) => {
                 if element.has_attribute("data-term") {
                     self.shown = term_at(&element);
                 }
             }
-            GlossMsg::Hide => self.shown = None,
+            TermTooltipMsg::Hide => self.shown = None,
         }
         before != self.shown.as_ref().map(|(term, _)| *term)
     }
@@ -91,7 +91,7 @@ impl Component for Gloss {
     }
 }
 
-/// The term of an element or of its closest ancestor that has one, and the bounds of that word.
+/// Finds the Kafka term that the element or its closest ancestor is marked with. Returns the term and the marked element's bounds.
 fn term_at(element: &Element) -> Option<(Term, DomRect)> {
     let word = element.closest("[data-term]").ok().flatten()?;
     let term = Term::ALL.get(word.get_attribute("data-term")?.parse::<usize>().ok()?)?;

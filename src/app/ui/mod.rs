@@ -8,7 +8,7 @@ pub(crate) mod settings;
 pub(crate) mod still;
 
 use crate::app::act::{Act, RailPage, Selected};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, clock};
 use std::rc::Rc;
@@ -37,28 +37,29 @@ pub(crate) struct ViewProps<T: PartialEq> {
 }
 
 impl Ui {
-    /// A label in the page's language.
-    pub(crate) fn say(&self, word: Word) -> &'static str {
+    /// Translates a label into the page's language.
+    pub(crate) fn translate(&self, word: Word) -> &'static str {
         word.of(self.lang)
     }
 
     /// A callback that emits `act` on every event.
-    pub(crate) fn act<E>(&self, act: Act) -> Callback<E> {
+    pub(crate) fn callback<E>(&self, act: Act) -> Callback<E> {
         let on = self.on.clone();
         Callback::from(move |_| on.emit(act.clone()))
     }
 
-    /// A click handler that selects `thing`, or opens its inside view if it is already selected and the button is activated by keyboard.
-    pub(crate) fn select(&self, thing: Selected, is_selected: bool) -> Callback<MouseEvent> {
+    /// A click handler that selects `thing`. If `thing` is already selected, activating the button by keyboard opens its inside view
+    /// instead.
+    pub(crate) fn select_callback(&self, thing: Selected, is_selected: bool) -> Callback<MouseEvent> {
         // Keyboard activation produces a click event with `detail` 0.
-        self.act_of(move |event: MouseEvent| {
+        self.filter_callback(move |event: MouseEvent| {
             let thing = Some(thing.clone());
             Some(if is_selected && event.detail() == 0 { Act::OpenInside(thing) } else { Act::Select(thing) })
         })
     }
 
     /// A callback that maps an event to an optional [`Act`] and emits it.
-    pub(crate) fn act_of<E: 'static>(&self, make: impl Fn(E) -> Option<Act> + 'static) -> Callback<E> {
+    pub(crate) fn filter_callback<E: 'static>(&self, make: impl Fn(E) -> Option<Act> + 'static) -> Callback<E> {
         let on = self.on.clone();
         Callback::from(move |event| {
             if let Some(act) = make(event) {
@@ -68,32 +69,32 @@ impl Ui {
     }
 
     /// A submit handler that maps the form's fields to an optional [`Act`] and emits it.
-    pub(crate) fn submit(&self, make: impl Fn(&FormFields) -> Option<Act> + 'static) -> Callback<SubmitEvent> {
-        self.act_of(move |event: SubmitEvent| {
+    pub(crate) fn submit_callback(&self, make: impl Fn(&FormFields) -> Option<Act> + 'static) -> Callback<SubmitEvent> {
+        self.filter_callback(move |event: SubmitEvent| {
             event.prevent_default();
             let form = event.target()?.dyn_into::<HtmlFormElement>().ok()?;
-            make(&FormFields::of(form)?)
+            make(&FormFields::from_form(form)?)
         })
     }
 
     /// A square button with an icon.
     pub(crate) fn icon_button(&self, name: &'static str, label: Word, act: Act) -> Html {
-        let label = self.say(label);
-        html! { <button type="button" class="icon-button" aria-label={label} title={label} onclick={self.act(act)}>{ icon(name) }</button> }
+        let label = self.translate(label);
+        html! { <button type="button" class="icon-button" aria-label={label} title={label} onclick={self.callback(act)}>{ icon(name) }</button> }
     }
 
     /// The header of a side panel page: its title, extra content after the title, and a close button.
-    pub(crate) fn title(&self, name: Word, beside: Html) -> Html {
-        html! { <header><h2>{ self.say(name) }{ beside }</h2>{ self.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header> }
+    pub(crate) fn panel_header(&self, name: Word, beside: Html) -> Html {
+        html! { <header><h2>{ self.translate(name) }{ beside }</h2>{ self.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header> }
     }
 
-    /// Like `title`, but for a title that is computed at run time.
-    pub(crate) fn titled(&self, name: &str) -> Html {
+    /// Like `panel_header`, but for a title that is computed at run time.
+    pub(crate) fn panel_header_with_text(&self, name: &str) -> Html {
         html! { <header><h2>{ name }</h2>{ self.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header> }
     }
 
     /// The header of the selection panel: the item's kind and name, and a close button.
-    pub(crate) fn heading(&self, kind: &'static str, name: &str, is_mono: bool) -> Html {
+    pub(crate) fn selection_header(&self, kind: &'static str, name: &str, is_mono: bool) -> Html {
         html! {
             <header>
                 <h2 title={name.to_owned()}>
@@ -109,16 +110,16 @@ impl Ui {
 }
 
 /// Formats a boolean for `aria-pressed`, `aria-expanded` and similar attributes, which need the string "true" or "false".
-pub(crate) fn aria(is_so: bool) -> &'static str {
+pub(crate) fn aria_bool(is_so: bool) -> &'static str {
     if is_so { "true" } else { "false" }
 }
 
 /// The relative URL of the front page in the given language.
-pub(crate) fn front_page(lang: Lang) -> &'static str {
+pub(crate) fn front_page_url(lang: Lang) -> &'static str {
     lang.pick("./", "ko/")
 }
 
-/// An icon of the sprite in `lab.html`.
+/// Renders the named icon from the SVG sprite in `lab.html`.
 pub(crate) fn icon(name: &'static str) -> Html {
     html! { <svg class="icon" aria-hidden="true"><use href={format!("#i-{name}")} /></svg> }
 }
@@ -129,7 +130,7 @@ pub(crate) fn rich(sentence: &Rich) -> Html {
 }
 
 /// Like [`rich`], but Kafka terms get tooltips. Do not use it inside a button or link, which cannot contain focusable elements.
-pub(crate) fn explained(sentence: &Rich) -> Html {
+pub(crate) fn rich_with_tooltips(sentence: &Rich) -> Html {
     render_pieces(sentence, with_term_tooltips)
 }
 
@@ -153,8 +154,8 @@ fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
 pub(crate) fn badge(number: usize, x: f64, y: f64, is_last: bool) -> Html {
     html! {
         <g class={classes!("badge", is_last.then_some("is-last"))} data-step={number.to_string()}>
-            <circle cx={n(x)} cy={n(y)} r="8" />
-            <text x={n(x)} y={n(y + 4.0)} text-anchor="middle">{ number }</text>
+            <circle cx={svg_number(x)} cy={svg_number(y)} r="8" />
+            <text x={svg_number(x)} y={svg_number(y + 4.0)} text-anchor="middle">{ number }</text>
         </g>
     }
 }
@@ -177,11 +178,11 @@ pub(crate) fn term(term: Term, word: &str) -> Html {
 
 /// Renders a label, with a tooltip if it is a Kafka term.
 pub(crate) fn label(label: &'static str) -> Html {
-    Term::named(label).map_or_else(|| html! { label }, |found| term(found, label))
+    Term::from_label(label).map_or_else(|| html! { label }, |found| term(found, label))
 }
 
 /// An entry of a description list: a label above a value.
-pub(crate) fn pair(name: &'static str, value: Html) -> Html {
+pub(crate) fn description_entry(name: &'static str, value: Html) -> Html {
     html! { <div><dt>{ label(name) }</dt><dd>{ value }</dd></div> }
 }
 
@@ -192,7 +193,7 @@ pub(crate) struct FormFields {
 }
 
 impl FormFields {
-    pub(crate) fn of(form: HtmlFormElement) -> Option<FormFields> {
+    pub(crate) fn from_form(form: HtmlFormElement) -> Option<FormFields> {
         Some(FormFields { data: FormData::new_with_form(&form).ok()?, form })
     }
 
@@ -238,7 +239,7 @@ pub(crate) fn number_field(name: &'static str, label: &'static str, value: i32, 
 }
 
 /// An option for [`choice_field`] whose label is its value.
-pub(crate) fn option(value: impl Into<AttrValue>) -> (AttrValue, AttrValue) {
+pub(crate) fn choice_option(value: impl Into<AttrValue>) -> (AttrValue, AttrValue) {
     let value = value.into();
     (value.clone(), value)
 }
@@ -261,7 +262,7 @@ pub(crate) fn selected_value(event: &Event) -> Option<String> {
 }
 
 /// Whether the `<input>` that fired the event is checked.
-pub(crate) fn checked(event: &Event) -> Option<bool> {
+pub(crate) fn is_checked(event: &Event) -> Option<bool> {
     event.target()?.dyn_into::<HtmlInputElement>().ok().map(|input| input.checked())
 }
 
@@ -301,7 +302,7 @@ pub(crate) fn set_if_changed<T: PartialEq>(kept: &mut Rc<T>, value: T) {
     }
 }
 
-/// A list of terms with tooltips, for panels whose text is inside buttons and so cannot have tooltips of its own.
+/// Renders a list of Kafka terms with tooltips. It is for panels whose text is inside buttons, where tooltips are not possible.
 pub(crate) fn terms(ui: &Ui, terms: &[Term]) -> Html {
-    html! { <p class="terms dim">{ ui.say(Word::Terms) }{ for terms.iter().map(|of| html! { <>{ " " }{ term(*of, of.name(ui.lang)) }</> }) }</p> }
+    html! { <p class="terms dim">{ ui.translate(Word::Terms) }{ for terms.iter().map(|of| html! { <>{ " " }{ term(*of, of.name(ui.lang)) }</> }) }</p> }
 }

@@ -4,15 +4,15 @@ use crate::app::act::{Act, TimeAct};
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::incident::simulate::Simulation;
 use kafka_playground::lab::link::LinkError;
-use kafka_playground::text::{Rich, Word, incident, link_error, shared_run};
+use kafka_playground::text::{Rich, Word, describe_link_error, incident, shared_run_notice};
 use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Notice {
-    /// The link can't be opened.
+    /// The shared URL could not be decoded.
     Unreadable(LinkError),
-    /// A linked run was opened and is paused. Has the run's title and the time of the playhead.
+    /// A run was opened from a shared URL and is paused. `at` is the formatted time of the playhead.
     Shared { title: Rc<str>, at: Rc<str>, ends_as_linked: bool },
     /// The run is a simulation that continues from an incident.
     Simulated(Simulation),
@@ -30,18 +30,18 @@ pub(crate) struct NoticeProps {
 pub(crate) fn NoticeBar(NoticeProps { ui, notice, headline }: &NoticeProps) -> Html {
     let text = match notice {
         Notice::Unreadable(error) => html! {
-            <><b>{ ui.say(Word::LinkUnreadable) }</b>{ " " }{ rich(&link_error(ui.lang, error)) }{ " " }{ ui.say(Word::NothingOpened) }</>
+            <><b>{ ui.translate(Word::LinkUnreadable) }</b>{ " " }{ rich(&describe_link_error(ui.lang, error)) }{ " " }{ ui.translate(Word::NothingOpened) }</>
         },
         Notice::Shared { title, at, ends_as_linked } => html! {
             <>
-                { rich(&shared_run(ui.lang, title, at)) }
+                { rich(&shared_run_notice(ui.lang, title, at)) }
                 <span class="notice-headline">{ " " }{ rich(headline) }</span>
                 if !ends_as_linked {
-                    { " " }{ ui.say(Word::EndsDifferently) }
+                    { " " }{ ui.translate(Word::EndsDifferently) }
                 }
             </>
         },
-        Notice::Simulated(simulation) => rich(&incident::simulated(ui.lang, simulation)),
+        Notice::Simulated(simulation) => rich(&incident::simulation_intro(ui.lang, simulation)),
     };
     let is_bad = matches!(notice, Notice::Unreadable(_));
     html! {
@@ -49,8 +49,8 @@ pub(crate) fn NoticeBar(NoticeProps { ui, notice, headline }: &NoticeProps) -> H
             { icon(if is_bad { "x" } else { "flag" }) }
             <p class="grow">{ text }</p>
             if matches!(notice, Notice::Shared { .. }) {
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Time(TimeAct::Toggle))}>
-                    { icon("play") }{ ui.say(Word::Play) }
+                <button type="button" class="button is-primary" onclick={ui.callback(Act::Time(TimeAct::Toggle))}>
+                    { icon("play") }{ ui.translate(Word::Play) }
                 </button>
             }
             { ui.icon_button("x", Word::Close, Act::CloseNotice) }

@@ -1,5 +1,5 @@
-//! Tracks which parts of the page are open: the main view, the page of the side panel (the rail), and how far the rail is expanded as a
-//! drawer or bottom sheet.
+//! Tracks which parts of the page are open: the main view and the current page of the side panel (the "rail"). On small screens the rail is
+//! a drawer or a bottom sheet, and this module also tracks how far it is expanded.
 
 use crate::app::act::{MainView, RailPage, Sheet, Tab};
 use crate::app::browser::{storage, window_width};
@@ -13,18 +13,19 @@ pub(crate) struct OpenPanels {
     pub(crate) sheet: Sheet,
     /// Whether the event list and the console are expanded. Saved in browser storage.
     pub(crate) has_events: bool,
-    /// Whether the send form has been opened. It then stays mounted, so that it keeps its input.
+    /// Whether the send form has ever been opened. Once opened, the form stays mounted so that it keeps its input.
     pub(crate) has_send_form: bool,
-    /// Whether the user has closed the summary. It then no longer opens automatically.
+    /// Whether the user has closed the summary. If so, the summary no longer opens automatically.
     pub(crate) has_closed_summary: bool,
-    /// The rail's scroll containers: its upper part when it is beside the scene, and the whole rail when it is a sheet.
-    pub(crate) scrolls: [NodeRef; 2],
+    /// The side panel's two scroll containers. Beside the scene only the panel's upper part scrolls. As a bottom sheet, the whole panel
+    /// scrolls.
+    pub(crate) scroll_containers: [NodeRef; 2],
 }
 
 impl OpenPanels {
     /// The state when the page loads.
     pub(crate) fn initial() -> OpenPanels {
-        let has_events = storage::is_on("events", false);
+        let has_events = storage::read_flag("events", false);
         OpenPanels {
             main: MainView::Cluster,
             page: RailPage::None,
@@ -33,13 +34,13 @@ impl OpenPanels {
             has_events,
             has_send_form: false,
             has_closed_summary: false,
-            scrolls: Default::default(),
+            scroll_containers: Default::default(),
         }
     }
 
-    /// Shows a page of the rail.
+    /// Shows a page of the side panel.
     pub(crate) fn show_page(&mut self, page: RailPage) {
-        // Half of the sheet has no room for the table of "What if". The next page gives the scene its space back.
+        // The "What if" table needs the full height of the bottom sheet. Leaving that page shrinks the sheet to half height again.
         match (self.page, page) {
             (_, RailPage::WhatIf) => self.sheet = Sheet::Full,
             (RailPage::WhatIf, _) => self.sheet = self.sheet.min(Sheet::Half),
@@ -55,20 +56,20 @@ impl OpenPanels {
         }
     }
 
-    /// Whether the rail has nothing to show, so that the scene can use its space. A question is shown below the scene and only opens the
-    /// rail for further details.
-    pub(crate) fn is_folded(&self) -> bool {
+    /// Whether the side panel has nothing to show, so that the scene can use its space. A quiz question appears below the scene, and needs
+    /// the side panel only for further details.
+    pub(crate) fn is_rail_collapsed(&self) -> bool {
         let has_note = matches!(self.main, MainView::Keys | MainView::InOut);
         matches!(self.page, RailPage::None | RailPage::Question) && self.sheet == Sheet::Peek && !self.has_events && !has_note
     }
 
     /// Whether the event list is expanded and not hidden in a closed drawer.
-    pub(crate) fn shows_events(&self) -> bool {
+    pub(crate) fn is_event_list_visible(&self) -> bool {
         self.has_events && (self.sheet != Sheet::Peek || !(900.0..1200.0).contains(&window_width()))
     }
 
     /// Expands or collapses the event list and the console.
-    pub(crate) fn show_events(&mut self, is_on: bool) {
+    pub(crate) fn set_events_expanded(&mut self, is_on: bool) {
         if is_on {
             return self.show_tab(Tab::Facts);
         }
@@ -76,7 +77,7 @@ impl OpenPanels {
         self.show_page(self.page);
     }
 
-    /// Shows a tab of the sheet.
+    /// Shows a tab of the bottom sheet.
     pub(crate) fn show_tab(&mut self, tab: Tab) {
         if tab == Tab::Selected && self.page == RailPage::None {
             self.page = RailPage::Reading;
@@ -89,16 +90,16 @@ impl OpenPanels {
         self.sheet = self.sheet.max(Sheet::Half);
     }
 
-    /// Switches to the summary of how an ongoing failure affects the clients, if the rail is already open. A sheet would hide the scene, so
-    /// it is not expanded and only its tab changes.
+    /// If the side panel is already open, switches it to the summary of how an ongoing failure affects the clients. A bottom sheet switches
+    /// its tab but is not expanded, because it would hide the scene.
     pub(crate) fn auto_show_summary(&mut self) {
-        if matches!(self.page, RailPage::Reading | RailPage::None) && !self.is_folded() && !self.has_closed_summary {
+        if matches!(self.page, RailPage::Reading | RailPage::None) && !self.is_rail_collapsed() && !self.has_closed_summary {
             self.page = RailPage::Summary;
         }
     }
 
-    /// Scrolls the rail to the top, for the content that it shows next.
+    /// Scrolls the side panel to the top, so that new content is shown from its beginning.
     pub(crate) fn scroll_to_top(&self) {
-        self.scrolls.iter().filter_map(|part| part.cast::<Element>()).for_each(|part| part.set_scroll_top(0));
+        self.scroll_containers.iter().filter_map(|part| part.cast::<Element>()).for_each(|part| part.set_scroll_top(0));
     }
 }

@@ -6,7 +6,7 @@ use kafka_playground::text::Lang;
 
 pub(crate) struct Settings {
     pub(crate) lang: Lang,
-    /// `None` follows the system's theme.
+    /// Whether the user chose the dark theme, or `None` to use the system's theme.
     is_dark: Option<bool>,
     pub(crate) has_details: bool,
     pub(crate) has_timeline: bool,
@@ -21,7 +21,7 @@ pub(crate) struct Settings {
 impl Settings {
     pub(crate) fn load() -> Settings {
         let is_embedded = query_parameter("embed").is_some();
-        // Links from the front page carry the language in which it was read.
+        // A link from the front page passes on that page's language in the `lang` parameter.
         let linked = query_parameter("lang");
         if let Some(tag) = linked.as_ref().filter(|_| !is_embedded) {
             _ = storage::set("lang", Lang::from_tag(tag).tag());
@@ -31,10 +31,10 @@ impl Settings {
             lang: Lang::from_tag(&language),
             is_dark: storage::get("theme").map(|theme| theme == "dark"),
             // The embedding page's text may refer to any detail, so show everything.
-            has_details: is_embedded || storage::is_on("details", false),
-            has_timeline: is_embedded || storage::is_on("timeline", false),
+            has_details: is_embedded || storage::read_flag("details", false),
+            has_timeline: is_embedded || storage::read_flag("timeline", false),
             has_background: true,
-            has_single_keys: storage::is_on("keys", true),
+            has_single_keys: storage::read_flag("keys", true),
             prefers_reduced_motion: matches_media("(prefers-reduced-motion: reduce)"),
             is_embedded,
         }

@@ -4,8 +4,8 @@ use crate::app::browser::listener::Listener;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// Returns the value to render at `place`. This is `newest`, except while `is_used` holds for the element: then the previous value is kept,
-/// unless it is outdated.
+/// Returns the value to render in the element `place`. Normally this is `newest`. While `is_used` returns true for the element, the
+/// previous value is returned instead, unless `is_outdated` rejects it.
 #[hook]
 pub(crate) fn use_frozen<T: Clone + 'static>(
     place: &NodeRef,

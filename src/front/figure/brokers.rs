@@ -1,8 +1,8 @@
-//! Draws the cluster of a figure: partitions, brokers with their logs, cut links and the controller.
+//! Draws the cluster of a figure: partitions, brokers with their logs, cut network links and the controller.
 
 use super::layout::{FigureLayout, Rect};
 use super::shapes::{circle, cross, path, record, rect, text};
-use kafka_playground::scene::path::{Path, Point, n};
+use kafka_playground::scene::path::{Path, Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, CellView, PartitionView, ReplicaView};
 use kafka_playground::story::FigureDetail;
 use kafka_playground::story::picture::FigureView;
@@ -10,17 +10,17 @@ use kafka_playground::text::story::{self, StoryLabel};
 use kafka_playground::text::{Lang, list};
 use yew::prelude::*;
 
-/// The duration of a full ring in the controller's countdown: the default `broker.session.timeout.ms`.
+/// The time that a full ring represents in the controller's session countdown. It equals the default `broker.session.timeout.ms`.
 const RING_SECONDS: i64 = 9;
 
-pub(super) fn lanes(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
+pub(super) fn partition_lanes(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     let Some(topic) = picture.cluster.topics.first().filter(|_| layout.has_lanes()) else { return Html::default() };
     let lane = |number: i32| {
         let (area, is_lit) = (layout.lane(number), picture.lane == Some(number));
         html! {
             <g class={classes!("lane", is_lit.then_some("is-lit"))} data-lane={is_lit.then(|| number.to_string())}>
                 { rect("body", area, layout.pick(10.0, 7.0)) }
-                { text("centered", area.center().x, area.y + layout.pick(20.0, 12.0), layout.pick(15.0, 12.0), story::partition(lang, number)) }
+                { text("centered", area.center().x, area.y + layout.pick(20.0, 12.0), layout.pick(15.0, 12.0), story::partition_label(lang, number)) }
             </g>
         }
     };
@@ -29,21 +29,21 @@ pub(super) fn lanes(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> 
     html! {
         <g aria-hidden="true">
             if !layout.is_narrow {
-                { text("pale centered", middle, 6.0, 15.0, named(StoryLabel::Topic.of(lang), &topic.name)) }
-                { path("bracket", format!("M{} 14v-8H{}m{} 0H{}v8", n(left), n(middle - gap), n(2.0 * gap), n(right))) }
+                { text("pale centered", middle, 6.0, 15.0, noun_with_name(StoryLabel::Topic.of(lang), &topic.name)) }
+                { path("bracket", format!("M{} 14v-8H{}m{} 0H{}v8", svg_number(left), svg_number(middle - gap), svg_number(2.0 * gap), svg_number(right))) }
             }
             { for (0..layout.partitions as i32).map(lane) }
         </g>
     }
 }
 
-/// A noun followed by a name in bold.
-pub(super) fn named(noun: &str, name: &str) -> Html {
+/// Renders a noun followed by a name, with the name in bold.
+pub(super) fn noun_with_name(noun: &str, name: &str) -> Html {
     html! { <>{ format!("{noun} ") }<tspan class="name">{ name }</tspan></> }
 }
 
 pub(super) fn broker_name(picture: &FigureView, id: i32, lang: Lang) -> String {
-    if picture.cluster.brokers.len() == 1 { StoryLabel::Broker.of(lang).to_owned() } else { story::broker(lang, id) }
+    if picture.cluster.brokers.len() == 1 { StoryLabel::Broker.of(lang).to_owned() } else { story::broker_label(lang, id) }
 }
 
 pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &BrokerView, lang: Lang) -> Html {
@@ -63,7 +63,7 @@ pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &Broke
             html! { <g class="to-left">{ text(class, row.right() - if has_switch { 56.0 } else { 12.0 }, name_y, 13.0, label.of(lang)) }</g> }
         }
     });
-    let logs: Vec<_> = picture.cluster.partitions().filter_map(|partition| Some((partition, partition.log_on(broker.id)?))).collect();
+    let logs: Vec<_> = picture.cluster.partitions().filter_map(|partition| Some((partition, partition.replica_on(broker.id)?))).collect();
     let described = logs.iter().map(|(partition, log)| describe(layout, partition, log, role(layout, broker, partition), lang));
     let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.of(lang)));
     let description = std::iter::once(heading).chain(described).collect::<Vec<_>>().join(". ");
@@ -78,7 +78,7 @@ pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &Broke
                 { rect("hatched", row, radius) }
             } else {
                 { for lit }
-                { path("wire", format!("M{} {}h{}", n(row.x), n(wire), n(row.width))) }
+                { path("wire", format!("M{} {}h{}", svg_number(row.x), svg_number(wire), svg_number(row.width))) }
             }
             { circle("port", Point::new(row.x, wire), 3.3) }
             if !layout.consumers.is_empty() { { circle("port", Point::new(row.right(), wire), 3.3) } }
@@ -106,7 +106,7 @@ fn describe(layout: &FigureLayout, partition: &PartitionView, log: &ReplicaView,
         }
     };
     let records = if log.cells.is_empty() { StoryLabel::Empty.of(lang).to_owned() } else { list(log.cells.iter().map(cell)) };
-    let name = layout.has_lanes().then(|| story::partition(lang, partition.partition.partition));
+    let name = layout.has_lanes().then(|| story::partition_label(lang, partition.partition.partition));
     let names: Vec<&str> = name.as_deref().into_iter().chain(role.map(|role| role.of(lang))).collect();
     if names.is_empty() { records } else { format!("{}: {records}", list(names)) }
 }
@@ -123,7 +123,7 @@ fn replica(
     let (area, role, is_off) = (layout.replica(broker.id, number), role(layout, broker, partition), broker.state == BrokerStatus::Down);
     let leads = role == Some(StoryLabel::Leader) || !layout.has_roles;
     let radius = if leads { 2.0 } else { layout.pick(8.0, 5.0) };
-    let window = layout.window(partition, log, 0);
+    let window = layout.visible_records(partition, log, 0);
     let cells = log.cells.iter().filter(|cell| cell.offset >= window.first).map(|cell| {
         let (place, is_keyed) = layout.cell(log, &window, cell.offset);
         let class = match (cell.mark.is_some(), is_off, cell.pending, leads) {
@@ -137,7 +137,7 @@ fn replica(
         html! {
             <>
                 { record(class, place, radius, &cell.key.clone().filter(|_| is_keyed)) }
-                if layout.draws(FigureDetail::Offsets) {
+                if layout.shows_detail(FigureDetail::Offsets) {
                     { text("pale centered", place.center().x, area.bottom() + layout.pick(14.0, 11.0), layout.pick(14.0, 12.0), cell.offset) }
                 }
                 if cell.mark.is_some() && place.right() + 44.0 < area.right() {
@@ -149,9 +149,9 @@ fn replica(
     let has_free_places = !is_off && log.cells.iter().all(|cell| cell.mark.is_none());
     let free = (layout.slots_before(&window, log.end_offset)..layout.slot_count() as i64).filter(|_| has_free_places);
     let bookmark = picture.cluster.consumers().flat_map(|consumer| &consumer.positions).find(|at| at.partition == partition.partition);
-    let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.draws(FigureDetail::Bookmark) && leads).map(|next| {
+    let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.shows_detail(FigureDetail::Bookmark) && leads).map(|next| {
         let place = layout.cell(log, &window, next).0;
-        // A position before the visible records points at the marker for earlier records.
+        // If the position is before the first visible record, point at the marker that represents the hidden earlier records.
         let x = if next < window.first { area.x } else { place.center().x };
         let top = area.bottom() + layout.pick(25.0, 19.0);
         html! {
@@ -179,8 +179,8 @@ fn replica(
     }
 }
 
-/// A cross between any two brokers whose link is cut.
-pub(super) fn cuts(layout: &FigureLayout, picture: &FigureView) -> Html {
+/// Draws a cross between each pair of brokers whose network link is cut.
+pub(super) fn cut_link_marks(layout: &FigureLayout, picture: &FigureView) -> Html {
     let is_broker = |id: i32| picture.cluster.broker(id).is_some();
     let cut = picture
         .cluster
@@ -192,7 +192,7 @@ pub(super) fn cuts(layout: &FigureLayout, picture: &FigureView) -> Html {
         let (x, row) = (upper.center().x, layout.row(link.from.0));
         let next_row = layout.rows.iter().map(|(_, other)| other.y).find(|y| *y > row.y).unwrap_or(row.bottom());
         let middle = Point::new(x, (row.bottom() + next_row) / 2.0);
-        html! { <>{ path("cut", format!("M{}V{}", Point::new(x, upper.bottom()), n(lower.y))) }{ circle("cut-mark", middle, 10.0) }{ cross(middle, 4.0) }</> }
+        html! { <>{ path("cut", format!("M{}V{}", Point::new(x, upper.bottom()), svg_number(lower.y))) }{ circle("cut-mark", middle, 10.0) }{ cross(middle, 4.0) }</> }
     });
     html! { <g aria-hidden="true">{ for marks }</g> }
 }
@@ -201,7 +201,7 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
     if !picture.has_controller {
         return Html::default();
     }
-    let waits = picture.countdown.map(|(_, left)| story::controller_waits(lang, left));
+    let waits = picture.countdown.map(|(_, left)| story::controller_wait_label(lang, left));
     let Some(card) = layout.controller else {
         let in_row = picture.countdown.zip(waits).map(|((broker, _), waits)| {
             let at = Point::new(layout.row(broker).x + 104.0, layout.row(broker).y + 16.0);
@@ -212,7 +212,7 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
     let radius = layout.pick(21.0, 18.0);
     let center = Point::new(card.x + radius + layout.pick(12.0, 10.0), card.center().y);
     let countdown = picture.countdown.map(|(_, left)| {
-        let (cx, cy, r) = (n(center.x), n(center.y), n(radius));
+        let (cx, cy, r) = (svg_number(center.x), svg_number(center.y), svg_number(radius));
         html! {
             <>
                 { circle("track", center, radius) }
@@ -225,7 +225,7 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
                     stroke-dasharray={format!("{left} {RING_SECONDS}")}
                     transform={format!("rotate(-90 {center})")}
                 />
-                { text("label centered", center.x, center.y - 0.5, layout.pick(15.0, 13.0), story::seconds(lang, left)) }
+                { text("label centered", center.x, center.y - 0.5, layout.pick(15.0, 13.0), story::seconds_label(lang, left)) }
             </>
         }
     });
@@ -238,8 +238,8 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
     });
     let dots = ends.map(|(broker, at)| {
         let is_off = broker.state == BrokerStatus::Down;
-        // `session` is the time since the controller's last received heartbeat, in 40ths of the session timeout.
-        let is_beating = layout.draws(FigureDetail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
+        // `session` is the time since the controller last received this broker's heartbeat, in units of 1/40 of the session timeout.
+        let is_beating = layout.shows_detail(FigureDetail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
         html! { <>if is_beating { { circle("pulse", at, 9.0) } }{ circle(if is_off { "beat is-off" } else { "beat" }, at, 4.0) }</> }
     });
     html! {
@@ -248,7 +248,7 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
             { rect("card", card, layout.pick(12.0, 10.0)) }
             { countdown.unwrap_or_else(|| hexagon(center, radius - 6.0)) }
             { text("label", center.x + radius + 9.0, center.y, layout.pick(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), StoryLabel::Controller.of(lang)) }
-            if !layout.is_narrow || layout.draws(FigureDetail::Heartbeats) { { for dots } }
+            if !layout.is_narrow || layout.shows_detail(FigureDetail::Heartbeats) { { for dots } }
             { election(layout, picture) }
         </g>
     }
@@ -261,15 +261,15 @@ fn election(layout: &FigureLayout, picture: &FigureView) -> Html {
     };
     let (old, new) = (layout.replica(from, partition), layout.replica(to, partition));
     let (start, end, direction) = if old.y < new.y { (old.bottom(), new.y - 3.0, 1.0) } else { (old.y, new.bottom() + 3.0, -1.0) };
-    let head = n(6.0 * direction);
+    let head = svg_number(6.0 * direction);
     path(
         "election",
         format!(
             "M{}V{}m-5 {}l5 {head} 5 {}",
             Point::new(old.right() - layout.pick(24.0, 12.0), start),
-            n(end),
-            n(-6.0 * direction),
-            n(-6.0 * direction)
+            svg_number(end),
+            svg_number(-6.0 * direction),
+            svg_number(-6.0 * direction)
         ),
     )
 }

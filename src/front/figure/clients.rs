@@ -1,8 +1,8 @@
-//! Draws the clients of a figure: the producer, the consumers with their groups, and their links to the brokers.
+//! Draws the clients of a figure: the producer, the consumers with their groups, and their connections to the brokers.
 
-use super::brokers::named;
+use super::brokers::noun_with_name;
 use super::layout::{FigureLayout, Rect};
-use super::shapes::{circle, cross, path, record, rect, text, tick};
+use super::shapes::{check_mark, circle, cross, path, record, rect, text};
 use kafka_playground::scene::path::Point;
 use kafka_playground::scene::view::{BrokerStatus, ConsumerView};
 use kafka_playground::story::picture::{FigureView, LastRecordStatus, RecordKey};
@@ -10,11 +10,11 @@ use kafka_playground::text::story::{self, StoryLabel};
 use kafka_playground::text::{Lang, list};
 use yew::prelude::*;
 
-pub(super) fn links(layout: &FigureLayout, picture: &FigureView) -> Html {
+pub(super) fn connection_lines(layout: &FigureLayout, picture: &FigureView) -> Html {
     let cluster = &picture.cluster;
     let lines = cluster.brokers.iter().map(|broker| {
         let class = if broker.state == BrokerStatus::Down { "link is-off" } else { "link" };
-        // A group member is only linked to the leaders that it reads from, which shows how the group divides the partitions.
+        // Connect a group member only to the leaders that it reads from, so that the lines show the group's assignment.
         let reads_here = |consumer: &ConsumerView| consumer.positions.iter().any(|position| broker.leads.contains(&position.partition));
         let consumers =
             layout.consumers.iter().filter(|(node, _)| cluster.groups.is_empty() || cluster.consumer(*node).is_some_and(reads_here));
@@ -48,7 +48,7 @@ pub(super) fn producer(layout: &FigureLayout, picture: &FigureView, lang: Lang) 
             LastRecordStatus::Waiting => {
                 html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.of(lang)) }</> }
             }
-            LastRecordStatus::Stored => html! { <>{ tick(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
+            LastRecordStatus::Stored => html! { <>{ check_mark(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
             LastRecordStatus::Failed => html! { <>{ cross(mark, 4.5) }{ text("state is-off", note.x + 22.0, note.y, size, &words) }</> },
         };
         (words, drawn)
@@ -62,7 +62,7 @@ pub(super) fn producer(layout: &FigureLayout, picture: &FigureView, lang: Lang) 
         <g class="producer" role="img" aria-label={description}>
             { rect("card", card, layout.pick(12.0, 10.0)) }
             { text("label", name.x, name.y, layout.pick(18.0, 13.5), StoryLabel::Producer.of(lang)) }
-            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, named(StoryLabel::Topic.of(lang), &topic.name)) }</g> }
+            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, noun_with_name(StoryLabel::Topic.of(lang), &topic.name)) }</g> }
             { for status.map(|(_, drawn)| drawn) }
             if !layout.is_narrow { { circle("port", Point::new(card.right(), card.center().y), 3.3) } }
         </g>
@@ -74,7 +74,7 @@ pub(super) fn consumers(layout: &FigureLayout, picture: &FigureView, lang: Lang)
         html! {
             <g class="group">
                 { rect("frame", *area, 14.0) }
-                { text("label", area.x + layout.pick(12.0, 8.0), area.y + layout.pick(22.0, 15.0), layout.pick(16.0, 12.5), named(StoryLabel::Group.of(lang), &group.name)) }
+                { text("label", area.x + layout.pick(12.0, 8.0), area.y + layout.pick(22.0, 15.0), layout.pick(16.0, 12.5), noun_with_name(StoryLabel::Group.of(lang), &group.name)) }
             </g>
         }
     });
@@ -88,24 +88,24 @@ pub(super) fn consumers(layout: &FigureLayout, picture: &FigureView, lang: Lang)
 
 fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: Option<&str>, reads: &[RecordKey], lang: Lang) -> Html {
     let numbers: Vec<i32> = consumer.positions.iter().map(|position| position.partition.partition).collect();
-    let partitions = group.map(|_| story::partitions(lang, &numbers));
+    let partitions = group.map(|_| story::partitions_label(lang, &numbers));
     let is_flat = layout.is_narrow && group.is_none();
     let (inset, gap, height) = layout.pick((12.0, 4.0, 27.0), (6.0, 3.0, 22.0));
     // Records are drawn beside the name on a flat card, and below the name otherwise.
-    let shelf = match (is_flat, group.is_some()) {
+    let records_area = match (is_flat, group.is_some()) {
         (true, _) => Rect::new(card.x + 86.0, card.y + 6.0, card.width - 92.0, height),
         (false, has_group) => {
             let top = card.y + layout.pick(if has_group { 57.0 } else { 52.0 }, 45.0);
             Rect::new(card.x + inset, top, card.width - 2.0 * inset, card.bottom() - top)
         }
     };
-    let columns = ((shelf.width + gap) / 46.0).floor().clamp(1.0, if is_flat { 4.0 } else { 2.0 });
-    let width = ((shelf.width + gap) / columns - gap).min(62.0);
-    let room = (columns * ((shelf.height + gap) / (height + gap)).floor().max(1.0)) as usize;
+    let columns = ((records_area.width + gap) / 46.0).floor().clamp(1.0, if is_flat { 4.0 } else { 2.0 });
+    let width = ((records_area.width + gap) / columns - gap).min(62.0);
+    let room = (columns * ((records_area.height + gap) / (height + gap)).floor().max(1.0)) as usize;
     let shown = &reads[reads.len().saturating_sub(room)..];
     let place = |index: usize| {
         let (column, row) = (index as f64 % columns, (index as f64 / columns).floor());
-        Rect::new(shelf.x + column * (width + gap), shelf.y + row * (height + gap), width, height)
+        Rect::new(records_area.x + column * (width + gap), records_area.y + row * (height + gap), width, height)
     };
     let keys = list(shown.iter().map(|key| key.as_deref().unwrap_or(StoryLabel::NoKey.of(lang))));
     let name = StoryLabel::Consumer.of(lang);

@@ -6,7 +6,7 @@ use super::brokers::broker_name;
 use super::layout::{FigureLayout, Rect};
 use super::shapes::{embed, path, text};
 use super::{FigureInput, icon, rich};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::BrokerStatus;
 use kafka_playground::story::picture::FigureView;
 use kafka_playground::story::{FigureDetail, Playback, PlaybackControl, Press};
@@ -22,10 +22,10 @@ fn on_press<E: 'static>(on_input: &Callback<FigureInput>, press: Press) -> Callb
 
 /// The story's text for a key.
 fn label(playback: &Playback, key: &str) -> Html {
-    playback.words().get(key).map_or_else(|| key.into(), |text| rich(&text))
+    playback.wording().get(key).map_or_else(|| key.into(), |text| rich(&text))
 }
 
-/// A radio group for the figure's choices. `group` distinguishes it from its copy in the other layout.
+/// Renders a radio group for the figure's choices. The wide and narrow layouts each render a copy, and `group` keeps their names distinct.
 fn choices(playback: &Playback, class: &'static str, name: StoryLabel, group: &str, on_input: &Callback<FigureInput>) -> Html {
     let figure = playback.figure();
     let options = figure.choices.iter().enumerate().map(|(index, choice)| {
@@ -63,7 +63,7 @@ pub(super) fn producer_controls(
         true if layout.key_choices > 0 => (Rect::new(15.0, 24.0, 246.0, 52.0), Rect::new(261.0, 4.0, 100.0, 72.0)),
         true => (Rect::default(), Rect::new(card.right() - 132.0, 4.0, 128.0, 52.0)),
     };
-    let send_button = figure.send_button().map(|index| {
+    let send_button = figure.send_button_index().map(|index| {
         let onclick = on_press(on_input, Press::Action(index));
         embed(send, html! { <button type="button" class="send" data-press="send" {onclick}>{ label(playback, &figure.actions()[index].key) }</button> })
     });
@@ -71,7 +71,7 @@ pub(super) fn producer_controls(
         <>
             if layout.key_choices > 0 { { embed(keys, choices(playback, "keys", StoryLabel::Key, layout.pick("broad", "narrow"), on_input)) } }
             { for send_button }
-            if layout.draws(FigureDetail::Hash) { { for hash(playback, layout, picture, send.bottom()) } }
+            if layout.shows_detail(FigureDetail::Hash) { { for hash(playback, layout, picture, send.bottom()) } }
         </>
     }
 }
@@ -97,10 +97,12 @@ fn hash(playback: &Playback, layout: &FigureLayout, picture: &FigureView, top: f
         let y = top + 22.0 + 23.0 * f64::from(index);
         html! { <>{ text(class, 16.0, y, 14.0, name) }<g class="to-left">{ text(if index == 2 { "name" } else { "plain" }, right, y, 14.0, value) }</g></> }
     });
-    Some(html! { <>{ path("wire", format!("M16 {}H{}M16 {}H{}", n(top + 6.0), n(right), n(top + 84.0), n(right))) }{ for lines }</> })
+    Some(
+        html! { <>{ path("wire", format!("M16 {}H{}M16 {}H{}", svg_number(top + 6.0), svg_number(right), svg_number(top + 84.0), svg_number(right))) }{ for lines }</> },
+    )
 }
 
-pub(super) fn switches(playback: &Playback, layout: &FigureLayout, picture: &FigureView, on_input: &Callback<FigureInput>) -> Html {
+pub(super) fn power_switches(playback: &Playback, layout: &FigureLayout, picture: &FigureView, on_input: &Callback<FigureInput>) -> Html {
     let switched = picture.cluster.brokers.iter().filter(|broker| playback.figure().switches.contains(&broker.id));
     let switches = switched.map(|broker| {
         let row = layout.row(broker.id);
@@ -124,9 +126,10 @@ pub(super) fn switches(playback: &Playback, layout: &FigureLayout, picture: &Fig
 }
 
 /// The controls beside the caption: progress dots, settings, and buttons that are not on the picture. `None` if there are no such controls.
-pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<FigureInput>) -> Option<Html> {
+pub(super) fn caption_controls(playback: &Playback, on_input: &Callback<FigureInput>) -> Option<Html> {
     let (figure, lang) = (playback.figure(), playback.lang());
-    let others = figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button());
+    let others =
+        figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button_index());
     let others: Vec<Html> = others
         .map(|(index, action)| {
             let onclick = on_press(on_input, Press::Action(index));
@@ -158,7 +161,7 @@ pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<FigureInpu
     (!is_empty).then(|| html! {
         <div class="controls">
             if has_pips {
-                <span class="pips" role="img" aria-label={story::progress(lang, step, steps)}>
+                <span class="pips" role="img" aria-label={story::progress_label(lang, step, steps)}>
                     { for (1..=steps).map(|pip| html! { <i class={classes!((pip <= step).then_some("is-done"))} /> }) }
                 </span>
             }
@@ -170,7 +173,8 @@ pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<FigureInpu
     })
 }
 
-/// The answer buttons of the figure's quiz. They stay visible after the guess, and the right one is marked once the run has shown it.
+/// Renders the answer buttons of the figure's quiz. They stay visible after the user has guessed. The correct answer is marked once
+/// playback has revealed it.
 pub(super) fn quiz(playback: &Playback, on_input: &Callback<FigureInput>) -> Html {
     let Some(quiz) = playback.quiz() else { return Html::default() };
     let lang = playback.lang();
@@ -192,7 +196,7 @@ pub(super) fn quiz(playback: &Playback, on_input: &Callback<FigureInput>) -> Htm
         }
     });
     let wrong = quiz.guess.filter(|guess| quiz.correct_option.is_some_and(|right| right != *guess));
-    let reply = wrong.and_then(|guess| playback.words().get(&format!("wrong.{}", quiz.options[guess])));
+    let reply = wrong.and_then(|guess| playback.wording().get(&format!("wrong.{}", quiz.options[guess])));
     html! {
         <div class="quiz">
             <div class="answers">{ for answers }</div>

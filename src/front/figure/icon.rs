@@ -1,4 +1,4 @@
-//! The line icons beside the labels of controls.
+//! The outline icons beside the labels of controls.
 
 use yew::prelude::*;
 

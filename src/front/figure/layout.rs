@@ -48,17 +48,17 @@ pub(super) struct FigureLayout {
     pub(super) width: f64,
     pub(super) height: f64,
     pub(super) producer: Rect,
-    /// `None` if there is no room for the controller's card. The countdown is then drawn in the broker's row.
+    /// The controller's card, or `None` if there is no room for it. Without the card, the session countdown is drawn in the broker's row.
     pub(super) controller: Option<Rect>,
-    /// The brokers' rows, by their ids.
+    /// The id and rectangle of each broker's row.
     pub(super) rows: Vec<(i32, Rect)>,
     pub(super) consumers: Vec<(NodeId, Rect)>,
-    /// In the order of the cluster's groups.
+    /// The box of each consumer group, in the order of the cluster's groups.
     pub(super) groups: Vec<Rect>,
     pub(super) partitions: usize,
     /// Whether replicas are labelled as leader or follower.
     pub(super) has_roles: bool,
-    /// How many keys the producer offers.
+    /// The number of record keys that the user can choose from on the producer's card.
     pub(super) key_choices: usize,
     pub(super) has_send_button: bool,
     pub(super) has_switches: bool,
@@ -72,12 +72,12 @@ pub(super) struct FigureLayout {
 pub(super) struct VisibleRecords {
     /// The offset shown in the first slot.
     pub(super) first: i64,
-    /// From this offset on, records show their keys.
+    /// The first offset whose record is drawn with its key. All later records show their keys too.
     first_keyed: i64,
 }
 
 impl FigureLayout {
-    /// `is_roomy` gives the rows more room, for a figure that fills the window.
+    /// Computes the layout. Set `is_roomy` for a figure that fills the window, to give the rows more space.
     pub(super) fn new(figure: &Figure, picture: &FigureView, is_roomy: bool, is_narrow: bool) -> FigureLayout {
         let cluster = &picture.cluster;
         let mut layout = FigureLayout {
@@ -85,7 +85,7 @@ impl FigureLayout {
             partitions: cluster.partitions().count(),
             has_roles: cluster.partitions().any(|partition| partition.replicas.len() > 1),
             key_choices: if figure.choice_restarts { 0 } else { figure.choices.len() },
-            has_send_button: figure.send_button().is_some(),
+            has_send_button: figure.send_button_index().is_some(),
             has_switches: !figure.switches.is_empty(),
             details: figure.details.clone(),
             ..FigureLayout::default()
@@ -98,7 +98,7 @@ impl FigureLayout {
         layout
     }
 
-    pub(super) fn draws(&self, detail: FigureDetail) -> bool {
+    pub(super) fn shows_detail(&self, detail: FigureDetail) -> bool {
         self.details.contains(&detail)
     }
 
@@ -112,13 +112,13 @@ impl FigureLayout {
     }
 
     fn has_controller(&self) -> bool {
-        self.draws(FigureDetail::Controller) || self.draws(FigureDetail::Heartbeats)
+        self.shows_detail(FigureDetail::Controller) || self.shows_detail(FigureDetail::Heartbeats)
     }
 
-    /// The room below a replica, for offsets and the bookmark.
+    /// The height reserved below a replica for the offset labels and the consumer's bookmark.
     fn room_below(&self) -> f64 {
-        let offsets = if self.draws(FigureDetail::Offsets) { self.pick(22.0, 16.0) } else { 0.0 };
-        offsets + if self.draws(FigureDetail::Bookmark) { self.pick(26.0, 26.0) } else { 0.0 }
+        let offsets = if self.shows_detail(FigureDetail::Offsets) { self.pick(22.0, 16.0) } else { 0.0 };
+        offsets + if self.shows_detail(FigureDetail::Bookmark) { self.pick(26.0, 26.0) } else { 0.0 }
     }
 
     fn stack_rows(&mut self, picture: &FigureView, first: Rect, gap: f64) -> f64 {
@@ -143,7 +143,7 @@ impl FigureLayout {
         let middle = (top + bottom) / 2.0;
 
         let keys = self.key_choices.div_ceil(2) as f64 * 44.0;
-        let hash = if self.draws(FigureDetail::Hash) { 84.0 } else { 0.0 };
+        let hash = if self.shows_detail(FigureDetail::Hash) { 84.0 } else { 0.0 };
         let height = 52.0 + keys + if self.has_send_button { 56.0 } else { 0.0 } + hash + 40.0;
         let below_controller = if self.has_controller() { 84.0 } else { 0.0 };
         self.producer = Rect::new(0.0, (middle - height / 2.0).max(below_controller), producer_width, height);
@@ -177,7 +177,7 @@ impl FigureLayout {
         let (left, full) = (10.0, 354.0);
         (self.width, self.name_width, self.column_width) = (374.0, 3.0, 348.0 / self.partitions.max(1) as f64);
         self.controller = (self.has_controller() && !self.has_send_button).then(|| Rect::new(214.0, 0.0, 150.0, 60.0));
-        let height = if self.key_choices > 0 { 78.0 } else { 60.0 } + if self.draws(FigureDetail::Hash) { 26.0 } else { 0.0 };
+        let height = if self.key_choices > 0 { 78.0 } else { 60.0 } + if self.shows_detail(FigureDetail::Hash) { 26.0 } else { 0.0 };
         self.producer = Rect::new(left, 0.0, if self.controller.is_some() { 196.0 } else { full }, height);
         let row = Rect::new(left, height + if self.has_lanes() { 32.0 } else { 16.0 }, full, 88.0 + self.room_below());
         let bottom = self.stack_rows(picture, row, if self.has_lanes() { 14.0 } else { 26.0 });
@@ -229,7 +229,7 @@ impl FigureLayout {
         Rect::new(x + margin, row.y + self.pick(28.0, 36.0), self.column_width - 2.0 * margin, self.pick(69.0, 46.0))
     }
 
-    /// The height of the band that names a replica's role.
+    /// The height of the strip that shows a replica's role (leader or follower).
     pub(super) fn band_height(&self) -> f64 {
         if self.has_roles { self.pick(24.0, 18.0) } else { 0.0 }
     }
@@ -256,19 +256,19 @@ impl FigureLayout {
     }
 
     /// The visible records of a replica. Replicas of a partition show the same offsets in the same slots, unless one is far behind.
-    pub(super) fn window(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> VisibleRecords {
+    pub(super) fn visible_records(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> VisibleRecords {
         let end_of = |log: &ReplicaView| log.cells.last().map_or(log.end_offset, |cell| cell.offset + 1);
         let common_end = partition.logs.iter().map(|log| end_of(log)).fold(at_least, i64::max);
         let has_keys = partition.logs.iter().flat_map(|log| &log.cells).all(|cell| cell.key.is_some());
         let window = |end: i64| {
             // The bookmark needs a free slot after the last record.
-            let places = self.slot_count() as i64 - i64::from(self.draws(FigureDetail::Bookmark));
+            let places = self.slot_count() as i64 - i64::from(self.shows_detail(FigureDetail::Bookmark));
             let extra = if has_keys { self.slots_per_key() - 1 } else { 0 };
             let count = end.min(places - extra);
             let keyed = match extra {
                 _ if !has_keys => 0,
                 0 => count,
-                _ if self.draws(FigureDetail::Keys) => ((places - count) / extra).min(count),
+                _ if self.shows_detail(FigureDetail::Keys) => ((places - count) / extra).min(count),
                 _ => count.min(1),
             };
             VisibleRecords { first: end - count, first_keyed: end - keyed }
@@ -291,7 +291,7 @@ impl FigureLayout {
 
     // ---- lines
 
-    /// From the producer to the left end of a broker's wire.
+    /// The line from the producer to the left end of a broker's row.
     pub(super) fn producer_link(&self, broker: i32) -> Path {
         let (card, x, y) = (self.producer, self.row(broker).x, self.wire_y(broker));
         let from = Point::new(self.pick(card.right(), card.x), card.center().y);
@@ -302,7 +302,7 @@ impl FigureLayout {
         }
     }
 
-    /// From the right end of a broker's wire to a consumer.
+    /// The line from the right end of a broker's row to a consumer's card.
     pub(super) fn consumer_link(&self, broker: i32, card: Rect) -> Path {
         let (x, y) = (self.row(broker).right(), self.wire_y(broker));
         let start = Path::from(x, y);

@@ -35,7 +35,7 @@ pub(crate) struct PageContext {
     /// The heading of the figure's chapter.
     pub(crate) title: String,
     /// The relative path from the page to the site's root.
-    pub(crate) site: String,
+    pub(crate) site_root: String,
     /// The text of the link below the figure. Depending on `place`, the link leads to the rest of the story, to the figure's own page, or
     /// back to the story.
     pub(crate) link_text: String,
@@ -45,16 +45,16 @@ pub(crate) struct PageContext {
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))] // a static page takes no input
 pub(crate) enum FigureInput {
     Press(Press),
-    /// The user is about to follow or copy the link to the lab, so the link must be brought up to date.
+    /// The user is about to open or copy the link to the lab, so its URL must be updated.
     NeedLink,
 }
 
 /// Renders a figure. `run_link` is the URL fragment that opens the run in the lab.
 pub(crate) fn figure(playback: &Playback, surroundings: &PageContext, run_link: &str, on_input: &Callback<FigureInput>) -> Html {
-    let PageContext { place, title, site, link_text, link } = surroundings;
+    let PageContext { place, title, site_root: site, link_text, link } = surroundings;
     let lang = playback.lang();
-    let picture = Rc::new(playback.picture());
-    let tokens = playback.tokens(&picture);
+    let picture = Rc::new(playback.figure_view());
+    let tokens = playback.messages_in_flight(&picture);
     // The window width is unknown at build time, so both layouts are rendered and the style sheet shows one.
     let folds = [false, true]
         .map(|is_narrow| Rc::new(FigureLayout::new(playback.figure(), &picture, *place != FigurePlacement::Chapter, is_narrow)));
@@ -75,13 +75,13 @@ pub(crate) fn figure(playback: &Playback, surroundings: &PageContext, run_link: 
         </a>
     };
     let restart = html! {
-        if playback.is_touched() {
+        if playback.is_modified() {
             <button type="button" class="restart" onclick={on_input.reform(|_| FigureInput::Press(Press::Restart))}>
                 { icon::RESTART.html() }<span>{ StoryLabel::StartOver.of(lang) }</span>
             </button>
         }
     };
-    let controls = controls::beside_caption(playback, on_input);
+    let controls = controls::caption_controls(playback, on_input);
     let (beside, below) = match (place, controls) {
         (FigurePlacement::Opening, Some(controls)) => (Html::default(), controls),
         (FigurePlacement::Opening, None) => {
@@ -119,8 +119,8 @@ fn drawing(
         <svg class={classes!("drawing", if layout.is_narrow { "is-narrow" } else { "is-broad" })} viewBox={format!("0 0 {} {}", layout.width, layout.height)}>
             <StaticLayer layout={layout.clone()} picture={picture.clone()} {lang} />
             { controls::producer_controls(playback, &layout, picture, on_input) }
-            { controls::switches(playback, &layout, picture, on_input) }
-            <g class="tokens" aria-hidden="true">{ for tokens.iter().map(|token| tokens::token(token, &layout, picture, lang)) }</g>
+            { controls::power_switches(playback, &layout, picture, on_input) }
+            <g class="tokens" aria-hidden="true">{ for tokens.iter().map(|token| tokens::draw_message(token, &layout, picture, lang)) }</g>
         </svg>
     }
 }
@@ -137,12 +137,12 @@ struct StaticLayerProps {
 fn StaticLayer(StaticLayerProps { layout, picture, lang }: &StaticLayerProps) -> Html {
     html! {
         <>
-            { brokers::lanes(layout, picture, *lang) }
-            { clients::links(layout, picture) }
+            { brokers::partition_lanes(layout, picture, *lang) }
+            { clients::connection_lines(layout, picture) }
             { clients::producer(layout, picture, *lang) }
             { for picture.cluster.brokers.iter().map(|broker| brokers::broker(layout, picture, broker, *lang)) }
             { clients::consumers(layout, picture, *lang) }
-            { brokers::cuts(layout, picture) }
+            { brokers::cut_link_marks(layout, picture) }
             { brokers::controller(layout, picture, *lang) }
         </>
     }
@@ -153,13 +153,13 @@ fn caption(playback: &Playback) -> Html {
     let longest = playback.longest_caption();
     html! {
         <div class="captions">
-            <p class="caption" data-caption="" aria-live="polite" aria-atomic="true" tabindex="-1">{ sentences(&playback.sentences()) }</p>
-            <p class="caption is-spacer" aria-hidden="true">{ sentences(longest) }</p>
+            <p class="caption" data-caption="" aria-live="polite" aria-atomic="true" tabindex="-1">{ render_sentences(&playback.caption_sentences()) }</p>
+            <p class="caption is-spacer" aria-hidden="true">{ render_sentences(longest) }</p>
         </div>
     }
 }
 
-pub(crate) fn sentences(Sentences(first, rest): &Sentences) -> Html {
+pub(crate) fn render_sentences(Sentences(first, rest): &Sentences) -> Html {
     html! { <><span>{ rich(first) }</span>{ " " }<span>{ rich(rest) }</span></> }
 }
 

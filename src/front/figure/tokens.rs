@@ -1,32 +1,32 @@
 //! Draws the messages in flight, each at its current position between two nodes.
 
 use super::layout::{FigureLayout, Rect};
-use super::shapes::{circle, cross, path, record, rect, text, tick};
-use kafka_playground::scene::path::{Path, Point, n};
+use super::shapes::{check_mark, circle, cross, path, record, rect, text};
+use kafka_playground::scene::path::{Path, Point, svg_number};
 use kafka_playground::story::picture::{FigureView, RecordKey, Token, TokenPayload};
 use kafka_playground::text::Lang;
 use kafka_playground::text::story::StoryLabel;
 use yew::prelude::*;
 
-pub(super) fn token(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
+pub(super) fn draw_message(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     draw(token, layout, picture, lang).unwrap_or_default()
 }
 
-/// Returns `None` if the sender or the receiver is not in the picture.
+/// Draws one message in flight. Returns `None` if its sender or receiver is not in the picture.
 fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Option<Html> {
     let (from, to, share) = (token.from.0, token.to.0, token.progress as f64 / 1e6);
-    // The centre of a record's cell in a broker's log. Without an offset, the cell of the next record to be appended.
+    // Returns the centre of a record's cell in a broker's log. If `offset` is `None`, uses the cell of the next record to be appended.
     let cell = |broker: i32, partition: i32, offset: Option<i64>| {
         let partition = picture.cluster.partitions().find(|view| view.partition.partition == partition)?;
-        let log = partition.log_on(broker)?;
+        let log = partition.replica_on(broker)?;
         let offset = offset.unwrap_or(log.end_offset);
-        Some(layout.cell(log, &layout.window(partition, log, offset + 1), offset).0.center())
+        Some(layout.cell(log, &layout.visible_records(partition, log, offset + 1), offset).0.center())
     };
     Some(match &token.load {
         TokenPayload::Ack | TokenPayload::Refusal => {
             let at = layout.producer_link(from).reversed().at(share);
             if token.load == TokenPayload::Ack {
-                tick(at)
+                check_mark(at)
             } else {
                 html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> }
             }
@@ -59,7 +59,7 @@ fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) 
             let edge = if is_down { leader.bottom().min(at.y) } else { leader.y.max(at.y) };
             html! {
                 <>
-                    { path("trail", format!("M{}V{}", Point::new(at.x, edge), n(at.y))) }
+                    { path("trail", format!("M{}V{}", Point::new(at.x, edge), svg_number(at.y))) }
                     { rect("envelope", Rect::around(at, size(layout, keys).0 + 12.0, size(layout, keys).1 + 9.0), 11.0) }
                     { records_on_path(if *is_committed { "record is-committed" } else { "record is-new" }, layout, &way, share, keys) }
                 </>
@@ -79,14 +79,14 @@ fn size(layout: &FigureLayout, keys: &[RecordKey]) -> (f64, f64) {
     (if has_key { layout.pick(60.0, 42.0) } else { layout.pick(20.0, 13.0) }, layout.pick(26.0, 19.0))
 }
 
-/// Draws the records of one message in a line along the path.
+/// Draws the records of one message one behind the other along the path.
 fn records_on_path(class: &'static str, layout: &FigureLayout, way: &Path, share: f64, keys: &[RecordKey]) -> Html {
     let (width, height) = size(layout, keys);
     let records = keys.iter().enumerate().rev().map(|(index, key)| {
         // The records spread out in the middle of the path and close up again at its end.
         let behind = index as f64 * (width + 4.0) * (4.0 * share * (1.0 - share)).min(way.length() / 400.0);
         let at = way.at_length((share * way.length() - behind).max(0.0));
-        // On a phone the links run along the edges, where half of a record would be cut off.
+        // On a phone the paths run along the picture's edges, so clamp the position to keep the whole record visible.
         record(class, Rect::around(Point::new(at.x.clamp(width / 2.0, layout.width - width / 2.0), at.y), width, height), 2.0, key)
     });
     records.collect()

@@ -6,24 +6,24 @@ use crate::scene::path::{Path, Point};
 /// Which lines a route is made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum RouteKind {
-    /// Between a client and a port, or between two nodes.
+    /// A route between a client and a broker's port, or between two nodes.
     Line,
     /// From a client to a broker's port, then down into the log.
     IntoLog,
     /// Out of the log to a broker's port, then to a consumer.
     OutOfLog,
-    /// Along the partition's lane.
+    /// A route along the partition's lane.
     Lane,
 }
 
-/// The path of a message, and the distance at which a cut link holds it.
+/// The path of a message, and the distance along that path at which the message stops if the network link is cut.
 #[derive(Debug)]
 pub(super) struct Route {
     pub(super) path: Path,
     pub(super) cut_at: f64,
 }
 
-/// A held message stops this far before the middle of the line, where a cut shows as a gap.
+/// A message on a cut network link stops this far before the middle of the drawn line, where the cut is shown as a gap.
 const HOLD_DISTANCE: f64 = 16.0;
 
 impl Route {
@@ -74,7 +74,7 @@ impl Route {
     }
 }
 
-/// Where the lines of a controller or client begin.
+/// The point at which the drawn lines of a controller or client begin.
 fn start(layout: &Layout, end: Endpoint) -> Point {
     match end {
         Endpoint::Controller(controller) => layout.control_line(controller, 0).at(0.0),

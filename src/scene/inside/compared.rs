@@ -3,7 +3,7 @@
 use super::ownership::{GROUP_SETTLE_DURATION, GroupFacts, Ownership};
 use crate::lab::Lab;
 use crate::lab::change::Change;
-use crate::lab::group_protocol::{GroupProtocol, first_member};
+use crate::lab::group_protocol::{GroupProtocol, first_member_command_index};
 use crate::lab::twin::Twin;
 use crate::scene::summary::ImpactTracker;
 use crate::sim::{Micros, SECOND};
@@ -17,26 +17,26 @@ pub struct GroupHistory {
     pub ownership: Ownership,
     /// The impact on clients since the group's first member was created.
     summary: ImpactTracker,
-    /// Whether a client has been waiting for more than a second, for an ack or to read available records.
+    /// Whether a client has waited more than a second, either for an ack or to read records that are available.
     is_behind: bool,
 }
 
 impl GroupHistory {
     /// Reads the facts up to the playhead.
-    fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
-        self.group_facts.follow(lab, group);
-        self.ownership.follow(&self.group_facts.facts, lab.now(), &|node| lab.world().name(node));
-        let account = first_member(lab, group).and_then(|first| self.summary.account(lab, first));
+    fn catch_up(&mut self, lab: &Lab, group: &Rc<str>) {
+        self.group_facts.update(lab, group);
+        self.ownership.update(&self.group_facts.facts, lab.now(), &|node| lab.world().name(node));
+        let account = first_member_command_index(lab, group).and_then(|first| self.summary.updated_account(lab, first));
         self.is_behind = account.is_some_and(|account| account.has_waited_since(lab.now() - SECOND));
     }
 
     fn tally(&mut self, lab: &Lab, group: &Rc<str>) -> Option<ClientStats> {
-        let report = self.summary.follow(lab, first_member(lab, group)?)?;
+        let report = self.summary.updated_report(lab, first_member_command_index(lab, group)?)?;
         report.client(&ReportedClient::Group(group.clone())).cloned()
     }
 }
 
-/// A group's history in this run and in its twins, all following the playhead.
+/// A group's history in this run and in its twin runs, all kept in step with the playhead.
 #[derive(Clone, Debug, Default)]
 pub struct ProtocolComparison {
     pub this_run: GroupHistory,
@@ -56,32 +56,32 @@ impl ProtocolComparison {
         let mut is_busy = false;
         for (_, twin, course) in &mut self.twins {
             // A settled group doesn't change any more, so don't spend time simulating its twin.
-            is_busy |= !is_twin_settled(twin, course, lab, last) && twin.follow(lab, each);
+            is_busy |= !is_twin_settled(twin, course, lab, last) && twin.catch_up(lab, each);
         }
         is_busy
     }
 
     /// Reads the facts up to the playhead.
-    pub fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
-        self.this_run.follow(lab, group);
+    pub fn catch_up(&mut self, lab: &Lab, group: &Rc<str>) {
+        self.this_run.catch_up(lab, group);
         self.twins.retain(|(_, twin, _)| matches!(&twin.change, Change::Protocol { group: of, .. } if of == group));
-        self.twins.iter_mut().for_each(|(_, twin, course)| course.follow(&twin.lab, group));
+        self.twins.iter_mut().for_each(|(_, twin, course)| course.catch_up(&twin.lab, group));
     }
 
     /// The group's statistics in this run, and in the twin of each other protocol.
-    pub fn tallies(&mut self, lab: &Lab, group: &Rc<str>) -> (ClientStats, Vec<(GroupProtocol, ClientStats)>) {
+    pub fn client_stats(&mut self, lab: &Lab, group: &Rc<str>) -> (ClientStats, Vec<(GroupProtocol, ClientStats)>) {
         let twins = self.twins.iter_mut().map(|(protocol, twin, course)| (*protocol, course.tally(&twin.lab, group).unwrap_or_default()));
         (self.this_run.tally(lab, group).unwrap_or_default(), twins.collect())
     }
 
     /// The time of the last command or group fact in this run; `None` while the group rebalances.
     fn last_change_at(&self, lab: &Lab) -> Option<Micros> {
-        let command = lab.applied().checked_sub(1).and_then(|last| lab.commands().get(last)).map(|recorded| recorded.when.at);
+        let command = lab.applied_count().checked_sub(1).and_then(|last| lab.commands().get(last)).map(|recorded| recorded.when.at);
         let fact = self.this_run.group_facts.facts.last().map(|entry| entry.at);
         self.this_run.ownership.is_settled(lab.now()).then(|| command.max(fact).unwrap_or(0))
     }
 
-    /// The twin for a protocol, with its partition ownership and its progress in percent.
+    /// The twin run for a protocol, its history of partition ownership, and how far it has been simulated, in percent.
     pub fn twin(&self, lab: &Lab, protocol: GroupProtocol) -> Option<(&Twin, &Ownership, u8)> {
         let (_, twin, course) = self.twins.iter().find(|(other, ..)| *other == protocol)?;
         let is_there = twin.has_reached(lab.now()) || is_twin_settled(twin, course, lab, self.last_change_at(lab));
@@ -91,7 +91,7 @@ impl ProtocolComparison {
     }
 }
 
-/// Whether a twin has applied all of the run's commands and its group has settled since.
+/// Whether a twin has applied all of the run's commands, and the twin's group has settled after the last of them.
 fn is_twin_settled(twin: &Twin, course: &GroupHistory, lab: &Lab, last: Option<Micros>) -> bool {
     let now = twin.lab.now();
     let has_answered = || course.ownership.is_settled(now) && last.is_some_and(|last| now > last + GROUP_SETTLE_DURATION);

@@ -54,7 +54,7 @@ pub struct KeyRow {
 /// The distinct keys of a list of records, with their frequencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyCounts {
-    /// Ordered by descending frequency, then by first appearance.
+    /// The keys, ordered by descending frequency, then by first appearance.
     pub rows: Vec<KeyRow>,
     pub records: u32,
     /// The number of lines beyond [`MAX_KEYS`], which were ignored.
@@ -63,7 +63,7 @@ pub struct KeyCounts {
 
 impl KeyCounts {
     /// Parses a text with one record's key per line. Empty lines are skipped.
-    pub fn read(text: &str) -> KeyCounts {
+    pub fn parse(text: &str) -> KeyCounts {
         let mut lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
         let mut at: BTreeMap<&str, usize> = BTreeMap::new();
         let mut keys = KeyCounts::default();
@@ -81,7 +81,7 @@ impl KeyCounts {
     }
 
     /// Expands a pattern to a list of keys: `user-{1..200}` gives 200 keys. A pattern without a range is a single key.
-    pub fn generate(pattern: &str) -> String {
+    pub fn expand_pattern(pattern: &str) -> String {
         let range = pattern.split_once('{').and_then(|(before, rest)| {
             let (range, after) = rest.split_once('}')?;
             let (first, last) = range.split_once("..")?;
@@ -97,11 +97,11 @@ impl KeyCounts {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyPlacement {
     pub partitions: u32,
-    /// For each key, its partition by the first client and by the second.
+    /// For each key, the partitions that the first client and the second client choose.
     pub places: Vec<[u32; 2]>,
     /// For each partition, the number of records from the first client and from the second.
     pub records: Vec<[u32; 2]>,
-    /// How many keys go to different partitions.
+    /// The number of keys that the two clients send to different partitions.
     pub differ: usize,
 }
 
@@ -155,7 +155,7 @@ impl KeyMovement {
 }
 
 /// Example keys, one per line: customer names with a skewed distribution.
-pub fn example() -> String {
+pub fn example_keys() -> String {
     const NAMES: &[&str] = &[
         "acme",
         "globex",

@@ -26,11 +26,11 @@ const MAX_NORMAL_LAG: i64 = 5;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionLag {
     pub partition: TopicPartition,
-    /// The next offset it will read, once it has a position.
+    /// The next offset that the member will read, or `None` if it has no position yet.
     pub next: Option<i64>,
     pub lag: i64,
-    /// Whether more records arrived recently than were read, and the lag is above the normal level.
-    pub grows: bool,
+    /// Whether the lag is above the normal level and has grown recently.
+    pub is_growing: bool,
 }
 
 /// A member, drawn as a tile.
@@ -40,14 +40,14 @@ pub struct MemberTile {
     pub name: Rc<str>,
     pub up: bool,
     pub reads: Vec<PartitionLag>,
-    /// The number of records recently committed to its partitions. `read` is the number that it read in the same time.
+    /// The number of records recently committed to the member's partitions.
     pub arrived: i64,
     pub read: i64,
 }
 
 impl MemberTile {
-    pub fn grows(&self) -> bool {
-        self.reads.iter().any(|reads| reads.grows)
+    pub fn is_lag_growing(&self) -> bool {
+        self.reads.iter().any(|reads| reads.is_growing)
     }
 
     pub fn lag(&self) -> i64 {
@@ -68,29 +68,29 @@ impl MemberCategory {
     pub fn includes(self, tile: &MemberTile) -> bool {
         match self {
             MemberCategory::Partitions(count) => tile.reads.len() == count,
-            MemberCategory::LagGrowing => tile.grows(),
+            MemberCategory::LagGrowing => tile.is_lag_growing(),
         }
     }
 }
 
-/// How a protocol distributes the partitions over the members.
+/// How many partitions a protocol assigns to the members.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AssignmentSummary {
-    /// The protocols that lead to this distribution.
+    /// The protocols that produce this assignment.
     pub protocols: Vec<GroupProtocol>,
     pub is_this_run: bool,
     pub stopped: Option<TwinStopReason>,
-    /// The twin's progress in percent.
+    /// How far the twin run has been simulated, in percent.
     pub progress: u8,
-    /// Whether all partitions have been assigned. Until then `shares` is not meaningful.
+    /// Whether all partitions have been assigned. Until then `member_counts` is not meaningful.
     pub is_settled: bool,
-    /// `(number of partitions, number of members that have that many)`.
-    pub shares: Vec<(usize, usize)>,
+    /// The members counted by assignment size, as `(number of partitions, number of members with that many)`.
+    pub member_counts: Vec<(usize, usize)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct MembersInside {
-    /// In the order of their names.
+    /// One tile per member, sorted by name.
     pub tiles: Vec<MemberTile>,
     pub partitions: usize,
     pub topics: usize,
@@ -101,15 +101,15 @@ pub struct MembersInside {
     pub assignments: Vec<AssignmentSummary>,
 }
 
-/// The protocols to compare with the group's `own`.
+/// The protocols to compare with `own`, the protocol that the group uses.
 pub fn other_protocols(own: GroupProtocol) -> Vec<GroupProtocol> {
     let classic = Assignor::ALL.iter().map(|assignor| GroupProtocol::Classic(*assignor));
     classic.chain([GroupProtocol::Consumer(ServerAssignor::Uniform)]).filter(|other| *other != own).collect()
 }
 
-/// The members at the playhead; `None` if the group never had any.
+/// Builds the overview of a group's members at the playhead; `None` if the group never had members.
 pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<MembersInside> {
-    compared.follow(lab, group);
+    compared.catch_up(lab, group);
     let world = lab.world();
     let own = GroupProtocol::of(world, group)?;
     let (arrived, read) = recent_counts(lab);
@@ -123,7 +123,7 @@ pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Op
         BTreeMap::from([(MemberCategory::Partitions(0), 0), (MemberCategory::LagGrowing, 0)]);
     for tile in tiles.iter().filter(|tile| tile.up) {
         *glances.entry(MemberCategory::Partitions(tile.reads.len())).or_default() += 1;
-        *glances.entry(MemberCategory::LagGrowing).or_default() += usize::from(tile.grows());
+        *glances.entry(MemberCategory::LagGrowing).or_default() += usize::from(tile.is_lag_growing());
     }
     Some(MembersInside {
         partitions: partitions.len(),
@@ -153,7 +153,7 @@ fn tile(world: &World, owned: &Ownership, name: &Rc<str>, arrived: &CommittedCou
         let read = read.get(&(node, partition)).copied().unwrap_or(0);
         tile.arrived += arrived;
         tile.read += read;
-        tile.reads.push(PartitionLag { partition: partition.clone(), next, lag, grows: lag > MAX_NORMAL_LAG && arrived > read });
+        tile.reads.push(PartitionLag { partition: partition.clone(), next, lag, is_growing: lag > MAX_NORMAL_LAG && arrived > read });
     }
     Some(tile)
 }
@@ -177,7 +177,7 @@ fn recent_counts(lab: &Lab) -> (CommittedCounts<'_>, ConsumedCounts<'_>) {
 
 /// Counts the members by their number of partitions. A member that left after a poll timeout counts as having none, although it still has
 /// its old assignment.
-fn shares(world: &World, owned: &Ownership, group: &str) -> Vec<(usize, usize)> {
+fn member_counts(world: &World, owned: &Ownership, group: &str) -> Vec<(usize, usize)> {
     let mut shares: SortedMap<usize, usize> = SortedMap::new();
     for member in members(world, group).filter(|member| world.client(&member.name).is_some_and(|node| world.is_up(node))) {
         let is_out = world.client(&member.name).is_some_and(|node| owned.is_evicted(node));
@@ -193,12 +193,12 @@ fn assignment_summaries(compared: &ProtocolComparison, lab: &Lab, group: &str, o
         stopped: None,
         progress: 100,
         is_settled: compared.this_run.ownership.is_settled(lab.now()),
-        shares: shares(lab.world(), &compared.this_run.ownership, group),
+        member_counts: member_counts(lab.world(), &compared.this_run.ownership, group),
     };
     let mut all = vec![this];
     for protocol in other_protocols(own) {
         let Some((twin, owned, progress)) = compared.twin(lab, protocol) else { continue };
-        let shares = if progress == 100 { shares(twin.lab.world(), owned, group) } else { Vec::new() };
+        let shares = if progress == 100 { member_counts(twin.lab.world(), owned, group) } else { Vec::new() };
         let is_settled = owned.is_settled(twin.lab.now());
         let one = AssignmentSummary {
             protocols: vec![protocol],
@@ -206,9 +206,9 @@ fn assignment_summaries(compared: &ProtocolComparison, lab: &Lab, group: &str, o
             stopped: twin.stopped.clone(),
             progress,
             is_settled,
-            shares,
+            member_counts: shares,
         };
-        let outcome = |one: &AssignmentSummary| (one.shares.clone(), one.stopped.clone(), one.progress, one.is_settled);
+        let outcome = |one: &AssignmentSummary| (one.member_counts.clone(), one.stopped.clone(), one.progress, one.is_settled);
         let same = |other: &&mut AssignmentSummary| !other.is_this_run && outcome(other) == outcome(&one);
         match all.iter_mut().find(same) {
             Some(same) if progress == 100 => same.protocols.push(protocol),

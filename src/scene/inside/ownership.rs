@@ -16,13 +16,13 @@ pub struct GroupFacts {
     group: Option<Rc<str>>,
     cursor: FactCursor,
     pub facts: Vec<Rc<TraceEntry>>,
-    /// The number that each of `facts` has in the run.
+    /// For each entry of `facts`, its sequence number among all facts of the run.
     pub numbers: Vec<u64>,
 }
 
 impl GroupFacts {
-    /// Follows the playhead, in both directions.
-    pub fn follow(&mut self, lab: &Lab, group: &Rc<str>) {
+    /// Updates the facts to match the playhead, whether it has moved forwards or backwards.
+    pub fn update(&mut self, lab: &Lab, group: &Rc<str>) {
         let facts = lab.facts();
         if self.group.as_ref() != Some(group) || self.cursor.is_stale(facts) {
             *self = GroupFacts { group: Some(group.clone()), ..GroupFacts::default() };
@@ -40,7 +40,7 @@ pub struct OwnershipPeriod {
     pub member: NodeId,
     pub partition: TopicPartition,
     pub from: Micros,
-    /// `None` if the member still owns the partition.
+    /// The time at which the ownership ended, or `None` if the member still owns the partition.
     pub to: Option<Micros>,
     /// The index of the fact that assigned the partition.
     pub fact: usize,
@@ -60,14 +60,14 @@ pub(super) const GROUP_SETTLE_DURATION: Micros = 10 * SECOND;
 /// The history of a group's membership and partition ownership.
 #[derive(Clone, Debug, Default)]
 pub struct Ownership {
-    /// In the order in which they began.
+    /// The ownership periods, in the order in which they began.
     pub holdings: Vec<OwnershipPeriod>,
     pub busy: Vec<BusyPeriod>,
-    /// When each member received an assignment, even an empty one.
+    /// The times at which members received an assignment, including empty assignments.
     pub assigned_at: Vec<(NodeId, Micros)>,
-    /// When each process ended.
+    /// The times at which the members' processes ended.
     pub ended: Vec<(NodeId, Micros)>,
-    /// The members that joined, by their member ids.
+    /// The id and join time of each member that joined.
     pub joined: Vec<(Rc<str>, Micros)>,
     /// Members that left because they did not poll in time.
     pub overdue: Vec<(NodeId, Micros)>,
@@ -75,22 +75,22 @@ pub struct Ownership {
     pub expired: Vec<(Rc<str>, Micros)>,
     /// The index of the fact that began the latest rebalance.
     pub began: Option<usize>,
-    /// The index in `holdings` of each current ownership.
+    /// For each partition that a member currently owns, the index of that period in `holdings`.
     held: BTreeMap<(NodeId, TopicPartition), usize>,
-    /// How many members read each partition that was ever read.
+    /// The current number of readers of each partition that has ever had one.
     readers: BTreeMap<TopicPartition, usize>,
-    /// Since when the coordinator has considered the group stable; `None` while it rebalances.
+    /// The time since which the coordinator has considered the group stable, or `None` during a rebalance.
     stable_since: Option<Micros>,
     /// Whether a consumer has died and the coordinator has not noticed yet.
     has_undetected_death: bool,
-    /// The number of facts read so far; `last` is the last of them.
+    /// The number of facts read so far.
     read: usize,
     last: Option<Rc<TraceEntry>>,
 }
 
 impl Ownership {
     /// Reads the facts up to `until`, starting over after a rewind. `name` returns the name of a client.
-    pub fn follow(&mut self, facts: &[Rc<TraceEntry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
+    pub fn update(&mut self, facts: &[Rc<TraceEntry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
         let is_known = |last: &Rc<TraceEntry>| last.at <= until && facts.get(self.read - 1).is_some_and(|entry| Rc::ptr_eq(entry, last));
         if !self.last.as_ref().is_none_or(is_known) {
             *self = Ownership::default();
@@ -113,7 +113,7 @@ impl Ownership {
             Fact::Killed | Fact::Stopped => self.held.keys().any(|(member, _)| *member == node),
             _ => false,
         };
-        // Some protocols need several rounds: it is the same rebalance until every partition has a reader again.
+        // Some protocols need several rounds. All rounds count as one rebalance, until every partition has a reader again.
         if is_trouble && (self.began.is_none() || self.is_settled(at)) {
             self.began = Some(self.read);
         }
@@ -191,7 +191,8 @@ impl Ownership {
         latest(&self.overdue).is_some_and(|at| latest(&self.assigned_at).is_none_or(|told| told < at))
     }
 
-    /// Whether the group is stable and each partition has a reader, or has had time to get one (a topic may have no subscribers left).
+    /// Whether the group is stable and every partition has a reader. A partition without a reader is ignored once there has been enough
+    /// time to assign it, because its topic may have no subscribers left.
     pub fn is_settled(&self, now: Micros) -> bool {
         let is_read = || self.readers.values().all(|count| *count > 0);
         self.stable_since.is_some_and(|since| is_read() || (!self.has_undetected_death && now - since > GROUP_SETTLE_DURATION))

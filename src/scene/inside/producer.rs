@@ -7,7 +7,7 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With more partitions than this, those without pending records are only counted.
+/// If a producer has more partitions than this, partitions without pending records get no row and are only counted.
 const MAX_ROWS: usize = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub struct ProducerInside {
     pub identity: Option<(i64, i16)>,
     /// The used and the total bytes of `buffer.memory`.
     pub memory: (i64, i64),
-    /// Records whose `send()` still waits for metadata or memory.
+    /// The number of records whose `send()` is still waiting for metadata or memory.
     pub blocked: usize,
     pub rows: Vec<PartitionBatches>,
     /// The number of partitions that are not shown.
@@ -35,7 +35,7 @@ pub struct PartitionBatches {
     /// The leader according to the producer's metadata.
     pub leader: Option<i32>,
     pub batches: Vec<BatchView>,
-    /// Whether there were earlier batches.
+    /// Whether the partition had earlier batches than those shown.
     pub older: bool,
     /// The number of later records that don't fit into the row.
     pub more: usize,
@@ -46,7 +46,7 @@ pub struct BatchView {
     /// Its records with their sequence numbers.
     pub records: Vec<(RecordId, Option<i32>)>,
     pub state: BatchState,
-    /// How many requests have carried it.
+    /// How many requests have carried the batch.
     pub tries: usize,
     /// The remaining linger time or retry backoff.
     pub left: Option<Micros>,
@@ -75,7 +75,7 @@ pub struct BatchLifecycle {
     /// How the last request failed.
     pub error: Option<ErrorCode>,
     pub created_at: Micros,
-    /// When the batch completed, or the current time if it is still pending.
+    /// The time at which the batch completed, or the current time if it is still pending.
     pub until: Micros,
     /// Past events and scheduled timer events, in time order.
     pub steps: Vec<(Micros, BatchEvent)>,
@@ -102,12 +102,12 @@ pub enum BatchEvent {
 /// A timer of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchTimer {
-    /// The configuration's name.
+    /// The name of the configuration that sets the timer's duration.
     pub name: &'static str,
     pub length: Micros,
     /// The periods in which the timer ran.
     pub runs: Vec<(Micros, Micros)>,
-    /// When the timer expires, if it is still running.
+    /// The time at which the timer expires, or `None` if it is not running.
     pub ends_at: Option<Micros>,
 }
 
@@ -138,7 +138,7 @@ pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) 
         .collect();
     let open: usize = reports.iter().filter(|report| !report.state.has_ended()).map(|report| report.records.len()).sum();
     Some(ProducerInside {
-        identity: client.identity(),
+        identity: client.producer_id_and_epoch(),
         memory: (client.memory_bytes(), config.buffer_memory),
         blocked: client.pending_records() - open,
         others: all - rows.len(),
@@ -149,7 +149,8 @@ pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) 
     })
 }
 
-/// The batch that contains `record`; otherwise the oldest retrying batch, the oldest pending one, or the last to complete.
+/// Picks the batch to show in detail. In order of preference: the batch that contains `record`, the oldest retrying batch, the oldest
+/// pending batch, the last batch to complete.
 fn pick(reports: &[BatchReport], record: Option<RecordId>) -> Option<&BatchReport> {
     let asked = record.and_then(|record| reports.iter().find(|report| report.records.contains(&record)));
     let oldest = |is: fn(&BatchReport) -> bool| reports.iter().filter(|report| is(report)).min_by_key(|report| report.created_at);
@@ -203,13 +204,13 @@ fn tries(report: &BatchReport) -> usize {
 
 fn connections(world: &World, node: NodeId) -> Vec<ConnectionView> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
-    let requests = producer.client.requests();
+    let requests = producer.client.in_flight_requests();
     let brokers = world.brokers.keys().copied();
     brokers
         .map(|broker| {
             let to = NodeId(broker);
             let requests: Vec<_> = requests.iter().filter(|(other, _)| *other == to).map(|(_, carries)| carries.clone()).collect();
-            ConnectionView { broker, others: producer.client.metadata().in_flight(to).saturating_sub(requests.len()), requests }
+            ConnectionView { broker, others: producer.client.metadata().in_flight_count(to).saturating_sub(requests.len()), requests }
         })
         .collect()
 }
@@ -218,7 +219,7 @@ fn batch_lifecycle(world: &World, node: NodeId, report: &BatchReport, room: usiz
     let now = world.now;
     let until = report.ended_at.unwrap_or(now);
     let is_open = report.ended_at.is_none();
-    // The latest requests, as many as the axis has room for.
+    // Show as many of the latest requests as fit on the axis.
     let shown = &report.attempts[report.attempts.len().saturating_sub((room / 6).max(1))..];
     let mut steps = BTreeSet::from([(report.created_at, BatchEvent::Created)]);
     for one in shown {

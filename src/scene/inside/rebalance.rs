@@ -15,13 +15,13 @@ use crate::world::account::ClientStats;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// With more partitions than this, a member's partitions with the same history share a line.
+/// With more partitions than this, partitions that have the same owner and history are drawn as one line.
 const MAX_UNMERGED_PARTITIONS: usize = 12;
 /// With more members than this, only members affected by the rebalance are shown.
 const MAX_UNFILTERED_MEMBERS: usize = 6;
 const MAX_SHOWN_MEMBERS: usize = 12;
 
-/// A wait of at most the longest wait divided by this number is ignored.
+/// A wait is ignored if it is no longer than `longest wait / NEGLIGIBLE_WAIT_DIVISOR`.
 pub const NEGLIGIBLE_WAIT_DIVISOR: Micros = 20;
 
 /// What a partition without a reader is waiting for.
@@ -33,7 +33,8 @@ pub enum UnreadReason {
     Session(Rc<str>),
     /// All members must rejoin.
     Joins,
-    /// A member's next heartbeat response will assign the partition. The member is only known once that has happened.
+    /// A member's next heartbeat response will assign the partition. Holds the member's name, or `None` if that response has not arrived
+    /// yet.
     Heartbeat(Option<Rc<str>>),
 }
 
@@ -52,30 +53,30 @@ pub struct LineSegment {
     pub from: Micros,
     pub to: Micros,
     pub bar: SegmentKind,
-    /// The number of the fact that assigned the partitions; `None` in a twin.
+    /// The sequence number of the fact that assigned the partitions, or `None` in a twin run.
     pub fact: Option<u64>,
 }
 
-/// The line for partitions that a member owns or is about to receive.
+/// A line in the chart for one or more partitions that a member owns or is about to receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionLine {
     pub partitions: Vec<TopicPartition>,
     pub stretches: Vec<LineSegment>,
 }
 
-/// A member with its lines.
+/// A member's row in the chart, with the lines of its partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberRow {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// When it joined, if it was in this rebalance.
+    /// The time at which the member joined, or `None` if it did not join during this rebalance.
     pub joined: Option<Micros>,
-    /// When its process ended.
+    /// The time at which the member's process ended.
     pub ended: Option<Micros>,
     pub lines: Vec<PartitionLine>,
-    /// When it did not call `poll()`.
+    /// The periods in which the member did not call `poll()`.
     pub busy: Vec<(Micros, Micros)>,
-    /// How long it had nothing to read although it had partitions before.
+    /// How long the member had no partitions after giving up its previous ones.
     pub stopped: Micros,
 }
 
@@ -91,7 +92,7 @@ pub struct PartitionHandover {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newcomer {
     pub name: Rc<str>,
-    /// The time from the start of the rebalance until the member received its first partition, and its last.
+    /// The times at which the member received its first partition and its last partition, measured from the start of the rebalance.
     pub reads: Option<(Micros, Micros)>,
 }
 
@@ -99,9 +100,9 @@ pub struct Newcomer {
 /// the significant ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RebalanceStats {
-    /// Members that had to stop reading, and for how long; the longest first.
+    /// The members that had to stop reading, each with the duration of its stop, longest first.
     pub stopped: Vec<(Rc<str>, Micros)>,
-    /// The number of partitions that were without a reader for a while, out of `partitions`. `longest` is the longest such time.
+    /// The number of partitions that were without a reader for a while.
     pub unread: usize,
     pub partitions: usize,
     pub longest: Micros,
@@ -115,9 +116,9 @@ pub struct RebalanceStats {
 pub struct ProtocolRebalance {
     pub protocol: GroupProtocol,
     pub is_this_run: bool,
-    /// Why the twin stopped, in which case there are no statistics.
+    /// The reason why the twin run stopped early, if it did. A stopped twin has no statistics.
     pub stopped: Option<TwinStopReason>,
-    /// The twin's progress in percent.
+    /// How far the twin run has been simulated, in percent.
     pub progress: u8,
     pub members: Vec<MemberRow>,
     /// The number of members that are not shown.
@@ -130,7 +131,7 @@ pub struct ProtocolRebalance {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct RebalanceInside {
-    /// When the rebalance began: the time of the command or timer that caused it.
+    /// The time of the command or timer that started the rebalance.
     pub began: Micros,
     /// The start of the time axis, which ends at `to`.
     pub from: Micros,
@@ -139,7 +140,7 @@ pub struct RebalanceInside {
     pub by_protocol: Vec<ProtocolRebalance>,
 }
 
-/// The eager, cooperative and KIP-848 protocols. The run's `own` protocol keeps its assignor.
+/// Returns an eager, a cooperative and a KIP-848 protocol. The run's own protocol, `own`, represents its kind.
 fn compared_protocols(own: GroupProtocol) -> [GroupProtocol; 3] {
     let is_eager = !own.keeps_partitions();
     let is_modern = matches!(own, GroupProtocol::Consumer(_));
@@ -157,7 +158,7 @@ pub fn other_protocols(own: GroupProtocol) -> Vec<GroupProtocol> {
 
 /// The latest rebalance before the playhead; `None` if the group never had one.
 pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<RebalanceInside> {
-    compared.follow(lab, group);
+    compared.catch_up(lab, group);
     let (world, now) = (lab.world(), lab.now());
     let own = GroupProtocol::of(world, group)?;
     let began = root_cause_time(lab, *compared.this_run.group_facts.numbers.get(compared.this_run.ownership.began?)?)?;
@@ -168,7 +169,7 @@ pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Op
     let length = (if compared.this_run.ownership.is_settled(now) { ends } else { now } - began).max(1);
     let (from, to) = (began - length / 12, (began + length + length / 6).min(now));
     let window = RebalanceWindow { from, began, now, to };
-    let (tally, tallies) = compared.tallies(lab, group);
+    let (tally, tallies) = compared.client_stats(lab, group);
     let lived = |protocol: GroupProtocol| {
         if protocol == own {
             let rows = window.rows(&compared.this_run.ownership, protocol, &clients, Some(&compared.this_run.group_facts.numbers));
@@ -182,7 +183,7 @@ pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Op
     Some(RebalanceInside { began, from, to, by_protocol: compared_protocols(own).into_iter().map(lived).collect() })
 }
 
-/// When a partition was last assigned or revoked.
+/// The last time at which any partition was assigned or revoked.
 fn last_change(owned: &Ownership) -> Option<Micros> {
     owned.holdings.iter().flat_map(|held| [Some(held.from), held.to]).flatten().max()
 }
@@ -203,8 +204,8 @@ impl ProtocolRebalance {
     }
 }
 
-/// The analysed period runs from `began`, the start of the rebalance, to `now`. The drawn period, `from` to `to`, starts a little earlier
-/// and may end earlier.
+/// The time window of a rebalance. The statistics cover `began` (the start of the rebalance) to `now`. The chart covers `from` to `to`,
+/// which starts a little earlier and may end earlier.
 #[derive(Clone, Copy, Debug)]
 struct RebalanceWindow {
     from: Micros,
@@ -222,7 +223,8 @@ impl RebalanceWindow {
         let mut readers: BTreeMap<TopicPartition, Readers> = BTreeMap::new();
         for held in &owned.holdings {
             let of_one = readers.entry(held.partition.clone()).or_default();
-            // Of earlier readers only the last matters, and only if the partition was still waiting for the next.
+            // Of the readers from before the rebalance, keep only the last, and only if the partition had no new reader yet when the
+            // rebalance began.
             of_one.retain(|(_, _, to, _)| *to >= self.began || held.from > self.began);
             of_one.push((held.member, held.from, held.to.unwrap_or(self.now), held.fact));
         }
@@ -335,7 +337,7 @@ impl RebalanceWindow {
         ProtocolRebalance { progress: 100, members: rows, others, handovers, stats: figures, ..ProtocolRebalance::empty(protocol) }
     }
 
-    /// A member without its lines.
+    /// Builds a member's row, without its partition lines yet.
     fn row(&self, owned: &Ownership, node: NodeId, name: &Rc<str>) -> MemberRow {
         let busy = owned.busy.iter().filter(|busy| busy.member == node);
         let busy = busy.map(|busy| (busy.from, busy.to.unwrap_or(self.now))).filter(|(_, to)| *to >= self.began);
@@ -375,7 +377,7 @@ impl RebalanceWindow {
             .sum()
     }
 
-    /// How long a new member waited for its first partition, and for the last.
+    /// How long a new member waited for its first partition and for its last partition.
     fn first_read(&self, owned: &Ownership, node: NodeId) -> Option<(Micros, Micros)> {
         let held = owned.holdings.iter().filter(|held| held.member == node && held.from >= self.began).map(|held| held.from - self.began);
         held.clone().min().zip(held.max())

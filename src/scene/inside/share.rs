@@ -50,11 +50,11 @@ pub struct SharePartitionView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareCell {
     pub at: OffsetAndEpoch,
-    /// `None` if the group has not reached the record, or started after it.
+    /// The record's state, or `None` if the group has not reached the record or started reading after it.
     pub state: Option<RecordState>,
-    /// How often it was delivered.
+    /// How many times the record was delivered.
     pub deliveries: i32,
-    /// Whether the dead-letter queue has it.
+    /// Whether the record is in the dead-letter queue.
     pub is_dead_letter: bool,
 }
 
@@ -91,7 +91,7 @@ pub struct DeliveryHistory {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeliveryAttempt {
-    /// `None` if the member no longer exists.
+    /// The member that received the record, or `None` if that member no longer exists.
     pub member: Option<Rc<str>>,
     pub number: i32,
     pub at: Micros,
@@ -125,7 +125,7 @@ fn changes<'a>(lab: &'a Lab, of: &str) -> Vec<RangeChange<'a>> {
         }
         _ => None,
     };
-    facts.since(facts.end().saturating_sub(MAX_SEARCHED_FACTS)).filter_map(change).collect()
+    facts.since(facts.next_number().saturating_sub(MAX_SEARCHED_FACTS)).filter_map(change).collect()
 }
 
 /// Builds the detail view of a share group. `picked` is the record to show in detail, and `room` is the number of offsets that fit in a

@@ -73,7 +73,7 @@ pub struct TransactionRow {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionSpan {
     pub first_offset: i64,
-    /// The offset of its marker, or else of its last record so far.
+    /// The offset of the transaction's marker, or of its latest record if it has no marker yet.
     pub last_offset: i64,
     pub state: TransactionPhase,
 }
@@ -102,9 +102,9 @@ pub struct PartitionReader {
     pub name: Rc<str>,
     /// Whether it uses `isolation.level=read_committed`.
     pub reads_committed: bool,
-    /// The next offset it reads, once it has a position.
+    /// The next offset that the consumer will read, or `None` if it has no position yet.
     pub next: Option<i64>,
-    /// The number of offsets below the high watermark that it can't read yet.
+    /// The number of offsets below the high watermark that the consumer can't read yet.
     pub hidden: i64,
 }
 
@@ -115,7 +115,7 @@ pub struct BlockingTransaction {
     pub offsets: i64,
     /// The number of hidden records that don't belong to this transaction.
     pub others: i64,
-    /// The time from which the coordinator may abort it; `None` once it is decided.
+    /// The time from which the coordinator may abort the transaction, or `None` if the transaction is already decided.
     pub aborted_from: Option<Micros>,
 }
 
@@ -133,12 +133,12 @@ pub struct TransactionalIdHistory {
 /// One of the successive producers that used a transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerInstance {
-    /// `None` if the producer's name now belongs to another instance.
+    /// The producer's node and name, or `None` if that name now belongs to another instance.
     pub producer: Option<(NodeId, Rc<str>)>,
-    /// Its epochs, each with its start.
+    /// The instance's producer epochs, each with its start time.
     pub epochs: Vec<(Micros, i16)>,
     pub until: Micros,
-    /// When a newer epoch fenced it.
+    /// The time at which a newer epoch fenced this instance.
     pub fenced_at: Option<Micros>,
     /// The last transaction error that the producer received.
     pub error: Option<&'static str>,
@@ -204,7 +204,7 @@ fn producers_using(world: &World, id: &str) -> Vec<(NodeId, Rc<str>)> {
     uses.map(|(node, producer)| (*node, producer.name.clone())).collect()
 }
 
-/// The transactions of a log that have records from an offset on, with their producer ids.
+/// The transactions that have records at or after offset `from`, each with its producer id.
 fn transactions(world: &World, log: &Log, from: i64, high_watermark: i64) -> Vec<(i64, TransactionSpan)> {
     let mut all: Vec<(i64, TransactionSpan)> = Vec::new();
     for batch in log.batches(from, log.end_offset()) {
@@ -265,7 +265,7 @@ fn cells(log: &Log, first: i64, transactions: &[(i64, TransactionSpan)]) -> Vec<
 fn readers(world: &World, partition: &TopicPartition, last_stable_offset: i64, high_watermark: i64) -> Vec<PartitionReader> {
     let reads = |(node, consumer): (&NodeId, &crate::world::ConsumerNode)| {
         let (_, position) = consumer.client.positions().find(|(of, _)| *of == partition)?;
-        let (committed, next) = (consumer.client.reads_committed(), position.valid_offset());
+        let (committed, next) = (consumer.client.is_read_committed(), position.valid_offset());
         let from = next.unwrap_or(0).max(last_stable_offset);
         let hidden = if committed { (high_watermark - from).max(0) } else { 0 };
         Some(PartitionReader { node: *node, name: consumer.name.clone(), reads_committed: committed, next, hidden })
@@ -328,7 +328,7 @@ fn writers(world: &World, id: &Rc<str>, most: usize) -> Option<TransactionalIdHi
     Some(TransactionalIdHistory { id: id.clone(), coordinator, changes, instances, now: world.now })
 }
 
-/// Each `initTransactions` begins an instance.
+/// Splits a transactional id's history into producer instances. Each `initTransactions` call starts a new instance.
 fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, i16, i64)]) -> Vec<ProducerInstance> {
     let mut instances: Vec<(i64, ProducerInstance)> = Vec::new();
     for (at, state, epoch, producer_id) in changes {
@@ -344,12 +344,12 @@ fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, 
         instances.iter().skip(1).map(|(_, one)| one.epochs.first().map(|(at, _)| *at)).chain([None]).collect();
     for (node, name) in producers_using(world, id) {
         let Some(client) = world.producer(node).map(|producer| &producer.client) else { continue };
-        let Some((producer_id, known)) = client.identity() else { continue };
+        let Some((producer_id, known)) = client.producer_id_and_epoch() else { continue };
         let begins = |one: &ProducerInstance| one.epochs.first().is_some_and(|(_, first)| *first <= known);
         let Some(at) = instances.iter().rposition(|(of, one)| *of == producer_id && begins(one)) else { continue };
         let Some((_, one)) = instances.get_mut(at) else { continue };
         one.producer = Some((node, name));
-        let transactions = client.transactions();
+        let transactions = client.transaction_manager();
         let status = transactions.map(|transactions| transactions.status);
         // A producer that is committing or aborting learns its next epoch from the response, so it is not fenced.
         let is_asking = matches!(status, Some(TransactionStatus::Committing | TransactionStatus::Aborting));

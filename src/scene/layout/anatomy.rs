@@ -2,21 +2,21 @@
 
 use super::{LayoutMode, Rect, Zoom};
 
-/// Offsets from a row's upper left corner; text is placed by its baseline.
+/// The positions of the parts of a broker's row, as offsets from the row's upper left corner. Text is placed by its baseline.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct RowGeometry {
     pub height: f64,
     /// The y offset at which network lines attach.
     pub wire: f64,
-    /// The left edge of the name.
+    /// The left edge of the broker's name.
     pub text_x: f64,
-    /// The baseline of the name.
+    /// The baseline of the broker's name.
     pub name: f64,
     /// The centre of the status indicator.
     pub lamp: f64,
-    /// The baseline of the state.
+    /// The baseline of the broker's status label.
     pub state: f64,
-    /// The baseline of "leads 0, 3".
+    /// The baseline of the label that lists the partitions the broker leads ("leads 0, 3").
     pub leads: f64,
     /// The clickable area around the broker's name and status.
     pub face: Rect,
@@ -24,7 +24,7 @@ pub struct RowGeometry {
     pub power: Rect,
     /// The clickable area of a replica: upper edge and height.
     pub strip: (f64, f64),
-    /// The baseline of a replica's role, over its cells or, on a phone, under them.
+    /// The baseline of a replica's role label. The label is above the cells, or below them on a phone.
     pub role: f64,
     /// A leader's cells: upper edge and height.
     pub leader: (f64, f64),
@@ -103,7 +103,7 @@ const NARROW: RowGeometry = RowGeometry {
 };
 const EMPTY_RECT: Rect = Rect { x: 0.0, y: 0.0, w: 0.0, h: 0.0 };
 const HALF: RowGeometry = RowGeometry { text_x: 12.0, face: Rect { x: 5.0, y: 19.0, w: 80.0, h: 71.0 }, power: EMPTY_RECT, ..MIDDLE };
-/// In this mode the role is drawn beside the broker's name.
+/// The row geometry of the strip layout, in which the replica's role is drawn beside the broker's name.
 const STRIP: RowGeometry = RowGeometry {
     height: 34.0,
     wire: 0.0,

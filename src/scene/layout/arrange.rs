@@ -8,11 +8,11 @@ const OUTSIDE_CARD_HEIGHT: f64 = 142.0;
 
 /// The geometry of the partition lanes within their columns.
 pub(super) struct LaneShape {
-    /// From the column's edge to the lane.
+    /// The distance from the column's edge to the lane.
     pub(super) inset: f64,
-    /// From the column's left edge to the first slot.
+    /// The distance from the column's left edge to the first slot.
     pub(super) pad: f64,
-    /// From the last slot to the column's right edge.
+    /// The distance from the last slot to the column's right edge.
     pub(super) tail: f64,
     pub(super) min_slot_width: f64,
     pub(super) top: f64,
@@ -37,7 +37,7 @@ impl Layout {
             for partition in 0..*partitions {
                 let lane = Rect::new(x + inset, shape.top, width - 2.0 * inset, shape.bottom - shape.top);
                 let head = Rect::new(lane.x, lane.y, lane.w, 28.0);
-                self.columns.push(Column { topic, partition, lane, head, cells: rounded(x + pad) });
+                self.columns.push(Column { topic, partition, lane, head, cells_left: rounded(x + pad) });
                 x += width;
             }
             let (left, right) = (rounded(begin + inset), rounded(x - inset));
@@ -48,7 +48,8 @@ impl Layout {
         }
     }
 
-    /// The first line of the card shows its name. Further controllers get lines of height `line`, or share the first if that is 0.
+    /// Places the quorum's card. `first` is the card's title row, which also holds the first controller. Each further controller gets a row
+    /// of height `line`. If `line` is 0, all controllers share the title row.
     pub(super) fn place_quorum(&mut self, first: Rect, line: f64, controllers: usize) {
         let more = controllers.saturating_sub(1) as f64;
         self.quorum = Rect::new(first.x, first.y, first.w, first.h + more * line);
@@ -95,7 +96,7 @@ impl Layout {
         self.producer_card = CardSize::Short;
         self.outside_card = if self.mode == LayoutMode::Narrow { CardSize::Line } else { CardSize::Short };
         let count = counts.outside + counts.producers;
-        // With more than three cards, several share a line.
+        // With more than three cards, several cards share a row.
         let lines = count.clamp(1, 3);
         let columns = count.div_ceil(lines).max(1);
         let gap = 8.0;
@@ -144,7 +145,8 @@ impl Layout {
         }
     }
 
-    /// Arranges consumers under the rack, groups side by side in as many lines as they need. Returns the lower edge of the last line.
+    /// Places the consumers under the rack, with groups side by side and wrapping into further rows. Returns the lower edge of the last
+    /// row.
     pub(super) fn place_consumers_below(&mut self, top: f64, counts: &SceneCounts) -> f64 {
         let narrow = self.mode == LayoutMode::Narrow;
         let (left, room, h, gap) = if narrow { (16.0, 328.0, 52.0, 8.0) } else { (30.0, 708.0, 58.0, 20.0) };
@@ -170,7 +172,7 @@ impl Layout {
             for members in line {
                 let w = ((each * wants(members) as f64 + own) / total * free).round();
                 let rows = members.len().div_ceil(most).max(1);
-                // On a phone a member has two lines.
+                // On a phone, a member's card has two lines of text.
                 let (inset, between, head, card_height) = if narrow { (5.0, 4.0, 18.0, 30.0) } else { (10.0, 8.0, 28.0, 24.0) };
                 let pitch = card_height + 4.0;
                 let height = h + (rows as f64 - 1.0) * pitch;

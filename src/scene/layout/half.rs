@@ -1,20 +1,22 @@
 //! Layouts for comparing two runs: side by side, or stacked where there is no room for that. Each run's name is shown above it.
 
 use super::arrange::LaneShape;
-use super::{GroupBox, Layout, LayoutMode, Rect, SceneCounts, ZOOM_LEVELS, Zoom, anatomy, column_width, row_gap, rows, zoom_of};
+use super::{
+    GroupBox, Layout, LayoutMode, Rect, SceneCounts, ZOOM_LEVELS, Zoom, anatomy, column_width, row_gap, rows, zoom_for_column_width,
+};
 use crate::scene::path::{Point, rounded};
 
 /// The height of the run's name.
 const NAME_HEIGHT: f64 = 30.0;
-/// The height of a client's line. `LINE_PITCH` is the distance from one line to the next.
+/// The height of a client's row in the client list.
 const LINE_HEIGHT: f64 = 28.0;
 const LINE_PITCH: f64 = 32.0;
-/// With more clients than this, several share a line.
+/// With more clients than this, several clients share a row.
 const MAX_CLIENT_LINES: usize = 4;
 /// The height of the partition headers, including the margin above them.
 const HEADER_HEIGHT: f64 = 34.0;
 
-pub(super) fn half(width: f64, height: f64, counts: &SceneCounts) -> Layout {
+pub(super) fn half_layout(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     const WIDTH: f64 = 530.0;
     const MARGIN: f64 = 12.0;
     const MAX_COLUMN_WIDTH: f64 = 132.0;
@@ -29,7 +31,7 @@ pub(super) fn half(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     let mut scale = (width / WIDTH).min(1.25);
     let room = |scale: f64, level: Zoom| width / scale - 2.0 * MARGIN - face(level) - BESIDE_COLUMNS;
     // Shrink the scene a little before switching to a coarser zoom level.
-    let finest = zoom_of(column_width(room(scale, Zoom::Cells), counts, MAX_COLUMN_WIDTH));
+    let finest = zoom_for_column_width(column_width(room(scale, Zoom::Cells), counts, MAX_COLUMN_WIDTH));
     let zoom = ZOOM_LEVELS.into_iter().find(|level| *level >= finest && height / needed(*level) >= 0.8 * scale).unwrap_or(Zoom::Pixels);
     scale = scale.min(height / needed(zoom)).max(0.3);
     let (w, h) = (width / scale, height / scale);
@@ -51,7 +53,7 @@ pub(super) fn half(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         size: (w, h),
         rack,
         rows,
-        anatomy,
+        row_geometry: anatomy,
         control_rail_x: MARGIN,
         broker_rail_x: rack.right(),
         ..Layout::default()
@@ -76,7 +78,7 @@ pub(super) fn half(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     layout
 }
 
-/// Stacks `count` lines downwards from `first`, in several columns if there are too many.
+/// Returns `count` rectangles stacked downwards from `first`, in several columns if there are too many for one.
 fn stacked(count: usize, first: Rect) -> Vec<Rect> {
     const GAP: f64 = 6.0;
     let columns = count.div_ceil(MAX_CLIENT_LINES).max(1);
@@ -86,7 +88,7 @@ fn stacked(count: usize, first: Rect) -> Vec<Rect> {
         .collect()
 }
 
-pub(super) fn strip(width: f64, counts: &SceneCounts) -> Layout {
+pub(super) fn strip_layout(width: f64, counts: &SceneCounts) -> Layout {
     const WIDTH: f64 = 360.0;
     const MARGIN: f64 = 16.0;
     const FACE_WIDTH: f64 = 132.0;
@@ -103,7 +105,7 @@ pub(super) fn strip(width: f64, counts: &SceneCounts) -> Layout {
         size: (w, bottom + 12.0),
         rack,
         rows,
-        anatomy,
+        row_geometry: anatomy,
         control_rail_x: MARGIN,
         broker_rail_x: rack.right(),
         ..Layout::default()

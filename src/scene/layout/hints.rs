@@ -18,7 +18,8 @@ impl Layout {
             let at = Rect::new(card.x, card.y - 44.0, width.max(card.w), HEIGHT);
             return (at.y >= self.quorum.bottom() + 4.0).then(|| (at, Point::new(card.middle_x(), card.y - 2.0)));
         }
-        // On a tablet Send is at the card's right end, and the topics' names are short. A phone has no room.
+        // On a tablet, the Send button is at the card's right end and the short topic names leave room below it. A phone has no room for
+        // the hint.
         let (card, head) = (self.producers.last().filter(|_| self.mode == LayoutMode::Middle)?, self.columns.first()?.head);
         let (tip, top) = (Point::new(card.right() - 64.0, card.bottom() - 2.0), card.bottom() + 6.0);
         let height = (head.y - top - 2.0).min(HEIGHT);
@@ -28,10 +29,10 @@ impl Layout {
     /// Places a hint of the given width at the power button of a row's broker.
     pub fn power_hint(&self, row: usize, width: f64) -> Option<Bubble> {
         let at = *self.rows.get(row).filter(|_| self.zoom == Zoom::Cells)?;
-        let button = self.anatomy.power;
+        let button = self.row_geometry.power;
         let x = at.x + button.middle_x();
         if self.mode == LayoutMode::Narrow {
-            // The button is at the row's upper edge.
+            // The power button is at the row's upper edge, so place the hint above the row.
             let tip = Point::new(x, at.y + button.y);
             let (top, bottom) = (self.rows.get(row.checked_sub(1)?)?.bottom(), at.y);
             return Some((Rect::new(self.rack.right() - width, top + 2.0, width, bottom - top - 4.0), tip));

@@ -64,7 +64,7 @@ impl Layout {
             .line(x, top)
     }
 
-    /// From the user at the console, past the quorum's card, to a port.
+    /// The line for the user's admin requests. It leads past the quorum's card to the port at (x, y).
     fn admin_line(&self, x: f64, y: f64) -> Path {
         let card = self.quorum;
         match self.mode {
@@ -92,13 +92,13 @@ impl Layout {
         self.control_rail_to(controller, to.y)
     }
 
-    /// Between two voters, beside their card.
+    /// The line between two quorum voters, drawn beside the quorum's card.
     pub fn voter_line(&self, one: usize, other: usize) -> Path {
         let (a, b) = (self.control_rail_to(one, 0.0).at(0.0), self.control_rail_to(other, 0.0).at(0.0));
         Path::from(a.x, a.y).curve((a.x + 20.0, a.y), (b.x + 20.0, b.y), (b.x, b.y))
     }
 
-    /// The dotted control rail: from the active controller past every broker.
+    /// The control rail: a dotted line that runs from the active controller past every broker.
     pub fn control_rail(&self, controller: usize) -> Path {
         let last = self.rows.len().saturating_sub(1);
         self.control_rail_to(controller, self.control_rail_point(last).y)
@@ -130,13 +130,13 @@ impl Layout {
         }
     }
 
-    /// Where the control rail reaches a broker.
+    /// The point at which the control rail reaches a broker.
     pub fn control_rail_point(&self, row: usize) -> Point {
         let inset = match (self.mode, self.zoom) {
             (LayoutMode::Wide, Zoom::Cells) => 76.0,
             (LayoutMode::Middle, Zoom::Cells) => 68.0,
-            (LayoutMode::Narrow, Zoom::Cells) => self.anatomy.wire,
-            _ => self.anatomy.height / 2.0,
+            (LayoutMode::Narrow, Zoom::Cells) => self.row_geometry.wire,
+            _ => self.row_geometry.height / 2.0,
         };
         Point::new(self.control_rail_x, self.rows.get(row).map_or(0.0, |r| r.y + inset))
     }
@@ -145,7 +145,7 @@ impl Layout {
     pub fn broker_line(&self, row: usize, other: usize) -> Path {
         let (upper, lower) = (row.min(other), row.max(other));
         let far = usize::from(lower - upper > 1) as f64;
-        let h = self.anatomy.height;
+        let h = self.row_geometry.height;
         let (from, to) = match self.zoom {
             Zoom::Cells if self.mode == LayoutMode::Middle => (68.0 - 10.0 * far, 36.0 + 10.0 * far),
             Zoom::Cells => (h - 26.0 - 10.0 * far, (36.0 + 10.0 * far).min(h - 8.0)),
@@ -156,9 +156,9 @@ impl Layout {
         Path::from(x, y(upper, from)).line(x, y(lower, to))
     }
 
-    /// Along a partition's lane at one offset, from one row's cells to another's.
+    /// The vertical line at `x` within a partition's lane, from the cells of row `from` to the cells of row `to`.
     pub fn lane_line(&self, x: f64, from: usize, to: usize) -> Path {
-        let (a, b) = (self.anatomy.leader, self.anatomy.follower);
+        let (a, b) = (self.row_geometry.leader, self.row_geometry.follower);
         let top = |row: usize| self.rows.get(row).map_or(0.0, |r| r.y);
         if from < to {
             Path::from(x, top(from) + a.0 + a.1).line(x, top(to) + b.0)
@@ -167,17 +167,17 @@ impl Layout {
         }
     }
 
-    /// From a broker's left port along its wire and down into the log.
+    /// The line on which records enter a broker: from its left port along its row, then down into the log at `x`.
     pub fn into_log_line(&self, row: usize, x: f64) -> Path {
         let y = self.wire_y(row);
-        let top = self.rows.get(row).map_or(y, |r| r.y + self.anatomy.leader.0);
+        let top = self.rows.get(row).map_or(y, |r| r.y + self.row_geometry.leader.0);
         Path::from(self.rack.x, y).corner(x, y, x, top.max(y), 4.0).line(x, top.max(y))
     }
 
-    /// Out of the log and along the wire to a broker's right port.
+    /// The line on which records leave a broker: from the log at `x` along the broker's row to its right port.
     pub fn out_of_log_line(&self, row: usize, x: f64) -> Path {
         let y = self.wire_y(row);
-        let top = self.rows.get(row).map_or(y, |r| r.y + self.anatomy.leader.0);
+        let top = self.rows.get(row).map_or(y, |r| r.y + self.row_geometry.leader.0);
         Path::from(x, top.max(y)).corner(x, y, self.rack.right(), y, 4.0).line(self.rack.right(), y)
     }
 }

@@ -83,7 +83,7 @@ async function compressed() {
   return "gzip";
 }
 
-/** Writes everything twice: the first copy is aborted, the second is committed. */
+/** Writes all records twice in transactions: the first is aborted, the second is committed. */
 async function transactions() {
   const [topic, group] = [await newTopic(), newName("kafkajs")];
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, transactionalId: group, maxInFlightRequests: 1 });

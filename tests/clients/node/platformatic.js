@@ -92,7 +92,7 @@ async function idempotent() {
   return `${records.length} records`;
 }
 
-/** zstd needs Node.js 22.15. */
+/** Tests every available compression codec. zstd needs Node.js 22.15. */
 async function compressed() {
   const codecs = Object.keys(kafka.compressionsAlgorithms).filter((codec) => codec !== "none" && kafka.compressionsAlgorithms[codec].available);
   for (const compression of codecs) {

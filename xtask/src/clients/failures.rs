@@ -1,6 +1,6 @@
 //! `cargo xtask clients --failures`: tests real clients while brokers are killed, and while a leader is cut off.
 
-use super::languages::{folder, go};
+use super::languages::{go_command, install_dir};
 use super::server::ClusterProcess;
 use super::stdout_lines;
 use crate::build;
@@ -10,17 +10,17 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
-/// Uses a short broker session timeout. With the default of nine seconds and a kill every ten seconds, clients would make almost no
-/// progress.
+/// The `cluster` command for these tests. It sets a short broker session timeout: with the default of nine seconds and a kill every ten
+/// seconds, clients would make almost no progress.
 const CLUSTER: &str = "cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500\n";
 
 /// Checks that each record arrives exactly once while ten consumers join and leave, and a broker is killed every ten seconds.
-pub(super) fn exactly_once(records: u32) -> Result<(), String> {
+pub(super) fn check_exactly_once(records: u32) -> Result<(), String> {
     println!("\nten consumers join and leave along a chain of topics, and a broker is killed every ten seconds");
-    let scenario = folder().join("failures.txt");
+    let scenario = install_dir().join("failures.txt");
     fs::write(&scenario, CLUSTER).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let mut server = ClusterProcess::playground(build::TEST_PROFILE, &[&scenario.display().to_string()])?;
-    let mut program = go("chain")?;
+    let mut server = ClusterProcess::start_simulated(build::TEST_PROFILE, &[&scenario.display().to_string()])?;
+    let mut program = go_command("chain")?;
     let mut program = program.args([&server.bootstrap, &records.to_string()]).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let said = stdout_lines(&mut program);
     let start = Instant::now();
@@ -47,11 +47,11 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
 
 /// With acks=1, a leader that is cut off acknowledges records that are then lost. Checks that the simulation reports exactly the records
 /// that the client lost.
-pub(super) fn acks_one_data_loss() -> Result<(), String> {
+pub(super) fn check_acks_one_data_loss() -> Result<(), String> {
     println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
-    let recording = folder().join("cut-off.txt").display().to_string();
-    let mut server = ClusterProcess::playground(build::TEST_PROFILE, &["--save", &recording])?;
-    let mut program = go("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
+    let recording = install_dir().join("cut-off.txt").display().to_string();
+    let mut server = ClusterProcess::start_simulated(build::TEST_PROFILE, &["--save", &recording])?;
+    let mut program = go_command("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let (said, mut healing, mut lost) = (stdout_lines(&mut program), None, BTreeSet::new());
     loop {
         let wait = healing.map_or(Duration::from_secs(120), |at: Instant| at.saturating_duration_since(Instant::now()));

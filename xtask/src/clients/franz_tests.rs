@@ -1,7 +1,7 @@
 //! `cargo xtask clients --franz-tests`: runs franz-go's own integration tests, which are written for real clusters.
 
 use super::languages::Language::{self, Go};
-use super::languages::folder;
+use super::languages::install_dir;
 use super::server::{ClusterKind, ClusterProcess};
 use super::stdout_lines;
 use std::fs::{self, File};
@@ -18,12 +18,12 @@ pub(super) fn run(cluster: ClusterKind) -> Result<(), String> {
     let server = ClusterProcess::start(cluster)?;
     println!("· running franz-go's own tests (they take two minutes)");
     let mut go = Command::new("go");
-    go.arg("test").arg("-C").arg(Go.sources()).args(["-count=1", "-v", "-timeout=30m", "github.com/twmb/franz-go/pkg/kgo"]);
+    go.arg("test").arg("-C").arg(Go.source_dir()).args(["-count=1", "-v", "-timeout=30m", "github.com/twmb/franz-go/pkg/kgo"]);
     go.env("KGO_SEEDS", &server.bootstrap).env("KGO_TEST_RECORDS", "10000").env("KGO_LOG_LEVEL", "none");
     let mut tests = go.stdout(Stdio::piped()).spawn().map_err(|e| format!("go: {e}"))?;
-    let log = folder().join("franz-tests.log");
+    let log = install_dir().join("franz-tests.log");
     let in_log = |e| format!("{}: {e}", log.display());
-    let mut all = fs::create_dir_all(folder()).and_then(|()| File::create(&log)).map_err(in_log)?;
+    let mut all = fs::create_dir_all(install_dir()).and_then(|()| File::create(&log)).map_err(in_log)?;
     let (mut passed, mut others, mut failed) = (0, 0, Vec::new());
     // Only top-level results start at the beginning of a line; the results of subtests are indented.
     for line in stdout_lines(&mut tests) {

@@ -17,7 +17,7 @@ pub(super) enum Language {
 use Language::{Go, Java, Node, Python};
 
 /// The folder in which all clients are installed.
-pub(super) fn folder() -> PathBuf {
+pub(super) fn install_dir() -> PathBuf {
     build::root().join("target/clients")
 }
 
@@ -32,12 +32,12 @@ impl Language {
     }
 
     /// The folder with this language's test programs.
-    pub(super) fn sources(self) -> PathBuf {
+    pub(super) fn source_dir(self) -> PathBuf {
         build::root().join("tests/clients").join(self.name())
     }
 
     fn installed(self) -> PathBuf {
-        folder().join(self.name())
+        install_dir().join(self.name())
     }
 
     /// Fails with a list of all prerequisites that are missing on this machine.
@@ -60,7 +60,7 @@ impl Language {
     }
 
     fn install_now(self) -> Result<(), String> {
-        let (from, to) = (self.sources(), self.installed());
+        let (from, to) = (self.source_dir(), self.installed());
         fs::create_dir_all(&to).map_err(|e| format!("{}: {e}", to.display()))?;
         match self {
             Java => {
@@ -105,7 +105,7 @@ impl Language {
             }
             Python => {
                 command = Command::new(installed.join("bin/python"));
-                command.arg(self.sources().join(program));
+                command.arg(self.source_dir().join(program));
             }
             Node => {
                 command = Command::new("node");
@@ -119,19 +119,19 @@ impl Language {
 
 fn build_go(programs: &[&str]) -> Result<(), String> {
     let mut go = Command::new("go");
-    go.arg("build").arg("-C").arg(Go.sources()).arg("-o").arg(Go.installed()).args(programs);
+    go.arg("build").arg("-C").arg(Go.source_dir()).arg("-o").arg(Go.installed()).args(programs);
     build::run("compiling the Go clients (the first time takes a minute)", &mut go)
 }
 
 /// Compiles a Go helper program that is not listed in `CLIENTS`, and returns the command that runs it.
-pub(super) fn go(program: &str) -> Result<Command, String> {
+pub(super) fn go_command(program: &str) -> Result<Command, String> {
     Language::check_prerequisites(&[Go])?;
     fs::create_dir_all(Go.installed()).map_err(|e| e.to_string())?;
     build_go(&[&format!("./{program}")])?;
     Ok(Go.command(program))
 }
 
-/// Runs `install` if `file` differs from `copy`, which is saved after each successful installation.
+/// Runs `install` if `file` differs from `copy`. `copy` holds the contents of `file` at the last successful installation.
 fn install_if_changed(file: &Path, copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
     let text = fs::read(file).map_err(|e| format!("{}: {e}", file.display()))?;
     if fs::read(copy).is_ok_and(|installed| installed == text) {

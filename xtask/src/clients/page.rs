@@ -2,7 +2,7 @@
 //! the cluster.
 
 use super::languages::Language::{self, Java, Python};
-use super::languages::folder;
+use super::languages::install_dir;
 use super::server::{ClusterProcess, stdout_lines};
 use crate::driver::{Browser, Options};
 use crate::test;
@@ -19,7 +19,7 @@ const CARDS: &str =
     "const cards = (name) => hits('outside').map((card) => card.textContent).filter((text) => text.includes(name)).join(' ');";
 /// A JavaScript expression for the text of the banner above the scene, or an empty string if there is none.
 const BAR: &str = "((one('note') ?? one('alert'))?.textContent ?? '')";
-/// Orders per second, for the failover test and for the benchmark. Each order also produces a payment record.
+/// Orders per second in the failover test. Each order also produces a payment record.
 const LOW_ORDER_RATE: u32 = 30;
 const HIGH_ORDER_RATE: u32 = 500;
 const CLUSTER: &str = "cluster brokers=3\ntopic orders partitions=3\ntopic payments partitions=3\n";
@@ -36,7 +36,7 @@ struct Shop {
 
 impl Shop {
     fn open(server: &ClusterProcess, orders: u32) -> Result<Shop, String> {
-        let mut checkout = Java.command(&Java.sources().join("Checkout.java").display().to_string());
+        let mut checkout = Java.command(&Java.source_dir().join("Checkout.java").display().to_string());
         let checkout = checkout.args([&server.bootstrap, &orders.to_string()]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let checkout = checkout.map_err(|e| format!("Checkout.java: {e}"))?;
         let billing = Python.command("billing.py").arg(&server.bootstrap).spawn().map_err(|e| format!("billing.py: {e}"))?;
@@ -62,7 +62,7 @@ impl Drop for Shop {
 
 pub(super) fn run() -> Result<(), String> {
     Language::check_prerequisites(&[Java, Python])?;
-    test::provide_browser()?;
+    test::ensure_browser()?;
     Java.install()?;
     Python.install()?;
     test_broker_failure()?;
@@ -71,11 +71,11 @@ pub(super) fn run() -> Result<(), String> {
 
 /// Starts a cluster, and opens its page.
 fn open(cluster: &str) -> Result<(ClusterProcess, String, Browser), String> {
-    let scenario = folder().join("page.txt");
+    let scenario = install_dir().join("page.txt");
     fs::write(&scenario, cluster).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let (server, page) = ClusterProcess::with_page(&scenario)?;
+    let (server, page) = ClusterProcess::start_with_page(&scenario)?;
     let browser = Browser::start(&Options::default())?;
-    browser.go(&page)?;
+    browser.navigate(&page)?;
     browser.wait_for(IS_RENDERED_SCRIPT)?;
     Ok((server, page, browser))
 }
@@ -111,7 +111,7 @@ fn test_broker_failure() -> Result<(), String> {
 
     // A second user opens the page, and reloads it.
     let first = browser.new_tab()?;
-    browser.go(&page)?;
+    browser.navigate(&page)?;
     let is_dead =
         format!("hits('b').length === 3 && !playground.state().brokers[{leader}].running && /no ack for|last ack/.test(cards('checkout'))");
     wait_for("a second tab shows the same state", &is_dead)?;
@@ -148,7 +148,7 @@ fn measure() -> Result<(), String> {
     let shop = Shop::open(&server, HIGH_ORDER_RATE)?;
     browser.wait_for(&format!("{CARDS} return /last ack/.test(cards('checkout')) && /last ack/.test(cards('billing'))"))?;
     sleep(MEASUREMENT_DURATION);
-    browser.cdp("Performance.enable", &json!({"timeDomain": "threadTicks"}))?;
+    browser.devtools_command("Performance.enable", &json!({"timeDomain": "threadTicks"}))?;
     let before = PageCounters::read(&browser)?;
     let [frames, _, latest] = watch(MEASUREMENT_DURATION)?;
     let after = PageCounters::read(&browser)?;
@@ -190,7 +190,7 @@ struct PageCounters {
 
 impl PageCounters {
     fn read(browser: &Browser) -> Result<PageCounters, String> {
-        let metrics = browser.cdp("Performance.getMetrics", &json!({}))?;
+        let metrics = browser.devtools_command("Performance.getMetrics", &json!({}))?;
         let task = metrics["metrics"].as_array().into_iter().flatten().find(|metric| metric["name"] == "TaskDuration");
         let busy = task.and_then(|metric| metric["value"].as_f64()).ok_or("the browser reports no TaskDuration metric")?;
         let ends = "return Object.values(playground.state().topics).flat().length && ['orders', 'payments'].flatMap((topic) =>

@@ -1,6 +1,6 @@
 //! Starts the clusters that clients are tested against: the simulated cluster, and others for comparison.
 
-use super::languages::{folder, go};
+use super::languages::{go_command, install_dir};
 use crate::{build, needs};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Write};
@@ -49,22 +49,22 @@ pub(super) fn stdout_lines(process: &mut Child) -> Receiver<String> {
 impl ClusterProcess {
     pub(super) fn start(cluster: ClusterKind) -> Result<ClusterProcess, String> {
         match cluster {
-            ClusterKind::Playground => ClusterProcess::playground(build::TEST_PROFILE, &[]),
-            ClusterKind::Kfake => ClusterProcess::spawn_and_read_address(&mut go("kfake")?),
+            ClusterKind::Playground => ClusterProcess::start_simulated(build::TEST_PROFILE, &[]),
+            ClusterKind::Kfake => ClusterProcess::spawn_and_read_address(&mut go_command("kfake")?),
             ClusterKind::Kafka => ClusterProcess::kafka(),
         }
     }
 
     /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
-    pub(super) fn playground(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
+    pub(super) fn start_simulated(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
         build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
         let folder = build::profile_dir(profile);
         let mut playground = Command::new(build::target_dir().join(folder).join("kafka-playground"));
         ClusterProcess::spawn_and_read_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
     }
 
-    /// Builds the binary with the page embedded, and starts it with a scenario. Also returns the page's URL.
-    pub(super) fn with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
+    /// Builds the binary with the page embedded, and starts it with a scenario. Returns the process and the page's URL.
+    pub(super) fn start_with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
         build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
         let program = build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
         let server =
@@ -124,7 +124,7 @@ impl ClusterProcess {
     fn kafka() -> Result<ClusterProcess, String> {
         let free_port = || TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).map_err(|e| e.to_string());
         let (bootstrap, controller) = (free_port()?.to_string(), free_port()?.to_string());
-        let data = folder().join("kafka");
+        let data = install_dir().join("kafka");
         _ = fs::remove_dir_all(&data);
         fs::create_dir_all(&data).map_err(|e| format!("{}: {e}", data.display()))?;
         let properties = data.join("server.properties");

@@ -10,8 +10,11 @@ pub(super) fn run() -> Result<(), String> {
     Python.install()?;
     let mut rows: BTreeMap<usize, (String, Vec<String>)> = BTreeMap::new();
     for cluster in [ClusterKind::Playground, ClusterKind::Kfake, ClusterKind::Kafka] {
-        let server =
-            if cluster == ClusterKind::Playground { ClusterProcess::playground("release", &[])? } else { ClusterProcess::start(cluster)? };
+        let server = if cluster == ClusterKind::Playground {
+            ClusterProcess::start_simulated("release", &[])?
+        } else {
+            ClusterProcess::start(cluster)?
+        };
         let measured = Python.command("speed.py").arg(&server.bootstrap).output().map_err(|e| format!("speed.py: {e}"))?;
         if !measured.status.success() {
             return Err(format!("speed.py failed with {}: {}", measured.status, String::from_utf8_lossy(&measured.stderr)));

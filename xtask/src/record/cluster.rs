@@ -13,7 +13,7 @@ use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Any sixteen bytes in base64 will do.
+/// An arbitrary cluster id: sixteen bytes in base64.
 const CLUSTER_ID: &str = "cGxheWdyb3VuZC1rYWZrYQ";
 
 /// Settings that reduce resource use on a small machine and don't affect the recorded answers.
@@ -33,7 +33,7 @@ pub(crate) fn configs_to_json(configs: &Configs) -> Value {
 
 pub(crate) struct RealCluster<'a> {
     paths: &'a Paths,
-    /// The data, logs and configurations of this run's nodes.
+    /// The folder with the data, logs and configurations of this run's nodes.
     folder: PathBuf,
     pub(crate) network: NamespaceNetwork,
     pub(crate) zk: bool,
@@ -76,10 +76,10 @@ impl<'a> RealCluster<'a> {
             bootstrap: String::new(),
             paths,
         };
-        cluster.network.host("admin")?;
+        cluster.network.ensure_host("admin")?;
         let mut voters = Vec::new();
         for controller in &cluster.controllers {
-            voters.push(format!("{controller}@{}:9093", cluster.network.host(controller)?));
+            voters.push(format!("{controller}@{}:9093", cluster.network.ensure_host(controller)?));
         }
         cluster.voters = voters.join(",");
         if zk {
@@ -88,13 +88,13 @@ impl<'a> RealCluster<'a> {
             sleep(Duration::from_secs(3));
         }
         for controller in cluster.controllers.clone() {
-            cluster.prepare(&controller, None)?;
+            cluster.prepare_node(&controller, None)?;
             cluster.launch(&controller)?;
         }
         let mut addresses = Vec::new();
         for (i, broker) in names.iter().enumerate() {
-            cluster.prepare(broker, asked.rack(i).as_deref())?;
-            addresses.push(format!("{}:9092", cluster.network.host(broker)?));
+            cluster.prepare_node(broker, asked.rack(i).as_deref())?;
+            addresses.push(format!("{}:9092", cluster.network.ensure_host(broker)?));
         }
         cluster.bootstrap = addresses.join(",");
         // With ZooKeeper, the first broker to register becomes the controller. Start the last broker first, so that it always wins.
@@ -102,7 +102,7 @@ impl<'a> RealCluster<'a> {
             cluster.launch(broker)?;
             if zk && names.last() == Some(broker) {
                 let asked = ["get /controller".to_string()];
-                cluster.wait_until(60, |c| Ok(c.zookeeper(&asked)?.contains(&format!("\"brokerid\":{broker}"))))?;
+                cluster.wait_until(60, |c| Ok(c.run_zookeeper_shell(&asked)?.contains(&format!("\"brokerid\":{broker}"))))?;
             }
         }
         cluster.wait_until(180, |c| Ok(c.broker_states()?.values().filter(|state| **state == "active").count() == names.len()))?;
@@ -111,20 +111,20 @@ impl<'a> RealCluster<'a> {
         Ok(cluster)
     }
 
-    pub(crate) fn data(&self, node: &str) -> PathBuf {
+    pub(crate) fn data_dir(&self, node: &str) -> PathBuf {
         self.folder.join(node).join("data")
     }
 
     fn write(&self, node: &str, properties: &[(String, String)]) -> Result<(), String> {
-        fs::create_dir_all(self.data(node)).map_err(|e| format!("{}: {e}", self.folder.display()))?;
+        fs::create_dir_all(self.data_dir(node)).map_err(|e| format!("{}: {e}", self.folder.display()))?;
         let text: String = properties.iter().map(|(key, value)| format!("{key}={value}\n")).collect();
         let file = self.folder.join(node).join("server.properties");
         fs::write(&file, text).map_err(|e| format!("{}: {e}", file.display()))
     }
 
     fn prepare_zookeeper(&mut self) -> Result<(), String> {
-        let address = self.network.host("zk")?;
-        let data = self.data("zk").display().to_string();
+        let address = self.network.ensure_host("zk")?;
+        let data = self.data_dir("zk").display().to_string();
         let properties = [
             ("tickTime", "500"),
             ("minSessionTimeout", "1000"),
@@ -137,22 +137,22 @@ impl<'a> RealCluster<'a> {
         self.write("zk", &properties.map(|(key, value)| (key.to_string(), value.to_string())))
     }
 
-    /// Writes a node's configuration, in which later lines override earlier ones, and formats its disk.
-    pub(crate) fn prepare(&mut self, node: &str, rack: Option<&str>) -> Result<(), String> {
-        let address = self.network.host(node)?;
+    /// Writes a node's configuration file and formats the node's disk. In the file, later lines override earlier ones.
+    pub(crate) fn prepare_node(&mut self, node: &str, rack: Option<&str>) -> Result<(), String> {
+        let address = self.network.ensure_host(node)?;
         let controller = self.controllers.iter().any(|c| c == node);
         let mut properties: Vec<(String, String)> =
             SMALL_MACHINE_SETTINGS.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect();
         let mut set = |key: &str, value: String| properties.push((key.to_string(), value));
         let copies = |most: usize| self.replication.min(most).to_string();
-        set("log.dirs", self.data(node).display().to_string());
+        set("log.dirs", self.data_dir(node).display().to_string());
         set("offsets.topic.replication.factor", copies(3));
         set("transaction.state.log.replication.factor", copies(3));
         set("transaction.state.log.min.isr", copies(2));
         set("listeners", if controller { format!("CONTROLLER://{address}:9093") } else { format!("PLAINTEXT://{address}:9092") });
         if self.zk {
             set("broker.id", node.to_string());
-            set("zookeeper.connect", format!("{}:2181", self.network.host("zk")?));
+            set("zookeeper.connect", format!("{}:2181", self.network.ensure_host("zk")?));
         } else {
             set("node.id", node.to_string());
             set("process.roles", if controller { "controller" } else { "broker" }.to_string());
@@ -177,7 +177,7 @@ impl<'a> RealCluster<'a> {
     }
 
     fn format(&self, node: &str) -> Result<(), String> {
-        let mut tool = self.java(None, "format", KAFKA_VERSION, "-Xmx128m");
+        let mut tool = self.java_command(None, "format", KAFKA_VERSION, "-Xmx128m");
         tool.args(["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c"]).arg(self.folder.join(node).join("server.properties"));
         let found = tool.output().map_err(|e| format!("java: {e}"))?;
         if found.status.success() {
@@ -187,16 +187,16 @@ impl<'a> RealCluster<'a> {
         }
     }
 
-    /// Replaces the disk with an empty, formatted one.
-    pub(crate) fn wipe(&self, node: &str) -> Result<(), String> {
-        let data = self.data(node);
+    /// Replaces a node's disk with an empty, formatted one.
+    pub(crate) fn wipe_disk(&self, node: &str) -> Result<(), String> {
+        let data = self.data_dir(node);
         fs::remove_dir_all(&data).and_then(|()| fs::create_dir_all(&data)).map_err(|e| format!("{}: {e}", data.display()))?;
         if self.zk { Ok(()) } else { self.format(node) }
     }
 
     /// Builds a `java` command with Kafka's classpath, in the network namespace of `host` if given. Each `kind` of process has its own
     /// class-data archive.
-    pub(crate) fn java(&self, host: Option<&str>, kind: &str, version: &str, memory: &str) -> Command {
+    pub(crate) fn java_command(&self, host: Option<&str>, kind: &str, version: &str, memory: &str) -> Command {
         let mut command = match host {
             Some(host) => {
                 let mut command = Command::new("ip"); // `ip` execs java, so the child's PID is the JVM's
@@ -206,28 +206,28 @@ impl<'a> RealCluster<'a> {
             None => Command::new("java"),
         };
         command.args(["-XX:-UsePerfData", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", memory]);
-        let archive = self.paths.archives().join(format!("{kind}.jsa"));
+        let archive = self.paths.archives_dir().join(format!("{kind}.jsa"));
         if self.paths.archiving && !archive.exists() {
             command.arg(format!("-XX:ArchiveClassesAtExit={}", archive.display()));
         } else if archive.exists() && !self.paths.archiving {
             command.arg(format!("-XX:SharedArchiveFile={}", archive.display())).args(["-Xshare:auto", "-Xlog:disable"]);
         }
-        command.args(["-cp", &format!("{}/*:{}", needs::kafka_folder(version).display(), self.paths.classes().display())]);
+        command.args(["-cp", &format!("{}/*:{}", needs::kafka_folder(version).display(), self.paths.classes_dir().display())]);
         command.stdin(Stdio::null());
         command
     }
 
     fn client_process(&mut self, name: &str) -> Result<Command, String> {
-        self.network.host(name)?;
+        self.network.ensure_host(name)?;
         let said = self.folder.join(format!("client-{name}.log"));
         let said = File::create(&said).map_err(|e| format!("{}: {e}", said.display()))?;
-        let mut java = self.java(Some(name), "client", KAFKA_VERSION, "-Xmx96m");
+        let mut java = self.java_command(Some(name), "client", KAFKA_VERSION, "-Xmx96m");
         java.stderr(said);
         Ok(java)
     }
 
-    /// Starts a client and sends it `first`, its role and configuration.
-    pub(crate) fn client(&mut self, name: &str, mut first: Value) -> Result<&mut JavaClient, String> {
+    /// Starts a client and sends it the initial message `first`, which holds the client's role and configuration.
+    pub(crate) fn start_client(&mut self, name: &str, mut first: Value) -> Result<&mut JavaClient, String> {
         first["config"]["bootstrap.servers"] = json!(self.bootstrap);
         first["config"]["client.id"] = json!(name);
         let client = JavaClient::start(self.client_process(name)?, &first)?;
@@ -235,8 +235,8 @@ impl<'a> RealCluster<'a> {
         self.clients.get_mut(name).ok_or_else(|| format!("no client {name}"))
     }
 
-    pub(crate) fn admin(&mut self, command: &Value) -> Value {
-        self.admin.as_mut().map_or(json!("no admin client"), |admin| admin.ask(command))
+    pub(crate) fn admin_request(&mut self, command: &Value) -> Value {
+        self.admin.as_mut().map_or(json!("no admin client"), |admin| admin.request(command))
     }
 
     /// Starts a node's process.
@@ -252,7 +252,7 @@ impl<'a> RealCluster<'a> {
         let log = File::options().create(true).append(true).open(folder.join("out.log"));
         let log = log.map_err(|e| format!("{}: {e}", folder.display()))?;
         let errors = log.try_clone().map_err(|e| format!("{}: {e}", folder.display()))?;
-        let mut java = self.java(Some(node), kind, if self.zk { VERSION_ZK } else { KAFKA_VERSION }, "-Xmx320m");
+        let mut java = self.java_command(Some(node), kind, if self.zk { VERSION_ZK } else { KAFKA_VERSION }, "-Xmx320m");
         java.arg(main).arg(folder.join("server.properties")).stdout(log).stderr(errors);
         self.nodes.insert(node.to_string(), java.spawn().map_err(|e| format!("starting {node}: {e}"))?);
         Ok(())
@@ -271,13 +271,13 @@ impl<'a> RealCluster<'a> {
     }
 
     /// Runs commands in the ZooKeeper shell and returns its output.
-    pub(crate) fn zookeeper(&self, commands: &[String]) -> Result<String, String> {
+    pub(crate) fn run_zookeeper_shell(&self, commands: &[String]) -> Result<String, String> {
         let address = self.network.address("zk");
         let script = self.folder.join("zookeeper-shell.txt");
         let text = commands.join("\n") + "\nquit\n";
         fs::write(&script, text).and_then(|()| File::open(&script)).map_err(|e| format!("{}: {e}", script.display())).and_then(|script| {
             let mut shell = Command::new("timeout");
-            let java = self.java(Some("admin"), "zk-shell", VERSION_ZK, "-Xmx64m");
+            let java = self.java_command(Some("admin"), "zk-shell", VERSION_ZK, "-Xmx64m");
             shell.arg("20").arg(java.get_program()).args(java.get_args()).stdin(script);
             let found = shell.args(["org.apache.zookeeper.ZooKeeperMain", "-server", &format!("{address}:2181")]).output();
             found.map(|found| String::from_utf8_lossy(&found.stdout).into_owned()).map_err(|e| format!("the ZooKeeper shell: {e}"))
@@ -295,8 +295,9 @@ impl<'a> RealCluster<'a> {
         Ok(())
     }
 
-    /// Stops the nodes one by one if they must write class-data archives. Otherwise they are killed when the namespaces end.
-    pub(crate) fn end(&mut self) -> Result<(), String> {
+    /// Stops the nodes one by one if they must write JVM class-data archives. Otherwise does nothing: the nodes are killed when their
+    /// namespaces are destroyed.
+    pub(crate) fn shut_down(&mut self) -> Result<(), String> {
         if !self.paths.archiving {
             return Ok(());
         }

@@ -22,7 +22,7 @@ pub(crate) struct Registration {
 /// Partition registrations by topic name and partition index.
 pub(crate) type Registrations = BTreeMap<(String, i64), Registration>;
 
-/// A replica's log. Each record is its offset, its leader epoch and `key=value`.
+/// The contents of a replica's log. Each record is a tuple of its offset, its leader epoch and the text `key=value`.
 pub(crate) struct ReplicaLogDump {
     pub(crate) start: i64,
     pub(crate) end: i64,
@@ -31,7 +31,7 @@ pub(crate) struct ReplicaLogDump {
 }
 
 /// Parses the number after `name: ` in a line of output from Kafka's tools.
-pub(crate) fn field(line: &str, name: &str) -> Option<i64> {
+pub(crate) fn parse_number_field(line: &str, name: &str) -> Option<i64> {
     let rest = &line[line.find(&format!("{name}: "))? + name.len() + 2..];
     rest[..rest.find(|c: char| c != '-' && !c.is_ascii_digit()).unwrap_or(rest.len())].parse().ok()
 }
@@ -142,17 +142,17 @@ impl RealCluster<'_> {
             return Ok(String::new());
         }
         let files: Vec<String> = segments.iter().map(|s| s.display().to_string()).collect();
-        let mut tool = self.java(None, "tool", super::KAFKA_VERSION, "-Xmx128m");
+        let mut tool = self.java_command(None, "tool", super::KAFKA_VERSION, "-Xmx128m");
         tool.arg("org.apache.kafka.tools.DumpLogSegments").args(options).args(["--files", &files.join(",")]);
         let found = tool.output().map_err(|e| format!("java: {e}"))?;
         Ok(String::from_utf8_lossy(&found.stdout).into_owned())
     }
 
-    /// The records of the longest metadata log, in order.
+    /// The records of the longest metadata log among the controllers, in offset order.
     fn metadata(&self) -> Result<Vec<Value>, String> {
         let mut longest = String::new();
         for controller in &self.controllers {
-            let log = segments(&self.data(controller).join("__cluster_metadata-0"));
+            let log = segments(&self.data_dir(controller).join("__cluster_metadata-0"));
             let text = self.dump(&["--cluster-metadata-decoder"], &log)?;
             if text.len() > longest.len() {
                 longest = text;
@@ -170,13 +170,13 @@ impl RealCluster<'_> {
         if !self.zk {
             return Ok(broker_states(&self.metadata()?));
         }
-        let text = self.zookeeper(&["ls /brokers/ids".to_string()])?;
+        let text = self.run_zookeeper_shell(&["ls /brokers/ids".to_string()])?;
         let last = text.lines().rfind(|l| l.starts_with('[') && l.ends_with(']') && !l.contains(':')).unwrap_or_default();
         Ok(last.trim_matches(['[', ']']).split(", ").filter_map(|b| b.parse().ok()).map(|b| (b, "active")).collect())
     }
 
     fn zk_registrations(&self) -> Result<Registrations, String> {
-        let text = self.zookeeper(&["ls -R /brokers/topics".to_string()])?;
+        let text = self.run_zookeeper_shell(&["ls -R /brokers/topics".to_string()])?;
         let paths: Vec<Vec<&str>> = text.lines().filter_map(|l| Some(l.strip_prefix("/brokers/topics/")?.split('/').collect())).collect();
         let topics: Vec<&str> = paths.iter().filter(|p| p.len() == 1).map(|p| p[0]).collect();
         let states: Vec<(&str, i64)> =
@@ -185,7 +185,7 @@ impl RealCluster<'_> {
         ask.extend(states.iter().map(|(t, i)| format!("get -s /brokers/topics/{t}/partitions/{i}/state")));
         // Each result is a JSON object. `get -s` also prints the znode's version on a later line.
         let mut nodes: Vec<(Value, i64)> = Vec::new();
-        for line in self.zookeeper(&ask)?.lines() {
+        for line in self.run_zookeeper_shell(&ask)?.lines() {
             if let Ok(node @ Value::Object(_)) = serde_json::from_str(line) {
                 nodes.push((node, 0));
             } else if let (Some(version), Some(node)) = (line.strip_prefix("dataVersion = "), nodes.last_mut()) {
@@ -210,8 +210,8 @@ impl RealCluster<'_> {
     }
 
     /// Reads a broker's log of a partition. Returns `None` if the broker has no such log.
-    pub(crate) fn replica(&self, broker: i64, topic: &str, number: i64) -> Result<Option<ReplicaLogDump>, String> {
-        let data = self.data(&broker.to_string());
+    pub(crate) fn read_replica_log(&self, broker: i64, topic: &str, number: i64) -> Result<Option<ReplicaLogDump>, String> {
+        let data = self.data_dir(&broker.to_string());
         let folder = data.join(format!("{topic}-{number}"));
         if !folder.is_dir() {
             return Ok(None);
@@ -220,15 +220,15 @@ impl RealCluster<'_> {
         let (mut records, mut epoch, mut end) = (Vec::new(), 0, 0);
         for line in self.dump(&["--print-data-log", "--deep-iteration"], &segments)?.lines() {
             if line.starts_with("baseOffset: ") {
-                epoch = field(line, "partitionLeaderEpoch").unwrap_or_default();
-                end = field(line, "lastOffset").unwrap_or_default() + 1;
+                epoch = parse_number_field(line, "partitionLeaderEpoch").unwrap_or_default();
+                end = parse_number_field(line, "lastOffset").unwrap_or_default() + 1;
             } else if line.starts_with("| offset: ") {
                 let (head, value) = line.split_once(" payload: ").unwrap_or((line, "null"));
                 let what = match line.split_once("endTxnMarker: ") {
                     Some((_, marker)) => marker.split(' ').next().unwrap_or_default().to_string(),
                     None => format!("{}={value}", head.split_once(" key: ").map_or("-", |(_, key)| key)),
                 };
-                records.push((field(line, "offset").unwrap_or_default(), epoch, what));
+                records.push((parse_number_field(line, "offset").unwrap_or_default(), epoch, what));
             }
         }
         let bases: Vec<i64> = segments.iter().filter_map(|s| base_offset(s)).collect();
@@ -241,14 +241,15 @@ impl RealCluster<'_> {
         Ok(Some(ReplicaLogDump { start, end, epochs, records }))
     }
 
-    /// Truncates a dead broker's newest segment of `partition` to the batches that end before offset `count`, as if the page cache were lost.
+    /// Simulates losing the page cache: truncates a dead broker's newest segment of `partition`, keeping only the batches that end before
+    /// offset `count`.
     pub(crate) fn lose_tail(&self, broker: &str, partition: &str, count: i64) -> Result<(), String> {
-        let Some(segment) = segments(&self.data(broker).join(partition)).pop() else {
+        let Some(segment) = segments(&self.data_dir(broker).join(partition)).pop() else {
             return Err(format!("broker {broker} has no log of {partition}"));
         };
         let text = self.dump(&[], std::slice::from_ref(&segment))?;
-        let ends = text.lines().filter(|l| field(l, "lastOffset").is_some_and(|last| last < count));
-        let size = ends.filter_map(|l| Some(field(l, "position")? + field(l, " size")?)).max().unwrap_or(0);
+        let ends = text.lines().filter(|l| parse_number_field(l, "lastOffset").is_some_and(|last| last < count));
+        let size = ends.filter_map(|l| Some(parse_number_field(l, "position")? + parse_number_field(l, " size")?)).max().unwrap_or(0);
         let file = fs::OpenOptions::new().write(true).open(&segment).map_err(|e| format!("{}: {e}", segment.display()))?;
         file.set_len(size.try_into().unwrap_or(0)).map_err(|e| format!("{}: {e}", segment.display()))
     }
@@ -259,7 +260,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// Why: the epochs in every recording are computed here; no broker reports them.
+    /// Why: no broker reports the epochs, so every recording relies on this computation of them.
     #[test]
     fn replaying_the_metadata_log_gives_the_registrations() {
         let log = [
@@ -278,7 +279,10 @@ mod tests {
     #[test]
     fn fields_of_the_log_tool_are_read() {
         let line = "baseOffset: 3 lastOffset: 4 count: 2 partitionLeaderEpoch: -1 isTransactional: false position: 120 CreateTime: 5 size: 77 magic: 2";
-        assert_eq!((field(line, "lastOffset"), field(line, "partitionLeaderEpoch"), field(line, " size")), (Some(4), Some(-1), Some(77)));
-        assert_eq!(field(line, "offset"), None);
+        assert_eq!(
+            (parse_number_field(line, "lastOffset"), parse_number_field(line, "partitionLeaderEpoch"), parse_number_field(line, " size")),
+            (Some(4), Some(-1), Some(77))
+        );
+        assert_eq!(parse_number_field(line, "offset"), None);
     }
 }

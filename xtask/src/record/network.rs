@@ -5,7 +5,7 @@ use std::process::Command;
 const NET: &str = "10.77.0.";
 
 /// Runs a program and returns its standard output. On failure, the error includes its stderr.
-pub(crate) fn output(program: &str, arguments: &[&str]) -> Result<String, String> {
+pub(crate) fn run_for_output(program: &str, arguments: &[&str]) -> Result<String, String> {
     let found = Command::new(program).args(arguments).output().map_err(|e| format!("{program}: {e}"))?;
     if found.status.success() {
         Ok(String::from_utf8_lossy(&found.stdout).into_owned())
@@ -15,10 +15,10 @@ pub(crate) fn output(program: &str, arguments: &[&str]) -> Result<String, String
 }
 
 fn ip(arguments: &str) -> Result<String, String> {
-    output("ip", &arguments.split(' ').collect::<Vec<_>>())
+    run_for_output("ip", &arguments.split(' ').collect::<Vec<_>>())
 }
 
-/// The name and IP address of each host. A host's namespace is `kn-NAME`.
+/// A virtual network that holds the name and IP address of each host. A host's network namespace is named `kn-NAME`.
 pub(crate) struct NamespaceNetwork {
     hosts: Vec<(String, String)>,
 }
@@ -32,7 +32,7 @@ impl NamespaceNetwork {
     }
 
     /// Returns a host's IP address. Creates the host if it does not exist.
-    pub(crate) fn host(&mut self, name: &str) -> Result<String, String> {
+    pub(crate) fn ensure_host(&mut self, name: &str) -> Result<String, String> {
         if let Some((_, address)) = self.hosts.iter().find(|(known, _)| known == name) {
             return Ok(address.clone());
         }
@@ -53,10 +53,10 @@ impl NamespaceNetwork {
         self.hosts.iter().find(|(known, _)| known == name).map_or("", |(_, address)| address)
     }
 
-    /// Drops all packets from `a` to `b`. With `undo`, removes that rule.
+    /// Drops all packets from `a` to `b`. If `undo` is true, stops dropping them instead.
     pub(crate) fn cut(&mut self, a: &str, b: &str, undo: bool) -> Result<(), String> {
-        let from = self.host(a)?;
-        self.host(b)?;
+        let from = self.ensure_host(a)?;
+        self.ensure_host(b)?;
         let change = if undo { "-D" } else { "-A" };
         let done = ip(&format!("netns exec kn-{b} iptables {change} INPUT -s {from} -j DROP"));
         if undo { Ok(()) } else { done.map(|_| ()) } // healing a link that was never cut is not an error
@@ -66,8 +66,8 @@ impl NamespaceNetwork {
         self.hosts.iter().try_for_each(|(name, _)| ip(&format!("netns exec kn-{name} iptables -F INPUT")).map(|_| ()))
     }
 
-    /// Closes all connections of a dead process, so that packets held back by a cut don't arrive later.
-    pub(crate) fn forget_connections(&self, name: &str) -> Result<(), String> {
+    /// Closes all connections of a dead process, so that packets delayed by a cut network link don't arrive later.
+    pub(crate) fn close_connections(&self, name: &str) -> Result<(), String> {
         ip(&format!("netns exec kn-{name} ss -K -a")).map(|_| ())
     }
 }

@@ -29,13 +29,13 @@ pub(crate) fn record_answers(script: &Script, paths: &Paths, folder: &Path) -> R
         eprintln!("[{:6.2} s] {}{lines}", start.elapsed().as_secs_f64(), step.command);
         answers.push(answer);
     }
-    run.cluster.as_mut().map_or(Ok(()), RealCluster::end)?;
+    run.cluster.as_mut().map_or(Ok(()), RealCluster::shut_down)?;
     Ok(script.print(&answers))
 }
 
 /// Sends a signal to a process. `name` is a signal name as `kill` accepts it, such as `TERM`.
 pub(crate) fn signal(process: &Child, name: &str) -> Result<(), String> {
-    super::network::output("kill", &[&format!("-{name}"), &process.id().to_string()]).map(|_| ())
+    super::network::run_for_output("kill", &[&format!("-{name}"), &process.id().to_string()]).map(|_| ())
 }
 
 fn ids(ids: &[i64]) -> String {
@@ -124,11 +124,11 @@ impl RealClusterRunner<'_> {
             Command::Describe(what) => return describe(cluster, what),
             Command::Stop { node } => return stop(cluster, &node.to_string()),
             Command::Broker { broker, rack } => {
-                cluster.prepare(&broker.to_string(), rack.as_deref()).and_then(|()| start_broker(cluster, *broker))
+                cluster.prepare_node(&broker.to_string(), rack.as_deref()).and_then(|()| start_broker(cluster, *broker))
             }
             Command::Start { node, configs } => start(cluster, node, configs),
             Command::Kill { node } => kill(cluster, &node.to_string()),
-            Command::LoseDisk { node } => kill(cluster, &node.to_string()).and_then(|()| cluster.wipe(&node.to_string())),
+            Command::LoseDisk { node } => kill(cluster, &node.to_string()).and_then(|()| cluster.wipe_disk(&node.to_string())),
             Command::PowerLoss { node, keep: Some(keep) } => lose_power(cluster, &node.to_string(), keep),
             Command::Pause { node } => cluster.process(&node.to_string()).and_then(|process| signal(process, "STOP")),
             Command::Resume { node } => cluster.process(&node.to_string()).and_then(|process| signal(process, "CONT")),
@@ -149,11 +149,11 @@ impl RealClusterRunner<'_> {
 }
 
 fn ask(cluster: &mut RealCluster<'_>, client: &str, command: &Value) -> Result<Value, String> {
-    cluster.clients.get_mut(client).map(|c| c.ask(command)).ok_or_else(|| format!("found {client:?}, expected a client"))
+    cluster.clients.get_mut(client).map(|c| c.request(command)).ok_or_else(|| format!("found {client:?}, expected a client"))
 }
 
 fn admin(cluster: &mut RealCluster<'_>, command: Value) -> Result<Vec<String>, String> {
-    Ok(unless_ok(&cluster.admin(&command)))
+    Ok(unless_ok(&cluster.admin_request(&command)))
 }
 
 fn create_topic(cluster: &mut RealCluster<'_>, topic: &str, placement: &Placement, configs: &Configs) -> Result<Vec<String>, String> {
@@ -171,9 +171,13 @@ fn create_topic(cluster: &mut RealCluster<'_>, topic: &str, placement: &Placemen
 }
 
 fn start_producer(cluster: &mut RealCluster<'_>, name: &str, configs: &Configs) -> Result<Vec<String>, String> {
-    let client = cluster.client(name, json!({"role": "producer", "config": configs_to_json(configs)}))?;
+    let client = cluster.start_client(name, json!({"role": "producer", "config": configs_to_json(configs)}))?;
     let is_transactional = configs.iter().any(|(key, _)| &**key == "transactional.id");
-    let answer = if is_transactional && client.first == "ok" { client.ask(&json!({"do": "init"})) } else { client.first.clone() };
+    let answer = if is_transactional && client.initial_response == "ok" {
+        client.request(&json!({"do": "init"}))
+    } else {
+        client.initial_response.clone()
+    };
     Ok(unless_ok(&answer))
 }
 
@@ -195,10 +199,10 @@ fn start_consumer(
         Some(group) => first["config"]["group.id"] = json!(group),
         None => first["config"]["enable.auto.commit"] = json!("false"),
     }
-    Ok(unless_ok(&cluster.client(name, first)?.first))
+    Ok(unless_ok(&cluster.start_client(name, first)?.initial_response))
 }
 
-/// Sends records. With `wait`, returns each record's offset or error.
+/// Sends records. If `wait` is true, returns each record's offset or error.
 fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &Send, wait: bool) -> Result<Vec<String>, String> {
     let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1)});
     (command["partition"], command["key"], command["value"]) =
@@ -206,7 +210,7 @@ fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &Send, wait: bool) 
     Ok(lines(&ask(cluster, producer, &command)?))
 }
 
-/// Cuts or heals a link, in both directions unless `one_way`.
+/// Cuts a network link, or heals it if `undo` is true. Affects both directions unless `one_way` is true.
 fn cut(cluster: &mut RealCluster<'_>, from: &NodeName, to: &NodeName, one_way: bool, undo: bool) -> Result<(), String> {
     let (from, to) = (from.to_string(), to.to_string());
     cluster.network.cut(&from, &to, undo)?;
@@ -217,7 +221,7 @@ fn kill(cluster: &mut RealCluster<'_>, name: &str) -> Result<(), String> {
     let process = cluster.process(name)?;
     process.kill().and_then(|()| process.wait()).map_err(|e| format!("killing {name}: {e}"))?;
     sleep(Duration::from_millis(200));
-    cluster.network.forget_connections(name)
+    cluster.network.close_connections(name)
 }
 
 fn stop(cluster: &mut RealCluster<'_>, name: &str) -> Result<Vec<String>, String> {
@@ -247,7 +251,8 @@ fn start(cluster: &mut RealCluster<'_>, node: &NodeName, changes: &Configs) -> R
     }
 }
 
-/// Waits up to 20 s until the controller has unfenced the broker, because a start takes longer here than in the simulation.
+/// Starts a broker and waits up to 20 s until the controller has unfenced it, because a real broker starts more slowly than a simulated
+/// one.
 fn start_broker(cluster: &mut RealCluster<'_>, broker: i32) -> Result<(), String> {
     cluster.launch(&broker.to_string())?;
     let start = Instant::now();
@@ -268,7 +273,7 @@ fn describe(cluster: &mut RealCluster<'_>, what: &Describe) -> Result<Vec<String
         Describe::Brokers => Ok(cluster.broker_states()?.iter().map(|(id, state)| format!("{id} {state}")).collect()),
         Describe::Topic(topic) => describe_topic(cluster, topic),
         Describe::Log(partition) => describe_log(cluster, partition),
-        Describe::Group(group) => Ok(describe_group(&cluster.admin(&json!({"do": "group", "group": **group})))),
+        Describe::Group(group) => Ok(describe_group(&cluster.admin_request(&json!({"do": "group", "group": **group})))),
         Describe::Quorum | Describe::Records { .. } => Err("this command cannot be recorded".to_string()),
     }
 }
@@ -294,14 +299,14 @@ fn describe_log(cluster: &mut RealCluster<'_>, partition: &TopicPartition) -> Re
     let Some(p) = cluster.registrations()?.remove(&(topic.clone(), number)) else {
         return Ok(vec!["UNKNOWN_TOPIC_OR_PARTITION".to_string()]);
     };
-    let ends = if p.leader < 0 { Value::Null } else { cluster.admin(&json!({"do": "ends", "partitions": [name]})) };
+    let ends = if p.leader < 0 { Value::Null } else { cluster.admin_request(&json!({"do": "ends", "partitions": [name]})) };
     let (hw, lso) = (&ends[&name], &ends[format!("{name} lso")]);
     let mut replicas = p.replicas;
     replicas.sort_unstable();
     let mut out = Vec::new();
     for broker in replicas {
         let down = cluster.is_down(&broker.to_string());
-        let Some(log) = cluster.replica(broker, &topic, number)? else {
+        let Some(log) = cluster.read_replica_log(broker, &topic, number)? else {
             out.push(format!("{broker}{} empty", if down { " [down]" } else { "" }));
             continue;
         };

@@ -44,7 +44,7 @@ const LOGS: [(&str, &[u8]); 5] = [
     ),
     ("dump.txt", include_bytes!("../../../../tests/kafka/incidents/reassignment-stuck/dump.txt")),
 ];
-/// How many consecutive lines of the dump are used per excerpt. The limit exists because parsing JSON is slow.
+/// The number of consecutive lines in each excerpt of the metadata log dump. Excerpts are short because parsing JSON is slow.
 const DUMP_EXCERPT_LINES: usize = 60;
 /// Tokens that are likely to break a parser: boundary values, quotes and multi-byte characters.
 const EDGE_CASE_TOKENS: &[&str] = &[
@@ -73,7 +73,7 @@ const EDGE_CASE_TOKENS: &[&str] = &[
     "9223372036854775807",
     " ",
 ];
-/// Only one in this many scenarios is also run, because running takes a thousand times as long as parsing.
+/// Every scenario is parsed, but only one in this many is run, because running takes a thousand times as long as parsing.
 const RUN_ONE_IN: u64 = 2_000;
 const MAX_STEPS_PER_RUN: u64 = 2_000;
 
@@ -86,7 +86,7 @@ thread_local! {
 #[derive(Debug, Default)]
 pub(crate) struct FuzzStats {
     /// How many inputs were accepted despite the corruption.
-    pub(crate) read: u64,
+    pub(crate) accepted_inputs: u64,
     pub(crate) slowest: Duration,
 }
 
@@ -108,7 +108,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> FuzzStats {
             let line = corrupted_world(&stored, &mut rng);
             let start = Instant::now();
             INPUT.with_borrow_mut(|kept| kept.clone_from(&line));
-            tried.read += u64::from(Command::parse(&line).is_ok_and(|command| World::new().apply(&command).is_ok()));
+            tried.accepted_inputs += u64::from(Command::parse(&line).is_ok_and(|command| World::new().apply(&command).is_ok()));
             tried.slowest = tried.slowest.max(start.elapsed());
             continue;
         }
@@ -117,7 +117,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> FuzzStats {
             INPUT.with_borrow_mut(String::clear);
             LOG.with_borrow_mut(|kept| kept.clone_from(&log));
             let start = Instant::now();
-            tried.read += u64::from(parse_and_report(log, &mut rng));
+            tried.accepted_inputs += u64::from(parse_and_report(log, &mut rng));
             tried.slowest = tried.slowest.max(start.elapsed());
             continue;
         }
@@ -131,14 +131,14 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> FuzzStats {
         let input = corrupted_text(sample, &mut rng);
         let start = Instant::now();
         INPUT.with_borrow_mut(|kept| kept.clone_from(&input));
-        tried.read += u64::from(match which {
+        tried.accepted_inputs += u64::from(match which {
             0..=3 => link::read(&input).is_ok(),
             4..=6 => {
                 if rng.ratio(1, RUN_ONE_IN) {
-                    runner::run_within(MAX_STEPS_PER_RUN, &input);
+                    runner::run_with_budget(MAX_STEPS_PER_RUN, &input);
                 }
                 Script::parse(&input).is_ok_and(|script| {
-                    script.print(&script.expected());
+                    script.print(&script.expected_answers());
                     true
                 })
             }
@@ -166,12 +166,12 @@ fn corrupted_world(stored: &[u8], rng: &mut Rng) -> String {
 fn parse_and_report(log: Vec<File>, rng: &mut Rng) -> bool {
     let Ok(past) = reader::read(log) else { return false };
     let report = IncidentReport::new(&past);
-    incident::markdown(Lang::En, &past, &report);
+    incident::markdown_report(Lang::En, &past, &report);
     let moments = rng.below(past.moments.len() as u64 + 1) as usize;
     past.describe(moments);
-    simulate::simulation(&past, moments, None);
+    simulate::simulation_after_changes(&past, moments, None);
     for id in report.offline.iter().chain(&report.under_min_isr).flat_map(|outage| &outage.partitions).take(4) {
-        why::why(&past, *id, moments).iter().for_each(|step| _ = incident::cause(Lang::Ko, step));
+        why::explain_partition_state(&past, *id, moments).iter().for_each(|step| _ = incident::describe_cause(Lang::Ko, step));
     }
     true
 }
@@ -252,6 +252,6 @@ mod tests {
     #[test]
     fn corrupted_input_never_causes_a_panic() {
         let tried = fuzz(1_000, 1);
-        assert!(tried.read > 30, "{tried:?}");
+        assert!(tried.accepted_inputs > 30, "{tried:?}");
     }
 }

@@ -65,8 +65,8 @@ impl MetadataLogWriter {
         self.batch(&[fencing(broker, UNFENCED)]);
     }
 
-    /// Appends the partition changes for a broker that leaves all its ISRs or, if `is_back`, rejoins them and becomes leader where it is
-    /// the preferred replica.
+    /// Appends the partition changes that remove a broker from all its ISRs. If `is_back` is true, the changes instead add the broker to
+    /// those ISRs and make it the leader wherever it is the preferred replica.
     fn append_partition_changes(&mut self, broker: i32, is_back: bool) {
         for topic in 0..TOPICS {
             let (mut batch, mut elections) = (Vec::new(), Vec::new());
@@ -106,7 +106,7 @@ impl MetadataLogWriter {
         body.extend([0xff; 14]);
         body.extend((values.len() as i32).to_be_bytes());
         for (delta, value) in values.iter().enumerate() {
-            // No attributes, the batch's time, no key, and no headers.
+            // The record has no attributes, no key and no headers, and it has the same timestamp as its batch.
             let fields = [&[0, 0][..], &varint(delta * 2), &[1], &varint(value.len() * 2), value, &[0]].concat();
             body.extend(varint(fields.len() * 2));
             body.extend(fields);

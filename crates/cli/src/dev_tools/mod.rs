@@ -36,7 +36,7 @@ impl DevTool {
             DevTool::Storm(storm) => storm.run(out),
             DevTool::Fuzz { inputs, seed } => {
                 let tried = fuzz::fuzz(inputs, seed);
-                let (read, slowest) = (tried.read, tried.slowest.as_millis());
+                let (read, slowest) = (tried.accepted_inputs, tried.slowest.as_millis());
                 writeln!(out, "{inputs} inputs broke nothing; {read} could be read, and the slowest took {slowest} ms")
                     .map(|()| EXIT_SUCCESS)
             }

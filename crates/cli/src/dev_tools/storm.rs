@@ -1,6 +1,6 @@
 //! `kafka-playground storm`: runs many simulations with random fault injection.
 
-use crate::search::shard;
+use crate::search::parse_shard;
 use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS};
 use kafka_playground::lab::storm;
 use std::io::{self, Write};
@@ -14,7 +14,7 @@ pub(crate) struct StormArgs {
     #[arg(long, default_value_t = 100)]
     seeds: u64,
     /// Run only the I-th of N equal shards of the seeds, from 1/N to N/N
-    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
+    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = parse_shard)]
     shard: (u64, u64),
     /// Number of steps with fault injection for each seed
     #[arg(long, default_value_t = storm::DEFAULT_FAULT_STEPS)]

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 // Kafka's defaults of `socket.request.max.bytes` and `connections.max.idle.ms`.
 const MAX_FRAME_BYTES: i32 = 100 << 20;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
-/// Large enough for most requests, but small because there can be thousands of connections.
+/// The size of a connection's read buffer. It fits most requests, and is kept small because there can be thousands of connections.
 const READ_BUFFER_BYTES: usize = 4 << 10;
 /// How many requests per connection can be read before the first one is answered.
 const MAX_IN_FLIGHT_REQUESTS: u32 = 16;
@@ -27,7 +27,7 @@ const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
 /// The id of the next connection. Ids are never reused.
 static NEXT_CONNECTION_ID: AtomicU64 = AtomicU64::new(1);
 
-/// The details of a new connection that the simulation thread needs.
+/// The information that the simulation thread needs about a new connection.
 pub(super) struct ConnectionInfo {
     pub(super) number: u64,
     pub(super) broker: i32,
@@ -38,7 +38,7 @@ pub(super) struct ConnectionInfo {
     /// The address at which the client reached the broker.
     pub(super) host: IpAddr,
     /// The channel for responses to the client. Dropping it closes the connection.
-    pub(super) answers: UnboundedSender<OutgoingResponse>,
+    pub(super) response_sender: UnboundedSender<OutgoingResponse>,
 }
 
 /// A slot among a connection's in-flight requests. It is held from reading the request until the response has been written.
@@ -120,7 +120,14 @@ impl RequestReader {
             let connection = self.ending.number;
             if let Some(answers) = answers.take() {
                 let (client, library) = (client_name(&header, &request), library(&request));
-                let opened = ConnectionInfo { number: connection, broker: self.broker, client, library, host: self.own.ip(), answers };
+                let opened = ConnectionInfo {
+                    number: connection,
+                    broker: self.broker,
+                    client,
+                    library,
+                    host: self.own.ip(),
+                    response_sender: answers,
+                };
                 self.send_input(ServerInput::Open(opened));
             }
             self.send_input(ServerInput::Request { connection, header, request: request.into(), place, since: Instant::now() });

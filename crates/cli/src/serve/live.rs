@@ -27,9 +27,9 @@ use std::time::{Duration, Instant, SystemTime};
 use std::{iter, mem, thread};
 use tokio::sync::oneshot;
 
-/// How long the loop runs due simulation steps before it handles inputs again.
+/// The maximum time that the main loop spends on simulation steps before it handles inputs again.
 const STEP_TIME_BUDGET: Duration = Duration::from_millis(20);
-/// How many more queued inputs the loop handles after the first, before it runs simulation steps again.
+/// The maximum number of queued inputs that the main loop handles in one iteration, in addition to the input that woke it.
 const MAX_INPUTS_PER_ITERATION: usize = 1_000;
 /// A request that waits longer than this for the simulation thread causes a warning.
 const SLOW_REQUEST_THRESHOLD: Duration = Duration::from_millis(250);
@@ -56,7 +56,7 @@ pub(super) enum ServerInput {
         line: String,
         answer: oneshot::Sender<Result<Vec<String>, String>>,
     },
-    /// A subscriber of `GET /run` polls for the part of the recording after its bookmark.
+    /// A subscriber of `GET /run` requests the part of the recording that it has not read yet.
     Poll {
         bookmark: Option<Bookmark>,
         with_state: bool,
@@ -75,17 +75,17 @@ pub(super) enum ServerInput {
 /// The reply to a poll from a subscriber of `GET /run`.
 pub(super) struct RunUpdate {
     pub(super) unread: RecordingChunk,
-    /// The instant up to which this update is complete.
+    /// The point in the simulation that this update reaches.
     pub(super) reached: When,
     /// The state hash at `reached`, if the subscriber requested it.
-    pub(super) state: Option<u64>,
-    /// The address of each broker, in the format of `BrokerPorts::by_broker`.
+    pub(super) state_hash: Option<u64>,
+    /// The address of each broker, in the format of `BrokerPorts::addresses_by_broker`.
     pub(super) brokers: String,
-    /// The start of the retained recording. Earlier history has been discarded.
+    /// The simulation time at which the retained recording starts. Earlier history has been discarded.
     pub(super) begins_at: Micros,
 }
 
-/// The origin of a command, which is also where its answer is sent.
+/// Where a command came from. The command's answer is sent back there.
 enum CommandOrigin {
     Stdin,
     Web(oneshot::Sender<Result<Vec<String>, String>>),
@@ -100,7 +100,7 @@ struct Connection {
 struct PendingRequest {
     header: RequestHeader,
     place: RequestPermit,
-    /// The requests sent to the simulated broker. The answer needs one response for each.
+    /// The requests sent to the simulated broker. The client is answered once each of them has a response.
     requests: Vec<Rc<protocol::Request>>,
     responses: Vec<Response>,
     answer: plan::ResponseBuilder,
@@ -118,11 +118,11 @@ struct ServerStats {
 /// The simulated cluster running in real time, with its client connections and its recording.
 pub(super) struct LiveCluster {
     pub(super) world: World,
-    /// The wall-clock time minus the simulation's time, which may have started in a different year.
+    /// The wall-clock time minus the simulation time. The offset can be large, because the simulation may have started in a different year.
     clock_offset: Micros,
     pub(super) ports: BrokerPorts,
     connections: BTreeMap<u64, Connection>,
-    /// Typed lines that have not run yet. They stay queued while the command in `wait` is unfinished.
+    /// Lines from standard input that have not run yet. They stay queued while a `wait` command is unfinished.
     lines: VecDeque<String>,
     wait: Option<CommandId>,
     /// Commands that have not been answered yet.
@@ -137,7 +137,7 @@ pub(super) struct LiveCluster {
 }
 
 impl LiveCluster {
-    /// Continues from the state in which the setup scenario ended.
+    /// Creates a live cluster from `world`, the state in which the setup scenario ended.
     pub(super) fn new(world: World, ports: BrokerPorts, recording: Recording, inputs: Sender<ServerInput>) -> LiveCluster {
         LiveCluster {
             clock_offset: wall_clock() - world.now,
@@ -194,8 +194,8 @@ impl LiveCluster {
                         let state = with_state.then(|| self.world.state_hash());
                         // The send below fails if the subscriber has disconnected, which is harmless.
                         let (unread, reached) = (self.recording.since(bookmark), self.world.when());
-                        let (brokers, begins_at) = (self.ports.by_broker(), self.recording.begins_at);
-                        _ = answer.send(RunUpdate { unread, reached, state, brokers, begins_at });
+                        let (brokers, begins_at) = (self.ports.addresses_by_broker(), self.recording.begins_at);
+                        _ = answer.send(RunUpdate { unread, reached, state_hash: state, brokers, begins_at });
                     }
                     ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
                     ServerInput::TestExited(status) => {
@@ -278,7 +278,7 @@ impl LiveCluster {
     fn on_request(&mut self, connection: u64, header: RequestHeader, request: Request, place: RequestPermit) {
         self.stats.requests += 1;
         let Some(open) = self.connections.get_mut(&connection) else { return };
-        let RequestPlan { requests, answer } = api::plan(request, &open.context(&self.world, &self.ports, &header));
+        let RequestPlan { requests, build_response: answer } = api::plan_request(request, &open.context(&self.world, &self.ports, &header));
         let requests: Vec<_> = requests.into_iter().map(Rc::new).collect();
         if let Some(answer) = answer {
             open.waiting.push_back(PendingRequest { header, place, requests: requests.clone(), responses: Vec::new(), answer });
@@ -308,8 +308,8 @@ impl LiveCluster {
             };
             let Some(open) = self.connections.get_mut(&connection) else { continue };
             let Some(mut first) = open.waiting.pop_front() else { continue };
-            if !first.requests.get(first.responses.len()).is_some_and(|request| response.answers(request)) {
-                // The client would read a response of another shape as an empty success.
+            if !first.requests.get(first.responses.len()).is_some_and(|request| response.is_response_to(request)) {
+                // Without this check, the client would interpret a response of the wrong type as an empty, successful one.
                 eprintln!(
                     "Closing the connection of {}: the response does not fit its {:?} request.",
                     open.opened.client, first.header.api
@@ -328,7 +328,7 @@ impl LiveCluster {
             // Only ApiVersions can get here with an unsupported version. It is answered in version 0 (KIP-511).
             let version = if header.api.versions().contains(&header.version) { header.version } else { 0 };
             // The client may have closed the connection meanwhile.
-            _ = open.opened.answers.send(OutgoingResponse { response, version, correlation_id: header.correlation_id, place });
+            _ = open.opened.response_sender.send(OutgoingResponse { response, version, correlation_id: header.correlation_id, place });
         }
         for connection in mismatched {
             self.apply_client_input(Outside::Close { connection });
@@ -391,7 +391,7 @@ impl LiveCluster {
     fn apply(&mut self, command: &Command) -> Result<CommandId, LineError> {
         let line = format!("{} {}", self.world.when(), self.world.for_recording(command));
         let id = self.world.apply(command).map_err(LineError::Refused)?;
-        self.recording.add(&line);
+        self.recording.append_line(&line);
         self.forward_responses();
         if let (Some(test), Command::Promise(promise)) = (&mut self.test, command) {
             test.add_promise(promise);
@@ -399,7 +399,7 @@ impl LiveCluster {
         Ok(id)
     }
 
-    /// Takes a snapshot of the world if one is due, so that the recording can later start from that point.
+    /// Takes a snapshot of the world if one is due, so that the history before the snapshot can be discarded later.
     fn snapshot_if_due(&mut self) {
         if let Some(start) = self.recording.next_snapshot_position(self.world.now) {
             let (world, inputs) = (self.world.store(), self.inputs.clone());
@@ -408,8 +408,8 @@ impl LiveCluster {
         }
     }
 
-    /// Records how long a request waited, and warns if it was too long. Overload does not show as clock lag, because waiting clients send
-    /// less.
+    /// Records how long a request waited, and warns if the wait was too long. Waiting time is the sign of overload: the simulation clock
+    /// does not fall behind, because blocked clients send fewer requests.
     fn record_request_wait(&mut self, wait: Duration) {
         self.stats.longest_wait = self.stats.longest_wait.max(wait);
         if wait > SLOW_REQUEST_THRESHOLD {
@@ -427,7 +427,7 @@ impl LiveCluster {
     /// Prints the summary of connections, requests and records.
     pub(super) fn print_summary(&self, out: &mut impl Write) -> io::Result<()> {
         let ServerStats { connections, requests, records, longest_wait } = &self.stats;
-        let (lost, wait) = (self.world.ledger.lost().count(), longest_wait.as_millis());
+        let (lost, wait) = (self.world.ledger.lost_after_ack().count(), longest_wait.as_millis());
         writeln!(out, "{connections} connections and {requests} requests. The longest wait was {wait} ms.")?;
         writeln!(out, "{records} records written. {lost} acknowledged records lost.")
     }

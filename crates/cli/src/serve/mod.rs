@@ -27,7 +27,7 @@ use std::thread;
 use test::TestCommandRun;
 use web::page;
 
-/// The default network latency between brokers. A lower value does not make the cluster any faster.
+/// The default network latency between brokers. A lower latency would not increase the cluster's speed.
 const DEFAULT_LATENCY: Micros = 200;
 
 /// Run a simulated cluster in real time, for your own applications and any Kafka client
@@ -89,7 +89,7 @@ impl ServeArgs {
         let port = self.port.unwrap_or(if is_test { 0 } else { 9092 });
         let mut ports = BrokerPorts::new(self.listen, port, runtime.handle().clone(), inputs.clone());
         ports.sync_with(player.lab.world())?;
-        let bootstrap = ports.bootstrap();
+        let bootstrap = ports.bootstrap_address();
         let page = web::serve(runtime.handle(), self.listen, self.page, inputs.clone())?;
         // Promises are checked over the whole run, so a test run keeps all history.
         let keep = if is_test { Micros::MAX / 2 } else { self.keep };
@@ -123,7 +123,7 @@ impl ServeArgs {
         recording.end(world.when(), &test.as_ref().map(TestCommandRun::title).unwrap_or_default())?;
         if let Some(test) = test {
             let name = self.file.as_deref().unwrap_or("playground");
-            return test.report(world, &recording.since(None).text, name, self.junit.as_deref(), out);
+            return test.print_report(world, &recording.since(None).text, name, self.junit.as_deref(), out);
         }
         live.print_summary(out)?;
         Ok(EXIT_SUCCESS)
@@ -138,12 +138,13 @@ impl ServeArgs {
     }
 }
 
-/// Runs the scenario that creates the cluster, with its start set so that it ends at the present time. Without `cluster`, it gets three brokers.
+/// Runs the scenario that creates the cluster, timed so that it ends at the current wall-clock time. A scenario without a `cluster` line
+/// gets three brokers.
 fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
     let first = if is_complete_scenario(scenario) { "" } else { "cluster brokers=3\n" };
     let open = |start: Micros| {
         let lines: Vec<String> = first.lines().chain(scenario.lines()).map(|line| with_serve_defaults(line, start)).collect();
-        Player::open(&lines.join("\n")).map_err(|error| error.cause.at(error.line - first.lines().count()))
+        Player::open(&lines.join("\n")).map_err(|error| error.cause.at_line(error.line - first.lines().count()))
     };
     let length = open(0)?.elapsed();
     open(wall_clock() - length)
@@ -157,8 +158,8 @@ fn span(text: &str) -> Result<Micros, String> {
     }
 }
 
-/// Adds defaults suitable for real clients to a `cluster` line, unless the line sets them; returns other lines unchanged. Logs are held in
-/// memory, so their size must be bounded.
+/// Adds defaults for real clients to a `cluster` line, keeping the values that the line sets. Returns other lines unchanged. The defaults
+/// limit the size of logs, because logs are held in memory.
 fn with_serve_defaults(line: &str, start: Micros) -> String {
     let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return line.to_owned() };
     let defaults = [
@@ -166,12 +167,13 @@ fn with_serve_defaults(line: &str, start: Micros) -> String {
         ("min.insync.replicas", cluster.brokers.min(2)),
         ("group.initial.rebalance.delay.ms", 0),
         ("log.retention.bytes", 256 << 20),
-        // Clients under test often write records with timestamps from years ago, and real Kafka takes minutes to delete them.
+        // Disable time-based retention. Tests often write records with timestamps from years ago, which real Kafka deletes only after
+        // minutes.
         ("log.retention.ms", -1),
         ("log.segment.bytes", 32 << 20),
         ("log.retention.check.interval.ms", 1_000),
         ("log.initial.task.delay.ms", 1_000),
-        // Only closed segments are compacted. With Kafka's default of 100 MB, a group would take days to fill one.
+        // Use small segments, because only closed segments are compacted. A group would take days to fill Kafka's default of 100 MB.
         ("offsets.topic.segment.bytes", 1 << 20),
         ("transaction.state.log.segment.bytes", 1 << 20),
     ];

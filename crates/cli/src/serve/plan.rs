@@ -5,7 +5,7 @@ use super::ports::BrokerPorts;
 use kafka_playground::kafka::broker::Broker;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::MetadataImage;
-use kafka_playground::kafka::protocol::{AdminError, AdminRequest, Inquiry, Request, Response};
+use kafka_playground::kafka::protocol::{AdminError, AdminRequest, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
 use kafka_playground::world::World;
 use kafka_wire::{self as wire, ByteString};
@@ -19,21 +19,21 @@ pub(super) type ResponseBuilder = Box<dyn FnOnce(Vec<Response>, &RequestContext)
 /// The simulation requests for one client request, and the callback that builds the client's response.
 pub(super) struct RequestPlan {
     pub(super) requests: Vec<Request>,
-    /// `None` if the client expects no response.
-    pub(super) answer: Option<ResponseBuilder>,
+    /// The callback that builds the client's response, or `None` if the client expects no response.
+    pub(super) build_response: Option<ResponseBuilder>,
 }
 
 impl RequestPlan {
-    /// Builds the response directly from the cluster's state. A request is still sent, so that a paused or unreachable broker does not
-    /// respond.
+    /// Creates a plan that builds the response directly from the cluster's state. The plan still sends a request to the simulated broker,
+    /// so that the client gets no response if the broker is paused or unreachable.
     pub(super) fn from_state<A: Into<wire::Response>>(
-        inquiry: Inquiry,
+        inquiry: ReadOnlyApi,
         answer: impl FnOnce(&RequestContext) -> A + 'static,
     ) -> RequestPlan {
         RequestPlan::single(Request::Inquiry(inquiry), |_, at| answer(at))
     }
 
-    /// Sends one request and builds the client's response from its response.
+    /// Creates a plan that sends one request. `answer` converts the simulation's response into the client's response.
     pub(super) fn single<A: Into<wire::Response>>(
         request: Request,
         answer: impl FnOnce(Response, &RequestContext) -> A + 'static,
@@ -44,20 +44,20 @@ impl RequestPlan {
         })
     }
 
-    /// Sends several requests in order. `answer` receives each response paired with the key of its request.
+    /// Creates a plan that sends several requests in order. Each request has a key of type `T`, which `answer` receives with the response.
     pub(super) fn multiple<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Request)>,
         answer: impl FnOnce(Vec<(T, Response)>, &RequestContext) -> A + 'static,
     ) -> RequestPlan {
         let (things, mut requests): (Vec<T>, Vec<Request>) = requests.into_iter().unzip();
         if requests.is_empty() {
-            requests.push(Request::Inquiry(Inquiry::Other));
+            requests.push(Request::Inquiry(ReadOnlyApi::Other));
         }
         let answer = |responses: Vec<Response>, at: &RequestContext| answer(things.into_iter().zip(responses).collect(), at).into();
-        RequestPlan { requests, answer: Some(Box::new(answer)) }
+        RequestPlan { requests, build_response: Some(Box::new(answer)) }
     }
 
-    /// Sends several admin requests in order. An entry that is already an error is not sent; its outcome is that error.
+    /// Creates a plan that sends several admin requests in order. For an `Err` entry, nothing is sent and the error is used as the outcome.
     pub(super) fn admin<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Result<AdminRequest, ErrorCode>)>,
         answer: impl FnOnce(Vec<(T, AdminOutcome)>, &RequestContext) -> A + 'static,
@@ -75,13 +75,13 @@ impl RequestPlan {
         })
     }
 
-    /// Sends a request for which the client expects no response.
+    /// Creates a plan that sends one request and gives the client no response.
     pub(super) fn without_response(request: Request) -> RequestPlan {
-        RequestPlan { requests: vec![request], answer: None }
+        RequestPlan { requests: vec![request], build_response: None }
     }
 }
 
-/// The result of an admin request, as the error code and message of Kafka's responses.
+/// The result of an admin request: the error code and error message for the Kafka response.
 pub(super) struct AdminOutcome {
     pub(super) error_code: i16,
     pub(super) error_message: Option<ByteString>,
@@ -107,7 +107,7 @@ pub(super) struct RequestContext<'a> {
     pub(super) ports: &'a BrokerPorts,
     /// The id of the broker that received the request.
     pub(super) broker: i32,
-    /// The IP address at which the client reached this broker. It is advertised for all brokers.
+    /// The IP address at which the client reached this broker. Responses advertise this address as the host of every broker.
     pub(super) host: IpAddr,
     pub(super) client_id: &'a str,
     /// The request's API version. Most handlers can ignore it, because encoding omits the fields that a version lacks.
@@ -129,7 +129,8 @@ impl RequestContext<'_> {
         self.ports.port_of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
     }
 
-    /// Returns the id, host and port of each leader for `NodeEndpoints` (KIP-951). Each appears once: Java clients throw on a duplicate.
+    /// Returns the id, host and port of each leader, for the `NodeEndpoints` field (KIP-951). Each leader appears once, because Java
+    /// clients throw on a duplicate.
     pub(super) fn leader_endpoints(&self, leaders: impl Iterator<Item = i32>) -> impl Iterator<Item = (i32, (ByteString, i32))> {
         BTreeSet::from_iter(leaders.filter(|leader| *leader >= 0)).into_iter().map(|leader| (leader, self.endpoint(leader)))
     }
@@ -140,23 +141,23 @@ impl RequestContext<'_> {
             return Some(name.into());
         }
         let image = self.image();
-        image.topics.iter().find(|(_, topic)| self::uuid(topic.id) == uuid).map(|(name, _)| name.clone())
+        image.topics.iter().find(|(_, topic)| self::topic_uuid(topic.id) == uuid).map(|(name, _)| name.clone())
     }
 }
 
 /// Converts an internal topic id to the UUID that clients see.
-pub(super) fn uuid(id: TopicId) -> u128 {
+pub(super) fn topic_uuid(id: TopicId) -> u128 {
     // Kafka reserves the smallest UUIDs, so mix the id with a constant.
     if id == TopicId::default() { 0 } else { u128::from_be_bytes(*b"kafka-playground") ^ u128::from(id.0) }
 }
 
 /// Converts a nullable protocol string to the simulation's string type.
-pub(super) fn text(text: &Option<ByteString>) -> Option<Rc<str>> {
+pub(super) fn nullable_string(text: &Option<ByteString>) -> Option<Rc<str>> {
     text.as_deref().map(Into::into)
 }
 
 /// Groups per-partition values by topic, as Kafka's messages do.
-pub(super) fn by_topic<T>(partitions: impl IntoIterator<Item = (TopicPartition, T)>) -> Vec<(Topic, Vec<T>)> {
+pub(super) fn group_by_topic<T>(partitions: impl IntoIterator<Item = (TopicPartition, T)>) -> Vec<(Topic, Vec<T>)> {
     let mut topics: Vec<(Topic, Vec<T>)> = Vec::new();
     for (TopicPartition { topic, .. }, partition) in partitions {
         match topics.iter_mut().rfind(|(name, _)| *name == topic) {

@@ -1,5 +1,5 @@
-//! One TCP port per broker. A port is open while the broker's process exists: a killed broker refuses connections, a paused one accepts
-//! them.
+//! One TCP port per broker, which is open while the broker's process exists. A killed broker refuses connections, and a paused broker
+//! accepts them.
 
 use super::connection;
 use super::live::ServerInput;
@@ -33,7 +33,8 @@ struct Port {
 }
 
 impl BrokerPorts {
-    /// The first broker gets the port `first`, and the others get the next free ports. If `first` is 0, the OS picks every port.
+    /// Creates the port table. The first broker gets the port `first`, and the others get the next free ports. If `first` is 0, the OS
+    /// picks every port.
     pub(super) fn new(host: IpAddr, first: u16, runtime: Handle, inputs: Sender<ServerInput>) -> BrokerPorts {
         BrokerPorts { host, first, runtime, inputs, ports: BTreeMap::new() }
     }
@@ -44,7 +45,7 @@ impl BrokerPorts {
     }
 
     /// The address of the first broker.
-    pub(super) fn bootstrap(&self) -> String {
+    pub(super) fn bootstrap_address(&self) -> String {
         self.ports.values().next().map_or(String::new(), |port| connectable_address(SocketAddr::new(self.host, port.number)).to_string())
     }
 
@@ -54,8 +55,8 @@ impl BrokerPorts {
         self.ports.values().map(address).collect::<Vec<_>>().join(",")
     }
 
-    /// Each broker with its address, for the page: `1=127.0.0.1:9092,2=127.0.0.1:9093`.
-    pub(super) fn by_broker(&self) -> String {
+    /// Lists each broker id with its address, in the format that the page reads: `1=127.0.0.1:9092,2=127.0.0.1:9093`.
+    pub(super) fn addresses_by_broker(&self) -> String {
         let broker = |(id, port): (&i32, &Port)| format!("{id}={}", connectable_address(SocketAddr::new(self.host, port.number)));
         self.ports.iter().map(broker).collect::<Vec<_>>().join(",")
     }

@@ -1,7 +1,7 @@
 //! Records the recent part of the run as scenario text. `--save` writes it to a file, and the page reads it incrementally.
 
 use super::live::wall_clock;
-use kafka_playground::lab::{Lab, scenario_of, with_title};
+use kafka_playground::lab::{Lab, format_scenario, with_title};
 use kafka_playground::sim::{EPOCH, Micros};
 use std::collections::VecDeque;
 use std::fmt;
@@ -17,7 +17,7 @@ const SNAPSHOTS_PER_RETENTION: Micros = 5;
 pub(super) struct Recording {
     /// The wall-clock time at which recording started. It distinguishes this recording from those of other clusters.
     begun: Micros,
-    /// The `world` line with the snapshot that `text` continues from. Empty while `text` covers the run from its start.
+    /// The scenario's `world` command, which holds the snapshot that the recorded text starts from. Empty until history has been discarded.
     world: String,
     text: String,
     /// How many bytes have been discarded from the front of `text`.
@@ -26,7 +26,7 @@ pub(super) struct Recording {
     pub(super) begins_at: Micros,
     /// The minimum duration of history to keep.
     keep: Micros,
-    /// Snapshots that the recording can later be truncated to, each with its position and its `world` line.
+    /// The snapshots from which the recording can start once older history is discarded. Each has its position and its `world` command.
     snapshots: VecDeque<(SnapshotPosition, String)>,
     stored_at: Micros,
     file: Option<(PathBuf, BufWriter<File>)>,
@@ -49,7 +49,7 @@ pub(super) struct Bookmark {
 
 /// The part of a recording that a subscriber has not read yet.
 pub(super) struct RecordingChunk {
-    /// Whether `text` is the whole recording, starting with the cluster's state, rather than a continuation from the bookmark.
+    /// Whether `text` is the whole recording, starting with the cluster's state. If false, `text` continues from the subscriber's bookmark.
     pub(super) is_whole: bool,
     pub(super) text: String,
     pub(super) bookmark: Bookmark,
@@ -58,7 +58,7 @@ pub(super) struct RecordingChunk {
 impl Recording {
     /// Starts a recording that continues the run in `lab`.
     pub(super) fn new(lab: &Lab, file: Option<&Path>, keep: Micros) -> io::Result<Recording> {
-        let text = scenario_of(lab.commands(), lab.setup_len());
+        let text = format_scenario(lab.commands(), lab.setup_len());
         let (begun, stored_at) = (wall_clock(), lab.now());
         let mut recording = Recording {
             begun,
@@ -75,7 +75,7 @@ impl Recording {
         Ok(recording)
     }
 
-    /// Writes the whole recording to a temporary file and renames that to `path`, which replaces an earlier file atomically.
+    /// Writes the whole recording to `path`. An existing file is replaced atomically, by renaming a temporary file.
     fn write(&self, path: &Path) -> io::Result<(PathBuf, BufWriter<File>)> {
         let mut unfinished = path.as_os_str().to_owned();
         unfinished.push(".new");
@@ -86,7 +86,7 @@ impl Recording {
         Ok((path.to_owned(), file))
     }
 
-    pub(super) fn add(&mut self, line: &str) {
+    pub(super) fn append_line(&mut self, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
         if let Some((_, file)) = &mut self.file
@@ -101,7 +101,7 @@ impl Recording {
         self.file = None;
     }
 
-    /// Returns the current position if a snapshot is due, and restarts the snapshot interval.
+    /// If a snapshot is due, returns the current position in the recording and restarts the snapshot interval. Otherwise returns `None`.
     pub(super) fn next_snapshot_position(&mut self, now: Micros) -> Option<SnapshotPosition> {
         let is_due = now - self.stored_at >= self.keep / SNAPSHOTS_PER_RETENTION;
         is_due.then(|| {
@@ -138,9 +138,9 @@ impl Recording {
         }
     }
 
-    /// Appends the final instant of the run, adds the title, and flushes the file.
+    /// Finishes the recording: appends the run's end time `reached`, adds the title, and flushes the file.
     pub(super) fn end(&mut self, reached: impl fmt::Display, title: &str) -> io::Result<()> {
-        self.add(&reached.to_string());
+        self.append_line(&reached.to_string());
         self.world = with_title(title, mem::take(&mut self.world));
         match self.file.take() {
             Some((path, _)) if !title.is_empty() => self.write(&path).map(drop),

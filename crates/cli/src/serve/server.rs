@@ -1,4 +1,4 @@
-//! The server inside another Rust program, such as a test.
+//! Runs the simulated cluster's server inside another Rust program, such as a test.
 
 use super::live::{LiveCluster, ServerInput};
 use super::open_for_clients;
@@ -11,7 +11,7 @@ use std::thread::{self, JoinHandle};
 use std::{fmt, io};
 use tokio::sync::oneshot;
 
-/// How much of the run is kept in memory.
+/// The duration of the run's history that is kept in memory.
 const RECORDING_DURATION: Micros = 600 * SECOND;
 
 /// A simulated cluster that any Kafka client can connect to. It runs in real time on threads of its own, and stops when it is dropped.

@@ -17,7 +17,7 @@ use std::sync::mpsc::Sender;
 use tokio::process;
 use tokio::runtime::Runtime;
 
-/// The time allowed after the command exits for the cluster to notice that its connections are closed.
+/// How long the cluster gets, after the test command exits, to notice that the command's connections are closed.
 const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
 
 pub(super) struct TestCommandRun {
@@ -26,7 +26,7 @@ pub(super) struct TestCommandRun {
     status: Option<ExitStatus>,
     promises: Vec<Promise>,
     account: Account,
-    /// When the command ended.
+    /// The time at which the test command exited, or `None` while it is running.
     ended_at: Option<Micros>,
 }
 
@@ -100,8 +100,8 @@ impl TestCommandRun {
         }
     }
 
-    /// Prints the report. `run` is the whole run as a scenario.
-    pub(super) fn report(&self, world: &World, run: &str, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
+    /// Prints the report on the test run, and returns the exit code. `run` is the recording of the whole run, as scenario text.
+    pub(super) fn print_report(&self, world: &World, run: &str, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
         let review = Review::new(&self.promises, &self.account, world);
         let wrong = match self.status {
             Some(status) if status.success() => None,
@@ -112,7 +112,7 @@ impl TestCommandRun {
             writeln!(out, "{wrong}.")?;
         }
         report::print(&review, world, out)?;
-        report::print_worst(run, &review, out)?;
+        report::print_worst_violation(run, &review, out)?;
         if let Some(file) = junit {
             report::write_junit(file, name, &review, world, Some((&self.command, wrong.clone())))?;
         }

@@ -11,7 +11,7 @@ pub(crate) struct ServerProcess {
     process: Child,
     pub(crate) bootstrap: String,
     /// The host and port of the HTTP server.
-    pub(crate) page: String,
+    pub(crate) http_address: String,
 }
 
 impl ServerProcess {
@@ -32,7 +32,7 @@ impl ServerProcess {
         let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
         let bootstrap = after("bootstrap.servers=").expect("the address");
         let page = after("page=http://").expect("the page's address");
-        ServerProcess { process, bootstrap, page }
+        ServerProcess { process, bootstrap, http_address: page }
     }
 
     /// Writes a command line to the server's standard input.
@@ -52,11 +52,11 @@ impl Drop for ServerProcess {
 pub(crate) fn send_request(address: &str, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let version = *request.api().versions().end();
-    send_request_in(address, request, version)
+    send_request_with_version(address, request, version)
 }
 
-/// Like [`send_request`], in the given version.
-pub(crate) fn send_request_in(address: &str, request: Request, version: i16) -> Option<Response> {
+/// Like [`send_request`], but uses the given API version.
+pub(crate) fn send_request_with_version(address: &str, request: Request, version: i16) -> Option<Response> {
     let header = RequestHeader { api: request.api(), version, correlation_id: 7, client_id: Some("checkout".into()) };
     let mut socket = TcpStream::connect(address).ok()?;
     socket.write_all(&request.encode(&header)).ok()?;

@@ -5,7 +5,7 @@ mod hostile;
 mod test_run;
 mod web;
 
-use cluster::{ServerProcess, send_request, send_request_in};
+use cluster::{ServerProcess, send_request, send_request_with_version};
 use kafka_playground::kafka::record::{Record, RecordBatch};
 use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
 use kafka_wire::metadata_request::MetadataRequestTopic;
@@ -15,7 +15,7 @@ use std::net::TcpStream;
 use std::thread::sleep;
 use std::time::Duration;
 
-/// The broker session timeout is half a second, to keep the test short.
+/// The cluster that the tests use. Its broker session timeout is half a second, to keep the tests short.
 const SCENARIO: &str = "\
 cluster brokers=3 broker.session.timeout.ms=500 broker.heartbeat.interval.ms=100
 topic orders replicas=1,2,3
@@ -99,7 +99,8 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
 
 #[test]
 fn a_new_leader_of_several_partitions_is_listed_once() {
-    // Why: Java clients collect NodeEndpoints into a map. A duplicate makes `poll()` throw, which ends Kafka Streams in any rolling restart.
+    // Why: Java clients collect NodeEndpoints into a map. A duplicate makes `poll()` throw, which would crash Kafka Streams in every
+    // rolling restart.
     let cluster = ServerProcess::start("listed-once", "cluster brokers=3\ntopic orders replicas=2,1/2,1\n");
     let metadata = metadata(&cluster.bootstrap).expect("metadata");
     let (follower, topic_id) = (address(&metadata, 1), metadata.topics[0].topic_id);
@@ -109,7 +110,7 @@ fn a_new_leader_of_several_partitions_is_listed_once() {
     let Some(Response::Produce(produced)) = send_request(&follower, request) else { panic!("no Produce response") };
     assert_eq!(produced.node_endpoints.iter().map(|node| node.node_id).collect::<Vec<_>>(), [2]);
 
-    // Broker 3 has no replica, so it cannot serve the fetch as a follower could.
+    // Fetch from broker 3, which has no replica. A broker with a follower replica would serve the fetch itself.
     let partitions = [0, 1].map(|partition| FetchPartition { partition, partition_max_bytes: 1 << 20, ..Default::default() }).into();
     let request = FetchRequest { topics: vec![FetchTopic { topic_id, partitions, ..Default::default() }], ..Default::default() };
     let Some(Response::Fetch(fetched)) = send_request(&address(&metadata, 3), request) else { panic!("no Fetch response") };
@@ -118,9 +119,10 @@ fn a_new_leader_of_several_partitions_is_listed_once() {
 
 #[test]
 fn api_versions_3_lists_no_feature_with_minimum_0() {
-    // Why: Java clients 3.3 to 3.7 use this version. They throw on such a feature, and then cannot connect at all.
+    // Why: Java clients 3.3 to 3.7 use ApiVersions version 3. They throw on a feature whose minimum level is 0, and then cannot connect at
+    // all.
     let cluster = ServerProcess::start("old-features", SCENARIO);
-    let minimums = |version: i16| match send_request_in(&cluster.bootstrap, ApiVersionsRequest::default().into(), version) {
+    let minimums = |version: i16| match send_request_with_version(&cluster.bootstrap, ApiVersionsRequest::default().into(), version) {
         Some(Response::ApiVersions(response)) => response.supported_features.iter().map(|feature| feature.min_version).collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };

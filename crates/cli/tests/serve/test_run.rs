@@ -15,7 +15,7 @@ struct TestRunOutput {
     junit: String,
 }
 
-/// Runs `serve` with a waiting shell as the test command. Meanwhile, calls `act` with the first broker's address.
+/// Runs `serve` with a test command that only waits. While that command waits, calls `act` with the first broker's address.
 fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> TestRunOutput {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
     fs::write(&file, scenario).expect("the scenario can be written");
@@ -78,7 +78,7 @@ on Produce orders-0 nth=2 lose response\n";
     // Only the times differ between the runs, and therefore also the link.
     let timeless = |said: &str| {
         let lines = said.lines().filter(|line| !line.starts_with("To replay it"));
-        // "BROKEN … (0:00.076)", and "  0:00.076  broker-1 …"
+        // Strip the time from lines such as "BROKEN … (0:00.076)" and "  0:00.076  broker-1 …".
         let timeless =
             |line: &str| line.split(" (0:").next().unwrap_or_default().trim_start_matches(|c: char| " 0123456789:.".contains(c)).to_owned();
         lines.map(timeless).collect::<Vec<_>>()

@@ -14,7 +14,7 @@ const SCENARIO: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer
 
 /// Sends an HTTP request. Returns the status code and a reader positioned at the response body.
 fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
-    let mut socket = TcpStream::connect(&cluster.page).expect("a connection");
+    let mut socket = TcpStream::connect(&cluster.http_address).expect("a connection");
     let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
     // Use HTTP/1.0, in which the response body ends when the connection closes.
     write!(socket, "{request} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).expect("the write succeeds");
@@ -24,7 +24,7 @@ fn send(cluster: &ServerProcess, request: &str, headers: &[(&str, &str)], body: 
 }
 
 fn command(cluster: &ServerProcess, line: &str) -> (u16, String) {
-    let (status, mut answer) = send(cluster, "POST /command", &[("Host", &cluster.page)], line);
+    let (status, mut answer) = send(cluster, "POST /command", &[("Host", &cluster.http_address)], line);
     let mut text = String::new();
     answer.read_to_string(&mut text).expect("a text");
     (status, text)
@@ -40,7 +40,7 @@ struct SseEvent {
 
 /// Subscribes to `GET /run` with `after` as the last event id. Skips the `brokers` events, which another test covers.
 fn follow(cluster: &ServerProcess, after: &str) -> impl Iterator<Item = SseEvent> {
-    let (status, answer) = send(cluster, "GET /run", &[("Host", &cluster.page), ("Last-Event-ID", after)], "");
+    let (status, answer) = send(cluster, "GET /run", &[("Host", &cluster.http_address), ("Last-Event-ID", after)], "");
     assert_eq!(status, 200);
     let mut lines = answer.lines().map_while(Result::ok);
     std::iter::from_fn(move || {
@@ -104,16 +104,16 @@ fn an_interrupted_stream_resumes_from_the_last_event() {
 fn cross_origin_requests_are_rejected() {
     // Why: any website open in the browser can send requests to this machine, including through DNS rebinding.
     let cluster = ServerProcess::start("web-others", SCENARIO);
-    let own = format!("http://{}", cluster.page);
-    let port = cluster.page.rsplit(':').next().expect("a port");
+    let own = format!("http://{}", cluster.http_address);
+    let port = cluster.http_address.rsplit(':').next().expect("a port");
     let (rebound, local) = (format!("evil.example:{port}"), format!("localhost:{port}"));
     let strangers: [&[(&str, &str)]; 7] = [
-        &[("Host", &cluster.page), ("Origin", "http://evil.example")],
-        &[("Host", &cluster.page), ("Origin", "http://127.0.0.1:1")],
-        &[("Host", &cluster.page), ("Origin", "null")],
+        &[("Host", &cluster.http_address), ("Origin", "http://evil.example")],
+        &[("Host", &cluster.http_address), ("Origin", "http://127.0.0.1:1")],
+        &[("Host", &cluster.http_address), ("Origin", "null")],
         &[("Host", &rebound)],
         &[("Host", &rebound), ("Origin", &format!("http://{rebound}"))],
-        &[("Host", &cluster.page), ("Sec-Fetch-Site", "cross-site"), ("Sec-Fetch-Mode", "no-cors")],
+        &[("Host", &cluster.http_address), ("Sec-Fetch-Site", "cross-site"), ("Sec-Fetch-Mode", "no-cors")],
         &[],
     ];
     for headers in strangers {
@@ -125,7 +125,7 @@ fn cross_origin_requests_are_rejected() {
     }
     assert!(!run_contains_command(&cluster, "pause"));
     let friends: [&[(&str, &str)]; 3] =
-        [&[("Host", &cluster.page), ("Origin", &own)], &[("Host", &local)], &[("Host", &format!("[::1]:{port}"))]];
+        [&[("Host", &cluster.http_address), ("Origin", &own)], &[("Host", &local)], &[("Host", &format!("[::1]:{port}"))]];
     for headers in friends {
         assert_eq!(send(&cluster, "POST /command", headers, "pause 1\n").0, 200, "{headers:?}");
         assert_eq!(command(&cluster, "resume 1").0, 200);
@@ -139,7 +139,7 @@ fn the_page_uses_another_port_if_its_port_is_taken() {
     let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = taken.local_addr().expect("its address").port();
     let cluster = ServerProcess::start_with("web-taken", SCENARIO, &["--page", &port.to_string()]);
-    assert_ne!(cluster.page, format!("127.0.0.1:{port}"));
+    assert_ne!(cluster.http_address, format!("127.0.0.1:{port}"));
     assert_eq!(command(&cluster, "describe brokers").0, 200);
 }
 
@@ -181,6 +181,6 @@ fn history_older_than_the_retention_period_is_discarded() {
     let saved = fs::read_to_string(file).expect("the file");
     for run in [begin.expect("a run that begins with a snapshot").data.join("\n"), saved] {
         let player = Player::open(&run).expect("the run opens");
-        assert_eq!(player.lab.world().ledger.acknowledged(&TopicPartition::new(&"orders".into(), 0)), 1);
+        assert_eq!(player.lab.world().ledger.acknowledged_count(&TopicPartition::new(&"orders".into(), 0)), 1);
     }
 }

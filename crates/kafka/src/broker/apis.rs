@@ -27,14 +27,14 @@ impl Broker {
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         if let Request::Produce { .. } = &*incoming.request {
             if let Some(DiskWrite::Request(incoming)) = self.wait_for_disk(now, DiskWrite::Request(incoming), out) {
-                self.serve(now, incoming, out);
+                self.dispatch_request(now, incoming, out);
             }
         } else {
-            self.serve(now, incoming, out);
+            self.dispatch_request(now, incoming, out);
         }
     }
 
-    pub(super) fn serve(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+    pub(super) fn dispatch_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let ticket = incoming.ticket;
         if self.zk.as_ref().is_some_and(|zk| zk.closing) {
             out.end_without_response(ticket, true);
@@ -53,10 +53,10 @@ impl Broker {
             Request::ListOffsets { isolation, partitions } => self.on_list_offsets(ticket, *isolation, partitions, out),
             Request::OffsetForLeaderEpoch { partitions } => self.on_offset_for_leader_epoch(ticket, partitions, out),
             Request::InitProducerId => self.on_init_producer_id(now, ticket, out),
-            Request::Group(request) => self.on_group(now, ticket, request, out),
+            Request::Group(request) => self.on_group_request(now, ticket, request, out),
             Request::Admin(AdminRequest::DeleteRecords { partition, offset }) => self.on_delete_records(ticket, partition, *offset, out),
-            Request::Transaction(request) => self.on_transaction(now, ticket, request, out),
-            Request::Share(request) => self.on_share(now, ticket, request, out),
+            Request::Transaction(request) => self.on_transaction_request(now, ticket, request, out),
+            Request::Share(request) => self.on_share_request(now, ticket, request, out),
             // In ZooKeeper mode, configuration changes may be sent to any broker; other admin requests must go to the controller.
             Request::Admin(request @ AdminRequest::AlterConfigs { .. })
                 if self.zk.is_some() && !self.is_zk_controller() && !self.image.brokers.contains_key(&incoming.from.0) =>
@@ -84,26 +84,26 @@ impl Broker {
     /// Handles the response to a call, or its failure.
     pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         match &*reply.request {
-            Request::BrokerRegistration { .. } => self.on_registered(now, &reply, out),
+            Request::BrokerRegistration { .. } => self.on_registration_reply(now, &reply, out),
             Request::BrokerHeartbeat { .. } => self.on_heartbeat_reply(now, &reply, out),
             Request::FetchMetadata(_) => self.on_metadata_fetched(now, &reply, out),
             Request::Fetch(_) => match has_fetched_records(&reply) {
-                false => self.on_fetched(now, &reply, out),
+                false => self.on_fetch_reply(now, &reply, out),
                 true => {
                     if let Some(DiskWrite::Reply(reply)) = self.wait_for_disk(now, DiskWrite::Reply(reply), out) {
-                        self.on_fetched(now, &reply, out);
+                        self.on_fetch_reply(now, &reply, out);
                     }
                 }
             },
             Request::AssignReplicasToDirs { .. } => self.on_assign_directories_reply(now, &reply, out),
-            Request::OffsetForLeaderEpoch { .. } => self.on_fetched(now, &reply, out),
+            Request::OffsetForLeaderEpoch { .. } => self.on_fetch_reply(now, &reply, out),
             Request::AlterPartition { .. } => self.on_alter_partition_reply(now, &reply, out),
-            Request::AllocateProducerIds { .. } => self.on_producer_ids(now, &reply, out),
+            Request::AllocateProducerIds { .. } => self.on_producer_ids_reply(now, &reply, out),
             Request::ListOffsets { .. } => self.on_leader_offsets(now, &reply, out),
             Request::Transaction(request) => self.on_transaction_reply(now, request, &reply, out),
             Request::Share(_) => self.on_share_reply(now, &reply, out),
             Request::Produce { .. } => self.on_dead_letter_reply(now, &reply, out),
-            Request::Admin(_) => self.on_forwarded(now, reply, out),
+            Request::Admin(_) => self.on_forward_reply(now, reply, out),
             Request::Zk(_) => self.on_zk_reply(now, &reply, out),
             Request::Control(_) => self.on_control_reply(now, &reply, out),
             Request::ControlledShutdown { .. } => self.on_controlled_shutdown(now, &reply, out),
@@ -120,12 +120,19 @@ impl Broker {
                 if !is_valid_topic_name(topic) {
                     error = ErrorCode::InvalidTopicException;
                 } else if auto_create && self.settings.auto_create_topics_enable {
-                    self.auto_create(now, topic, self.settings.num_partitions, self.settings.default_replication_factor, Vec::new(), out);
+                    self.auto_create_topic(
+                        now,
+                        topic,
+                        self.settings.num_partitions,
+                        self.settings.default_replication_factor,
+                        Vec::new(),
+                        out,
+                    );
                 }
                 answer.push(TopicMetadata { error, topic: topic.clone(), topic_id: TopicId::default(), partitions: Vec::new() });
                 continue;
             };
-            // A partition without replicas has not been announced yet.
+            // Omit partitions without replicas: the controller has not sent their state to this broker yet.
             let partitions = t.partitions.iter().enumerate().filter(|(_, r)| !r.replicas.is_empty()).map(|(i, r)| {
                 let leader = if image.brokers.contains_key(&r.leader) { r.leader } else { NO_LEADER };
                 PartitionMetadata {
@@ -152,7 +159,7 @@ impl Broker {
     }
 
     /// Asks the controller to create a missing topic, unless such a request is already pending.
-    pub(super) fn auto_create(
+    pub(super) fn auto_create_topic(
         &mut self,
         now: Micros,
         topic: &Topic,
@@ -196,7 +203,7 @@ impl Broker {
         if epoch > r.leader_epoch {
             return Err(ErrorCode::UnknownLeaderEpoch);
         }
-        let leader = r.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let leader = r.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         let bound = match isolation {
             Isolation::LogEnd => r.log.end_offset(),
             Isolation::HighWatermark => r.high_watermark,
@@ -225,7 +232,7 @@ impl Broker {
                 None => Err(self.missing_replica_error(partition)),
                 Some(r) if *current >= 0 && *current < r.leader_epoch => Err(ErrorCode::FencedLeaderEpoch),
                 Some(r) if *current > r.leader_epoch => Err(ErrorCode::UnknownLeaderEpoch),
-                Some(r) if r.leader().is_none() => Err(ErrorCode::NotLeaderOrFollower),
+                Some(r) if r.leader_state().is_none() => Err(ErrorCode::NotLeaderOrFollower),
                 Some(r) => Ok(r.log.epochs.end_offset_for(*asked, r.log.end_offset())),
             };
             match found {
@@ -258,7 +265,7 @@ impl Broker {
         out.call(controller, Channel::Control, request, self.settings.controller_socket_timeout);
     }
 
-    pub(super) fn on_producer_ids(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_producer_ids_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         if let Ok(Response::AllocateProducerIds { first, count }) = &reply.result {
             self.producer_ids = *first..*first + i64::from(*count);
             for ticket in std::mem::take(&mut self.pending_producer_id_requests) {
@@ -295,7 +302,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn on_forwarded(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
+    pub(super) fn on_forward_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
         let Some(forwarded) = self.forwarded.remove(&reply.call) else { return };
         match reply.result {
             Ok(Response::Error(ErrorCode::NotController)) | Err(_) => self.forward_later(now, forwarded, reply.request, out),

@@ -26,7 +26,7 @@ impl Broker {
         self.set_timer(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
     }
 
-    /// Compacts logs, and deletes old segments of the compacted logs that also have the `delete` policy (`LogCleaner.CleanerThread`).
+    /// Compacts logs (`LogCleaner.CleanerThread`). Also deletes the old segments of logs whose policy is both `compact` and `delete`.
     pub(super) fn run_cleaner(&mut self, now: Micros, out: &mut Effects) {
         self.clean(now, true, out);
         if let Some(backoff) = self.settings.cleaner_backoff {
@@ -44,7 +44,7 @@ impl Broker {
             let records = config.compaction.map_or(0, |c| replica.log.compact_if_dirty(now_ms, replica.last_stable_offset(), c));
             replica.log.delete_old_segments(now_ms, replica.high_watermark, config.retention);
             let to = replica.log.start_offset();
-            if replica.leader().is_none() || is_internal(&partition.topic) {
+            if replica.leader_state().is_none() || is_internal(&partition.topic) {
                 continue;
             }
             if records > 0 {
@@ -61,7 +61,7 @@ impl Broker {
         match self.delete_records(partition, offset, out) {
             Ok(offset) => {
                 self.deletes.push(DelayedDelete { ticket, partition: partition.clone(), offset });
-                self.check_deletes(out);
+                self.complete_delayed_deletes(out);
             }
             Err(error) => out.respond(ticket, Response::Error(error)),
         }
@@ -74,7 +74,7 @@ impl Broker {
         let allowed = self.log_config(&partition.topic).allows_delete_records();
         let missing = self.missing_replica_error(partition);
         let replica = self.replicas.get_mut(partition).ok_or(missing)?;
-        replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        replica.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if !allowed {
             return Err(ErrorCode::PolicyViolation);
         }
@@ -91,10 +91,10 @@ impl Broker {
     }
 
     /// Completes the DeleteRecords requests whose offset every live replica has reached (`Partition.lowWatermarkIfLeader`).
-    pub(super) fn check_deletes(&mut self, out: &mut Effects) {
+    pub(super) fn complete_delayed_deletes(&mut self, out: &mut Effects) {
         let deletes = std::mem::take(&mut self.deletes);
         for delete in deletes {
-            let leader = self.replicas.get(&delete.partition).and_then(|replica| replica.leader());
+            let leader = self.replicas.get(&delete.partition).and_then(|replica| replica.leader_state());
             let Some(leader) = leader else {
                 out.respond(delete.ticket, Response::Error(ErrorCode::NotLeaderOrFollower));
                 continue;

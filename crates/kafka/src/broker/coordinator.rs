@@ -39,7 +39,7 @@ pub(super) struct UncommittedAppend {
 }
 
 impl Broker {
-    pub(super) fn on_group(&mut self, now: Micros, ticket: Ticket, request: &GroupRequest, out: &mut Effects) {
+    pub(super) fn on_group_request(&mut self, now: Micros, ticket: Ticket, request: &GroupRequest, out: &mut Effects) {
         if let GroupRequest::FindCoordinator { group } = request {
             let (error, broker) = match self.find_coordinator(now, group, out) {
                 Some(broker) => (ErrorCode::None, broker),
@@ -82,7 +82,7 @@ impl Broker {
             let segment_bytes = self.settings.offsets_topic_segment_bytes.to_string().into();
             let configs = vec![("cleanup.policy".into(), "compact".into()), ("segment.bytes".into(), segment_bytes)];
             let (partitions, factor) = (self.settings.offsets_topic_num_partitions, self.settings.offsets_topic_replication_factor);
-            self.auto_create(now, &OFFSETS_TOPIC.into(), partitions, factor, configs, out);
+            self.auto_create_topic(now, &OFFSETS_TOPIC.into(), partitions, factor, configs, out);
             return None;
         };
         let partition = group::partition_for(group, topic.partitions.len() as u32) as usize;
@@ -168,7 +168,7 @@ impl Broker {
         self.apply_group_effects(now, effects, out);
     }
 
-    /// Completes the coordinators' appends to a partition that are committed by now.
+    /// Completes the pending coordinator appends to this partition that are now committed.
     pub(super) fn check_coordinator_appends(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let mut index = 0;
         while let Some(wait) = self.coordinator_appends.get(index) {

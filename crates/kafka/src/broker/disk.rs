@@ -13,7 +13,8 @@ use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// How long directory assignments are collected into one AssignReplicasToDirs request (`AssignmentsManagerDeadlineFunction`).
+/// How long a broker collects directory assignments before it sends them in one AssignReplicasToDirs request
+/// (`AssignmentsManagerDeadlineFunction`).
 const ASSIGNMENT_DELAY: Micros = 100 * MILLISECOND;
 
 /// A directory of `log.dirs`.
@@ -30,11 +31,12 @@ pub struct Directory {
 /// The persistent state of a broker, which survives a restart.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Disk {
-    /// The logs, while no process has them open.
+    /// The logs that are not open in a running broker process.
     pub(crate) logs: SortedMap<TopicPartition, (TopicId, Log)>,
     /// The `replication-offset-checkpoint`.
     pub high_watermarks: SortedMap<TopicPartition, i64>,
-    /// The broker epoch that a clean shutdown stored, which proves that no records were lost (`CleanShutdownFileHandler`).
+    /// The broker epoch stored by a clean shutdown, or `None` after an unclean one. It proves that no records were lost
+    /// (`CleanShutdownFileHandler`).
     pub(crate) clean_shutdown_epoch: Option<i64>,
     /// The log directories. The first one holds the metadata log.
     pub directories: Vec<Directory>,
@@ -122,7 +124,7 @@ pub(super) enum DiskWrite {
 }
 
 impl Broker {
-    pub(super) fn mount(&mut self) {
+    pub(super) fn mount_disk(&mut self) {
         self.disk.replace_failed(self.id);
     }
 
@@ -178,7 +180,7 @@ impl Broker {
         let gone: Vec<TopicPartition> =
             self.replicas.iter().filter(|(_, r)| r.log.directory == id).map(|(partition, _)| partition.clone()).collect();
         for partition in gone {
-            let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader().is_some());
+            let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader_state().is_some());
             self.offline.push(partition.clone());
             if let Some(replica) = self.replicas.get_mut(&partition) {
                 let (from, to) = (replica.log.end_offset(), replica.log.start_offset());
@@ -187,7 +189,7 @@ impl Broker {
                 }
                 replica.role = ReplicaRole::Follower { leader: NO_LEADER };
             }
-            self.leadership_lost(now, &partition, was_leader, out);
+            self.on_leadership_lost(now, &partition, was_leader, out);
             self.replicas.remove(&partition);
             self.disk.high_watermarks.remove(&partition);
         }
@@ -232,7 +234,7 @@ impl Broker {
         if self.assignment_in_flight || self.epoch < 0 || self.unassigned.is_empty() {
             return;
         }
-        // If no controller is known, this is retried when the next controller's metadata arrives.
+        // If no controller is known, the assignments stay queued until metadata from the next controller arrives.
         let Some(controller) = self.controller() else { return };
         let image = self.image.clone();
         let mut replicas = Vec::new();
@@ -291,8 +293,8 @@ impl Broker {
         while self.writes.front().is_some_and(|(due, _)| *due <= now) {
             let Some((_, write)) = self.writes.pop_front() else { return };
             match write {
-                DiskWrite::Request(incoming) => self.serve(now, incoming, out),
-                DiskWrite::Reply(reply) => self.on_fetched(now, &reply, out),
+                DiskWrite::Request(incoming) => self.dispatch_request(now, incoming, out),
+                DiskWrite::Reply(reply) => self.on_fetch_reply(now, &reply, out),
             }
         }
     }

@@ -52,8 +52,8 @@ impl Broker {
         self.fetch_sessions.insert(ticket.connection, session);
     }
 
-    /// Takes the fetch session of the request's connection. An empty entry stays in the map, so that reinserting the session shifts no
-    /// other entries.
+    /// Takes the fetch session of the request's connection out of the map. An empty placeholder stays behind, so that putting the session
+    /// back does not shift the other entries.
     fn take_session(&mut self, ticket: Ticket) -> FetchSession {
         self.fetch_sessions.get_mut(&ticket.connection).map(std::mem::take).unwrap_or_default()
     }
@@ -80,7 +80,7 @@ impl Broker {
                     answer.push(partition_error(&p.partition, error));
                     return;
                 }
-                let in_sync = replica.leader().is_some_and(|l| l.isr.contains(&follower.id));
+                let in_sync = replica.leader_state().is_some_and(|l| l.isr.contains(&follower.id));
                 if !in_sync || replica.high_watermark != end {
                     moved.push((&p.partition, in_sync));
                 }
@@ -95,13 +95,13 @@ impl Broker {
         }
         self.send_alter_partition(now, out);
         if !self.deletes.is_empty() {
-            self.check_deletes(out);
+            self.complete_delayed_deletes(out);
         }
         answer
     }
 
-    /// Calls `visit` with each partition of a session and its local replica, if any. Both lists are sorted, so a single pass finds all
-    /// replicas. Looking up each one would make a cluster with groups 10% slower.
+    /// Calls `visit` with each partition of a session and its local replica, if any. Partitions and replicas are both sorted, so one pass
+    /// pairs them up. A lookup per partition would make a simulation with consumer groups 10% slower.
     fn visit_replicas<'s>(
         &mut self,
         session: &'s FetchSession,
@@ -132,7 +132,7 @@ impl Broker {
             });
         } else {
             let news = |cached: &CachedPartition| self.read_if_changed(fetch, cached, self.replicas.get(&cached.requested.partition));
-            // Without a session the client rotates its partitions, so that each comes first at times.
+            // In a full fetch, keep the order of the request: the client rotates its partitions so that each gets a turn at being first.
             match fetch.session_epoch {
                 0 => answer.extend(fetch.partitions.iter().filter_map(|asked| news(session.partition(&asked.partition)?))),
                 _ => answer.extend(session.partitions().iter().filter_map(news)),
@@ -163,7 +163,7 @@ impl Broker {
 
     /// The most up-to-date in-sync follower in the consumer's rack, or `None` if the leader is in that rack (`RackAwareReplicaSelector`).
     fn preferred_read_replica(&self, replica: &Replica, fetch_offset: i64, rack: &Rc<str>) -> Option<i32> {
-        let leader = replica.leader().filter(|_| self.rack.as_ref() != Some(rack))?;
+        let leader = replica.leader_state().filter(|_| self.rack.as_ref() != Some(rack))?;
         let in_rack = |id: &i32| self.image.brokers.get(id).is_some_and(|broker| !broker.fenced && broker.rack.as_ref() == Some(rack));
         let followers = leader.followers.iter().filter(|(id, follower)| {
             let has_it = (follower.log_start_offset..=follower.log_end_offset).contains(&fetch_offset);
@@ -180,13 +180,13 @@ impl Broker {
             cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| may_have_data(replica, fetch, &cached.requested))
         });
         for ticket in with_news.map(|(ticket, _)| *ticket).collect::<ShortVec<_>>() {
-            self.try_fetch(ticket, false, out);
+            self.try_complete_fetch(ticket, false, out);
         }
     }
 
-    /// Completes a delayed fetch if it has enough data or has expired (`is_up`). The follower's state was updated when the request arrived,
-    /// and is not updated again.
-    pub(super) fn try_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
+    /// Completes a delayed fetch if it has enough data, or if `is_up` says that it has expired. Does not update the follower's state,
+    /// because that was done when the request arrived.
+    pub(super) fn try_complete_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
         let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
         let Request::Fetch(fetch) = &*request else { return };
         let mut session = self.take_session(ticket);
@@ -219,7 +219,7 @@ fn may_have_data(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) ->
     let log = &replica.log;
     let as_usual = p.topic_id == replica.topic_id
         && (p.current_leader_epoch == -1 || p.current_leader_epoch == replica.leader_epoch)
-        && (replica.leader().is_some() || fetch.replica.is_none())
+        && (replica.leader_state().is_some() || fetch.replica.is_none())
         && (p.last_fetched_epoch < 0 || log.epochs.latest_epoch() == Some(p.last_fetched_epoch))
         && (log.start_offset()..=log.end_offset()).contains(&p.fetch_offset);
     !as_usual || p.fetch_offset < max_fetch_offset(replica, fetch)
@@ -246,7 +246,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
         return partition_error(&p.partition, ErrorCode::UnknownLeaderEpoch);
     }
     // Consumers may read from followers (KIP-392).
-    if replica.leader().is_none() && fetch.replica.is_some() {
+    if replica.leader_state().is_none() && fetch.replica.is_some() {
         return partition_error(&p.partition, ErrorCode::NotLeaderOrFollower);
     }
     let log = &replica.log;
@@ -280,7 +280,7 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
         if fetch.isolation == Isolation::LastStable
             && let (Some(first), Some(last)) = (answer.batches.first(), answer.batches.last())
         {
-            answer.aborted = log.producers.aborted(first.base_offset, last.next_offset());
+            answer.aborted = log.producers.aborted_transactions(first.base_offset, last.next_offset());
         }
     }
     answer

@@ -101,11 +101,11 @@ impl Broker {
             forgotten: Vec::new(),
         };
         let fetcher = self.fetchers.entry(leader).or_default();
-        fetcher.session.fill(&mut fetch, wanted);
+        fetcher.session.fill_request(&mut fetch, wanted);
         fetcher.in_flight = Some(out.call(NodeId(leader), Channel::Data, Request::Fetch(fetch), self.settings.replica_socket_timeout));
     }
 
-    pub(super) fn on_fetched(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_fetch_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let leader = reply.from.0;
         let Some(fetcher) = self.fetchers.get_mut(&leader).filter(|fetcher| fetcher.in_flight == Some(reply.call)) else { return };
         fetcher.in_flight = None;
@@ -178,7 +178,7 @@ impl Broker {
                     base_offset: first.base_offset.max(asked.fetch_offset),
                     last_offset: last.last_offset,
                     from: leader,
-                    leads: r.leader().is_some(),
+                    leads: r.leader_state().is_some(),
                 });
             }
             return;
@@ -196,7 +196,7 @@ impl Broker {
                 return;
             }
             ErrorCode::FencedLeaderEpoch => {
-                // Our leader epoch is old. Newer metadata will bring the current one.
+                // This follower's leader epoch is outdated. Stop fetching until a metadata update brings the current epoch.
                 r.fetch_failed = true;
                 return;
             }
@@ -233,8 +233,8 @@ impl Broker {
         }
     }
 
-    /// Handles the leader's offsets after OFFSET_OUT_OF_RANGE: truncates or restarts the log to be within the leader's range
-    /// (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+    /// Handles the leader's log offsets, which the follower requested after OFFSET_OUT_OF_RANGE. Truncates or resets the local log so that
+    /// it is within the leader's offset range (`AbstractFetcherThread.fetchOffsetAndTruncate`).
     pub(super) fn on_leader_offsets(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let leader = reply.from.0;
         let Ok(Response::ListOffsets(answer)) = &reply.result else { return };

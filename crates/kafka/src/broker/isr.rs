@@ -20,7 +20,7 @@ impl Broker {
         let image = self.image.clone();
         let Some(r) = self.replicas.get_mut(partition) else { return };
         if let Some(pending) = r.maybe_expand_isr(me, follower, &*image) {
-            let from = r.leader().map(|l| l.isr.clone()).unwrap_or_default();
+            let from = r.leader_state().map(|l| l.isr.clone()).unwrap_or_default();
             self.has_unsent_isr_change = true;
             report_proposal(partition, from, &pending, out);
         }
@@ -30,7 +30,7 @@ impl Broker {
         let (me, lag_max) = (self.identity(), self.settings.replica_lag_time_max);
         for (partition, r) in &mut self.replicas {
             if let Some(pending) = r.maybe_shrink_isr(now, me, lag_max) {
-                let from = r.leader().map(|l| l.isr.clone()).unwrap_or_default();
+                let from = r.leader_state().map(|l| l.isr.clone()).unwrap_or_default();
                 self.has_unsent_isr_change = true;
                 report_proposal(partition, from, &pending, out);
             }
@@ -52,7 +52,7 @@ impl Broker {
         let mut changes = Vec::new();
         for (partition, r) in &mut self.replicas {
             let (topic_id, leader_epoch, partition_epoch) = (r.topic_id, r.leader_epoch, r.partition_epoch);
-            let Some(pending) = r.leader_mut().and_then(|l| l.pending.as_mut()) else { continue };
+            let Some(pending) = r.leader_state_mut().and_then(|l| l.pending.as_mut()) else { continue };
             if pending.in_flight || pending.awaits_metadata {
                 continue;
             }
@@ -92,16 +92,16 @@ impl Broker {
         self.set_timer(now + pause, BrokerTimer::AlterPartition, out);
     }
 
-    pub(super) fn on_alter_timer(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn on_alter_partition_timer(&mut self, now: Micros, out: &mut Effects) {
         self.alter_timer_set = false;
         self.send_alter_partition(now, out);
     }
 
-    /// The proposal that a request carried, if it is still current.
+    /// Returns the pending ISR change that `change` was sent for, or `None` if that change is no longer current.
     fn pending_isr(&mut self, change: &AlterPartitionItem) -> Option<&mut PendingIsr> {
         let r = self.replicas.get_mut(&change.partition)?;
         let same = r.leader_epoch == change.leader_epoch && r.partition_epoch == change.partition_epoch;
-        r.leader_mut().and_then(|l| l.pending.as_mut()).filter(|p| same && p.in_flight)
+        r.leader_state_mut().and_then(|l| l.pending.as_mut()).filter(|p| same && p.in_flight)
     }
 
     fn apply_alter_partition_result(&mut self, now: Micros, changes: &[AlterPartitionItem], altered: &AlteredPartition, out: &mut Effects) {
@@ -111,7 +111,7 @@ impl Broker {
             return;
         }
         let (leader_epoch, partition_epoch) = (r.leader_epoch, r.partition_epoch);
-        let Some(leader) = r.leader_mut() else { return };
+        let Some(leader) = r.leader_state_mut() else { return };
         match altered.error {
             ErrorCode::None => {
                 if altered.leader_epoch == leader_epoch && altered.partition_epoch >= partition_epoch {

@@ -8,7 +8,7 @@ use crate::protocol::{BrokerRegistrationRequest, CallError, Request, Response};
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::timer::BrokerTimer;
 
-/// Flush intervals from this value up mean "never", which is the default of `log.flush.scheduler.interval.ms`.
+/// A flush interval of at least this value means "never flush", which is the default of `log.flush.scheduler.interval.ms`.
 const NEVER_FLUSH_INTERVAL: Micros = i64::MAX / 8;
 // Heartbeat intervals while the broker catches up, and while it waits for permission to shut down.
 const STARTUP_HEARTBEAT_INTERVAL: Micros = 10 * MILLISECOND;
@@ -25,7 +25,7 @@ impl Broker {
         self.incarnation += 1;
         self.lifecycle_timer_id += 1;
         out.fact(Fact::Started);
-        self.mount();
+        self.mount_disk();
         if self.zk.is_some() {
             self.publishing = true;
             self.load_logs();
@@ -46,7 +46,7 @@ impl Broker {
         }
     }
 
-    /// Ends the process if no controller has registered it in time (`RegistrationTimeoutEvent`).
+    /// Ends the process if the broker has not managed to register with a controller in time (`RegistrationTimeoutEvent`).
     pub(super) fn on_registration_deadline(&mut self, out: &mut Effects) {
         if self.epoch < 0 {
             out.fact(Fact::RegistrationTimedOut { broker: self.id });
@@ -82,7 +82,7 @@ impl Broker {
         for (_, replica) in &mut self.replicas {
             replica.log.close();
         }
-        // The clean shutdown file only counts if it is written to every directory.
+        // The shutdown counts as clean only if the clean shutdown file can be written to every log directory.
         let whole = self.disk.directories.iter().all(|d| d.online);
         self.disk.clean_shutdown_epoch = whole.then_some(self.epoch);
         if self.zk.is_some() {
@@ -107,7 +107,7 @@ impl Broker {
         out.call(controller, Channel::Heartbeat, Request::BrokerRegistration(request), self.settings.heartbeat_timeout);
     }
 
-    pub(super) fn on_registered(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_registration_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         match &reply.result {
             Ok(Response::BrokerRegistration { epoch }) => {
                 self.epoch = *epoch;
@@ -163,7 +163,7 @@ impl Broker {
                     if !self.caught_up && *is_caught_up {
                         // The logs are loaded while the broker is still fenced. Its next heartbeat asks to be unfenced.
                         self.caught_up = true;
-                        self.publish_all(now, out);
+                        self.apply_all_metadata(now, out);
                         pause = 0;
                     } else if !self.caught_up {
                         pause = STARTUP_HEARTBEAT_INTERVAL;

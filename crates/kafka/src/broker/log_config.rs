@@ -21,7 +21,7 @@ pub(super) struct LogConfig {
     /// `flush.ms`: the time after which the background flusher flushes the log.
     pub(super) flush_interval: Micros,
     pub(super) retention: Retention,
-    /// Set if `cleanup.policy` contains `compact`.
+    /// The compaction settings, or `None` if `cleanup.policy` does not contain `compact`.
     pub(super) compaction: Option<Compaction>,
 }
 
@@ -89,7 +89,8 @@ impl LogConfig {
         }
     }
 
-    /// Whether DeleteRecords is allowed, which it is not for compact-only topics (`Partition.deleteRecordsOnLeader`).
+    /// Whether DeleteRecords is allowed. It is rejected for topics whose only cleanup policy is `compact`
+    /// (`Partition.deleteRecordsOnLeader`).
     pub(super) fn allows_delete_records(&self) -> bool {
         self.retention.delete || self.compaction.is_none()
     }

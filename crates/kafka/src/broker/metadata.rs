@@ -8,7 +8,7 @@ use crate::fact::Fact;
 use crate::log::Log;
 use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::metadata::{MetadataImage, MetadataRecord};
-use crate::protocol::{FetchMetadata, QuorumLeader, Request, Response};
+use crate::protocol::{FetchMetadataRequest, QuorumLeader, Request, Response};
 use crate::record::{DirectoryId, TopicId, TopicPartition};
 use crate::sim::{MILLISECOND, Micros};
 use crate::timer::BrokerTimer;
@@ -27,11 +27,11 @@ impl IsrEligibility for MetadataImage {
 }
 
 impl Broker {
-    /// Fetches metadata from the quorum leader, or from each controller in turn while the leader is unknown or unresponsive.
+    /// Fetches metadata from the quorum leader. While the leader is unknown or unresponsive, tries each controller in turn.
     pub(super) fn fetch_metadata(&mut self, out: &mut Effects) {
         let any = || self.controllers.get(self.bootstrap_index % self.controllers.len().max(1)).copied();
         let Some(to) = self.controller().filter(|_| !self.leader_is_unresponsive).or_else(any) else { return };
-        let request = FetchMetadata {
+        let request = FetchMetadataRequest {
             replica: self.id,
             epoch: self.quorum.epoch,
             offset: self.image.end_offset,
@@ -72,7 +72,7 @@ impl Broker {
         }
     }
 
-    /// Updates the known quorum leader if `heard` is more recent. Returns whether it was.
+    /// Replaces the known quorum leader with `heard` if `heard` is more recent. Returns true if the leader was replaced.
     fn update_quorum_leader(&mut self, heard: QuorumLeader) -> bool {
         let news = heard.epoch > self.quorum.epoch || heard.epoch == self.quorum.epoch && self.quorum.leader.is_none();
         if news {
@@ -112,7 +112,7 @@ impl Broker {
     }
 
     /// Applies the metadata to all local replicas, once the broker has caught up with the metadata log.
-    pub(super) fn publish_all(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn apply_all_metadata(&mut self, now: Micros, out: &mut Effects) {
         self.publishing = true;
         let image = self.image.clone();
         // Logs of topics that were deleted, or deleted and recreated, are removed.
@@ -149,7 +149,7 @@ impl Broker {
         let me = self.id;
         let assigned = registration.directory(self.id);
         if !self.replicas.contains_key(partition) {
-            // A partition in a failed directory stays offline until it is assigned to one that works.
+            // A partition in a failed log directory stays offline until it is assigned to an online directory.
             if let Some(at) = self.offline.iter().position(|p| p == partition) {
                 if !self.disk.directories.iter().any(|d| d.online && d.id == assigned) {
                     return;
@@ -168,7 +168,7 @@ impl Broker {
         let Some(replica) = self.replicas.get_mut(partition) else { return };
         let r = registration;
         if r.leader == me {
-            let was_leader = replica.leader().is_some();
+            let was_leader = replica.leader_state().is_some();
             let is_new_epoch = replica.become_leader(now, me, &r.replicas, &r.isr, r.leader_epoch, r.partition_epoch);
             if is_new_epoch {
                 let start_offset = replica.log.end_offset();
@@ -177,7 +177,7 @@ impl Broker {
             }
             self.advance_high_watermark(now, partition, out);
         } else {
-            let was_leader = replica.leader().is_some();
+            let was_leader = replica.leader_state().is_some();
             let is_new_leader = !matches!(replica.role, ReplicaRole::Follower { leader } if leader == r.leader);
             let is_new_epoch = replica.become_follower(r.leader, &r.replicas, r.leader_epoch, r.partition_epoch);
             if self.partitions_to_fail.remove(partition) {
@@ -189,7 +189,7 @@ impl Broker {
                     out.fact(Fact::BecameFollower { partition: partition.clone(), leader: r.leader, leader_epoch: r.leader_epoch });
                     self.begin_truncation(partition, is_new_leader, out);
                 }
-                self.leadership_lost(now, partition, was_leader, out);
+                self.on_leadership_lost(now, partition, was_leader, out);
             }
         }
     }
@@ -208,7 +208,7 @@ impl Broker {
         self.replicas.entry(partition.clone()).or_insert_with(|| {
             let mut log = match disk.remove(partition) {
                 Some((id, log)) if id == topic_id => log,
-                _ => Log::new_in(directory),
+                _ => Log::in_directory(directory),
             };
             log.flushed_at = now;
             Replica::new(partition.clone(), topic_id, log, checkpoint)
@@ -226,22 +226,22 @@ impl Broker {
     }
 
     pub(super) fn remove_replica(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
-        let was_leader = self.replicas.get(partition).is_some_and(|r| r.leader().is_some());
+        let was_leader = self.replicas.get(partition).is_some_and(|r| r.leader_state().is_some());
         if let Some(replica) = self.replicas.get_mut(partition) {
             replica.role = ReplicaRole::Follower { leader: NO_LEADER };
         }
-        self.leadership_lost(now, partition, was_leader, out);
+        self.on_leadership_lost(now, partition, was_leader, out);
         self.replicas.remove(partition);
         self.disk.high_watermarks.remove(partition);
     }
 
-    /// Ends the requests that were waiting for a partition that this broker no longer leads.
-    pub(super) fn leadership_lost(&mut self, now: Micros, partition: &TopicPartition, was_leader: bool, out: &mut Effects) {
-        self.check_produces(now, partition, out);
+    /// Completes the delayed requests for a partition after this broker has stopped leading it.
+    pub(super) fn on_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, was_leader: bool, out: &mut Effects) {
+        self.complete_produces(now, partition, out);
         self.complete_fetches(partition, out);
         if was_leader {
             self.resign_coordinator(now, partition, out);
-            self.share_leadership_lost(now, partition, out);
+            self.on_share_leadership_lost(now, partition, out);
         }
     }
 
@@ -249,7 +249,7 @@ impl Broker {
         self.complete_fetches(partition, out);
         if !was_leader {
             self.load_coordinator(now, partition, out);
-            self.share_leadership_gained(now, partition, out);
+            self.on_share_leadership_gained(now, partition, out);
         }
     }
 

@@ -51,7 +51,7 @@ pub enum BrokerState {
     /// Registering, or catching up with the metadata log.
     Starting,
     Running,
-    /// Transferring its leaderships before it stops.
+    /// The broker is moving its partition leaderships to other brokers before it stops.
     ControlledShutdown,
 }
 
@@ -71,12 +71,12 @@ pub struct Broker {
     pub state: BrokerState,
     /// How many times the process has started.
     pub incarnation: u64,
-    /// The broker epoch of its registration, or -1 if it is not registered.
+    /// The broker epoch from the current registration, or -1 if the broker is not registered.
     pub epoch: i64,
     /// The cluster metadata, as far as this broker has read the metadata log.
     pub image: Rc<MetadataImage>,
     pub disk: Disk,
-    /// The hosted replicas. Empty while the process is down; their logs are then in `disk`.
+    /// The replicas that this broker hosts. While the process is down, the map is empty and the logs are in `disk`.
     pub replicas: SortedMap<TopicPartition, Replica>,
     pub groups: GroupCoordinator,
     pub transactions: TransactionCoordinator,
@@ -88,7 +88,7 @@ pub struct Broker {
     pub zk: Option<Box<ZkClient>>,
     /// The last known leader of the controller quorum.
     pub quorum: QuorumLeader,
-    /// All controllers. `bootstrap_index` selects the one to fetch metadata from while the leader is unknown or unresponsive.
+    /// The node ids of all controllers. While the quorum leader is unknown or unresponsive, the broker fetches metadata from each in turn.
     controllers: Vec<NodeId>,
     bootstrap_index: usize,
     leader_is_unresponsive: bool,
@@ -99,7 +99,7 @@ pub struct Broker {
     log_configs: LogConfigCache,
     fetchers: SortedMap<i32, Fetcher>,
     fetches: SortedMap<Ticket, DelayedFetch>,
-    /// Keyed by connection id: after a failure, a client opens a new connection and begins a new session.
+    /// The fetch sessions, keyed by connection id. After a failure, a client opens a new connection and so starts a new session.
     fetch_sessions: SortedMap<u64, FetchSession>,
     requests_due: Alarm,
     produces: SortedMap<Ticket, DelayedProduce>,
@@ -208,7 +208,7 @@ impl Broker {
         self.replicas.get(partition).map(|r| &r.log).or_else(|| self.disk.logs.get(partition).map(|(_, log)| log))
     }
 
-    /// Ends the process at once. Its memory is lost, but the disk and the page cache stay.
+    /// Kills the process. Its in-memory state is lost, but the disk and the operating system's page cache are kept.
     pub fn crash(&mut self) {
         for (partition, replica) in std::mem::take(&mut self.replicas) {
             self.disk.logs.insert(partition, (replica.topic_id, replica.log));
@@ -239,7 +239,7 @@ impl Broker {
                 due.sort();
                 for (_, ticket) in due {
                     self.expire_produce(now, ticket, out);
-                    self.try_fetch(ticket, true, out);
+                    self.try_complete_fetch(ticket, true, out);
                 }
                 if let Some((next, _)) = self.deadlines().min() {
                     self.set_request_timer(next, out);
@@ -250,7 +250,7 @@ impl Broker {
                 self.checkpoint_high_watermarks();
                 self.set_timer(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
             }
-            BrokerTimer::AlterPartition => self.on_alter_timer(now, out),
+            BrokerTimer::AlterPartition => self.on_alter_partition_timer(now, out),
             BrokerTimer::Write => self.finish_writes(now, out),
             BrokerTimer::Flush => self.flush_dirty_logs(now, out),
             BrokerTimer::Retention => self.check_retention(now, out),
@@ -268,7 +268,7 @@ impl Broker {
         }
     }
 
-    /// Ends the fetch and share sessions of a connection after the client closed it or died.
+    /// Ends a connection's fetch session and share sessions, after the client has closed the connection or died.
     pub fn on_connection_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         self.fetch_sessions.remove(&connection);
         self.end_share_sessions(now, connection, out);

@@ -24,7 +24,8 @@ pub(super) struct ProducePartitionStatus {
 }
 
 impl ProducePartitionStatus {
-    /// Creates the status from an append's result. Only a successful append with acks=all (`all`) waits for the high watermark.
+    /// Creates the status from an append's result. `all` is true for acks=all, in which case a successful append waits for the high
+    /// watermark.
     pub(super) fn new(partition: &TopicPartition, done: Result<AppendedOffsets, ErrorCode>, all: bool) -> ProducePartitionStatus {
         let partition = partition.clone();
         match done {
@@ -42,7 +43,7 @@ pub(super) struct DelayedProduce {
     pub(super) statuses: Vec<ProducePartitionStatus>,
     pub(super) deadline: Micros,
     /// Whether the request is WriteTxnMarkers.
-    pub(super) markers: bool,
+    pub(super) is_write_txn_markers: bool,
 }
 
 /// The offsets of an appended batch, or of the original batch if this one was a duplicate.
@@ -76,7 +77,7 @@ impl Broker {
         if acks == 0 {
             out.end_without_response(ticket, statuses.iter().any(|s| s.error != ErrorCode::None));
         } else {
-            self.await_produce(ticket, DelayedProduce { statuses, deadline: now + timeout, markers: false }, out);
+            self.await_produce(ticket, DelayedProduce { statuses, deadline: now + timeout, is_write_txn_markers: false }, out);
         }
         for (partition, _) in batches {
             self.advance_high_watermark(now, partition, out);
@@ -103,8 +104,8 @@ impl Broker {
         }
     }
 
-    /// Appends a batch to a partition that this broker leads. With `all`, the ISR must have at least `min.insync.replicas` members.
-    /// `client` is the sender, or `None` if the broker writes the batch itself.
+    /// Appends a batch to a partition that this broker leads. If `all` is true (acks=all), the ISR must have at least `min.insync.replicas`
+    /// members. `client` is the sender, or `None` if the broker writes the batch itself.
     pub(super) fn append(
         &mut self,
         partition: &TopicPartition,
@@ -116,7 +117,7 @@ impl Broker {
         let config = self.log_config(&partition.topic);
         let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_replica_error(partition)) };
         let min = replica.effective_min_isr(config.min_insync_replicas);
-        let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let leader = replica.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         if all && leader.isr.len() < min {
             return Err(ErrorCode::NotEnoughReplicas);
         }
@@ -163,7 +164,7 @@ impl Broker {
     }
 
     /// Completes the produce requests that were waiting for a partition.
-    pub(super) fn check_produces(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+    pub(super) fn complete_produces(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         for ticket in self.replicas.get(partition).map(|replica| ShortVec::from_slice(&replica.waiting_produces)).unwrap_or_default() {
             if let Some(delayed) = self.produces.remove(&ticket) {
                 self.try_produce(ticket, delayed, out);
@@ -193,11 +194,11 @@ impl Broker {
         done
     }
 
-    /// The result of an append that needs the high watermark to reach `required`, or `None` if it must keep waiting
-    /// (`Partition.checkEnoughReplicasReachOffset`).
+    /// Checks whether the high watermark has reached the offset `required`. Returns the append's result, or `None` if the append must keep
+    /// waiting (`Partition.checkEnoughReplicasReachOffset`).
     pub(super) fn check_committed(&mut self, partition: &TopicPartition, required: i64) -> Option<Result<(), ErrorCode>> {
         let Some(replica) = self.replicas.get(partition) else { return Some(Err(self.missing_replica_error(partition))) };
-        let Some(leader) = replica.leader() else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
+        let Some(leader) = replica.leader_state() else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
         if replica.high_watermark < required {
             return None;
         }
@@ -222,7 +223,7 @@ impl Broker {
                 replica.waiting_produces.retain(|waiting| *waiting != ticket);
             }
         }
-        if delayed.markers {
+        if delayed.is_write_txn_markers {
             let written = delayed.statuses.into_iter().map(|status| (status.partition, status.error)).collect();
             return out.respond(ticket, Response::Transaction(TransactionResponse::WriteMarkers(written)));
         }

@@ -60,7 +60,7 @@ impl Broker {
         Response::Fetch(answer)
     }
 
-    /// Whether the request is an incremental fetch whose session includes the partition or topic called `name`.
+    /// Whether the request is an incremental fetch, and its fetch session includes a partition or topic called `name`.
     pub fn fetch_session_includes(&self, ticket: Ticket, request: &Request, name: &str) -> bool {
         let Request::Fetch(fetch @ FetchRequest { session_epoch: 1.., .. }) = request else { return false };
         let session = self.fetch_sessions.get(&ticket.connection);

@@ -16,7 +16,7 @@ pub struct FollowerState {
     /// The leader's log end offset at the time of the follower's last fetch.
     pub(crate) last_fetch_leader_log_end_offset: i64,
     pub(crate) last_fetch_at: Micros,
-    /// When the follower last had all of the leader's records.
+    /// The last time at which the follower had all of the leader's records.
     pub last_caught_up_at: Micros,
     /// The broker epoch in the follower's last fetch, or -1 if unknown.
     pub(crate) broker_epoch: i64,
@@ -34,7 +34,7 @@ impl FollowerState {
         }
     }
 
-    /// Whether the follower has all of the leader's records, or had them within the last `lag_max` (`Replica.isCaughtUp`).
+    /// Whether the follower has all of the leader's records now, or had them at most `lag_max` ago (`Replica.isCaughtUp`).
     pub(crate) fn is_caught_up(&self, now: Micros, leader_end_offset: i64, lag_max: Micros) -> bool {
         self.log_end_offset == leader_end_offset || now - self.last_caught_up_at <= lag_max
     }
@@ -67,15 +67,15 @@ pub struct LeaderState {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ReplicaRole {
     Leader(LeaderState),
-    /// `leader` is the id of the broker that this replica follows, or -1 if there is no leader.
+    /// The replica follows the broker with the id `leader`, which is -1 if the partition has no leader.
     Follower {
         leader: i32,
     },
 }
 
-/// Checks against the cluster metadata whether a follower may join the ISR.
+/// Uses the cluster metadata to check whether a follower may join the ISR.
 pub(crate) trait IsrEligibility {
-    /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch; -1 matches any epoch
+    /// Whether a broker is unfenced, is not in controlled shutdown, and has the epoch `broker_epoch`. An epoch of -1 matches any epoch
     /// (`Partition.isReplicaIsrEligible`).
     fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool;
 }
@@ -96,11 +96,12 @@ pub struct Replica {
     pub role: ReplicaRole,
     /// The Produce requests that wait for the high watermark, oldest first.
     pub waiting_produces: Vec<Ticket>,
-    /// The end of the fetch backoff after an error.
+    /// The earliest time at which the follower may fetch again after an error.
     pub(crate) fetch_not_before: Micros,
     /// Whether fetching is stopped for this partition until the metadata changes.
     pub(crate) fetch_failed: bool,
-    /// Whether the follower must ask the leader for the end offset of the follower's latest epoch before fetching (KIP-101, KIP-279).
+    /// Whether the follower must send OffsetForLeaderEpoch before it fetches, to learn where its latest epoch ends on the leader (KIP-101,
+    /// KIP-279).
     pub(crate) needs_epoch_end_offset: bool,
 }
 
@@ -124,15 +125,15 @@ impl Replica {
         }
     }
 
-    /// The leader's state if this replica leads.
-    pub fn leader(&self) -> Option<&LeaderState> {
+    /// Returns the leader-only state, or `None` if this replica is a follower.
+    pub fn leader_state(&self) -> Option<&LeaderState> {
         match &self.role {
             ReplicaRole::Leader(state) => Some(state),
             ReplicaRole::Follower { .. } => None,
         }
     }
 
-    pub(crate) fn leader_mut(&mut self) -> Option<&mut LeaderState> {
+    pub(crate) fn leader_state_mut(&mut self) -> Option<&mut LeaderState> {
         match &mut self.role {
             ReplicaRole::Leader(state) => Some(state),
             ReplicaRole::Follower { .. } => None,
@@ -214,7 +215,8 @@ impl Replica {
         usize::try_from(min_insync_replicas).unwrap_or(0).min(self.replicas.len())
     }
 
-    /// The high watermark that the followers allow, if it is higher than the present one (Partition.maybeIncrementLeaderHW).
+    /// Computes the high watermark from the followers' log end offsets. Returns `None` if it would not advance
+    /// (`Partition.maybeIncrementLeaderHW`).
     pub(crate) fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn IsrEligibility) -> Option<i64> {
         let ReplicaRole::Leader(state) = &self.role else { return None };
         let end = self.log.end_offset();
@@ -240,7 +242,7 @@ impl Replica {
         log_start_offset: i64,
         leader_end_offset: i64,
     ) -> bool {
-        let Some(state) = self.leader_mut() else { return false };
+        let Some(state) = self.leader_state_mut() else { return false };
         let Some(f) = state.followers.get_mut(&follower.id) else { return false };
         if fetch_offset >= leader_end_offset {
             f.last_caught_up_at = f.last_caught_up_at.max(now);
@@ -258,7 +260,7 @@ impl Replica {
     /// Proposes to add a follower to the ISR once it has caught up (Partition.maybeExpandIsr).
     pub(crate) fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn IsrEligibility) -> Option<PendingIsr> {
         let high_watermark = self.high_watermark;
-        let state = self.leader_mut()?;
+        let state = self.leader_state_mut()?;
         let f = state.followers.get(&follower)?;
         let may = state.pending.is_none()
             && !state.isr.contains(&follower)
@@ -276,7 +278,7 @@ impl Replica {
     /// Proposes to remove the followers that fell behind from the ISR (Partition.maybeShrinkIsr).
     pub(crate) fn maybe_shrink_isr(&mut self, now: Micros, me: BrokerEpoch, lag_max: Micros) -> Option<PendingIsr> {
         let end = self.log.end_offset();
-        let state = self.leader_mut()?;
+        let state = self.leader_state_mut()?;
         if state.pending.is_some() {
             return None;
         }

@@ -49,7 +49,7 @@ pub struct BrokerSettings {
     pub server: Rc<Config>,
     /// The topic configuration defaults derived from `server.properties`.
     pub topic_defaults: Rc<Config>,
-    /// Whether the high watermark waits while the ISR is smaller than `min.insync.replicas` (since 3.7).
+    /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas`, as it does since Kafka 3.7.
     pub min_isr_gates_high_watermark: bool,
     pub truncation: Truncation,
     pub groups: GroupConfig,

@@ -1,5 +1,5 @@
-//! The broker's transaction handling: connects the transaction coordinator to its log, verifies with coordinators that appends belong to a
-//! transaction (`AddPartitionsToTxnManager`), and sends markers (`TransactionMarkerChannelManager`).
+//! A broker's transaction handling. The broker connects the transaction coordinator to its log, asks coordinators whether appends belong to
+//! a transaction (`AddPartitionsToTxnManager`), and sends transaction markers (`TransactionMarkerChannelManager`).
 
 use super::Broker;
 use super::coordinator::{AppendCallback, OFFSETS_TOPIC, TRANSACTION_TOPIC};
@@ -21,7 +21,8 @@ use crate::timer::{BrokerTimer, TransactionTimer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The delay before unwritten markers are retried. Kafka retries without a delay, but a leader is rarely back sooner than this.
+/// The delay before unwritten transaction markers are retried. Kafka retries immediately, but a partition rarely gets a new leader within
+/// this time.
 const MARKER_BACKOFF: Micros = 50 * MILLISECOND;
 
 /// A request that waits for the transaction coordinator to verify or add its partitions.
@@ -32,7 +33,7 @@ struct Verification {
     producer: ProducerIdAndEpoch,
     partitions: Vec<TopicPartition>,
     refused: Vec<(TopicPartition, ErrorCode)>,
-    /// Whether the producer has added the partitions itself.
+    /// Whether the coordinator should only verify the partitions, because the producer has already added them to the transaction.
     verify_only: bool,
     since: Micros,
 }
@@ -49,7 +50,7 @@ pub(super) struct PendingTransactionWork {
 }
 
 impl Broker {
-    pub(super) fn on_transaction(&mut self, now: Micros, ticket: Ticket, request: &TransactionRequest, out: &mut Effects) {
+    pub(super) fn on_transaction_request(&mut self, now: Micros, ticket: Ticket, request: &TransactionRequest, out: &mut Effects) {
         match request {
             TransactionRequest::FindCoordinator { id } => {
                 let (error, broker) = match self.find_transaction_coordinator(now, id, out) {
@@ -79,7 +80,7 @@ impl Broker {
                 ("segment.bytes".into(), config.segment_bytes.to_string().into()),
                 ("unclean.leader.election.enable".into(), "false".into()),
             ];
-            self.auto_create(now, &TRANSACTION_TOPIC.into(), config.num_partitions, config.replication_factor, configs, out);
+            self.auto_create_topic(now, &TRANSACTION_TOPIC.into(), config.num_partitions, config.replication_factor, configs, out);
             return None;
         };
         let partition = group::partition_for(id, topic.partitions.len() as u32) as usize;
@@ -126,7 +127,7 @@ impl Broker {
             }
             TransactionTimer::Markers => {
                 self.transactional.markers_timer_set = false;
-                self.transactions.complete_all(now, &mut effects);
+                self.transactions.retry_completions(now, &mut effects);
                 effects.markers.append(&mut self.transactional.markers);
             }
             TransactionTimer::Verify => {
@@ -243,7 +244,7 @@ impl Broker {
         let strict = self.settings.transactions.refuses_late_markers && markers.bumps_epoch;
         let mut statuses = Vec::with_capacity(markers.partitions.len());
         for partition in &markers.partitions {
-            let known = self.replicas.get(partition).filter(|replica| replica.leader().is_some());
+            let known = self.replicas.get(partition).filter(|replica| replica.leader_state().is_some());
             let refused = known.and_then(|replica| replica.log.producers.marker_error(producer, coordinator_epoch, strict));
             let done = match refused {
                 Some(error) => Err(error),
@@ -257,7 +258,7 @@ impl Broker {
             }
             statuses.push(ProducePartitionStatus::new(partition, done, true));
         }
-        let delayed = DelayedProduce { statuses, deadline: now + self.settings.request_timeout, markers: true };
+        let delayed = DelayedProduce { statuses, deadline: now + self.settings.request_timeout, is_write_txn_markers: true };
         self.await_produce(ticket, delayed, out);
         for partition in &markers.partitions {
             self.advance_high_watermark(now, partition, out);
@@ -268,7 +269,8 @@ impl Broker {
 
     // ---- verification
 
-    /// Asks the coordinator to verify or add the partitions that this transaction writes to for the first time, then processes the request.
+    /// Asks the transaction coordinator to verify or add each partition that is new to this transaction. The request is processed
+    /// afterwards.
     pub(super) fn verify_transaction(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let (id, producer, adds, wanted) = match &*incoming.request {
             Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
@@ -288,7 +290,7 @@ impl Broker {
                 verification.refused.push((partition.clone(), self.missing_replica_error(&partition)));
                 continue;
             };
-            if replica.leader().is_none() {
+            if replica.leader_state().is_none() {
                 verification.refused.push((partition, ErrorCode::NotLeaderOrFollower));
             } else if replica.log.producers.get(producer.id).is_some_and(|known| producer.epoch < known.epoch) {
                 verification.refused.push((partition, ErrorCode::InvalidProducerEpoch));
@@ -328,7 +330,7 @@ impl Broker {
         let may_wait = !verification.verify_only && matches!(&*verification.incoming.request, Request::Produce { .. });
         match error {
             ErrorCode::None => self.finish_verification(now, verification, out),
-            // The previous transaction is still ending, which is brief, so retry.
+            // The previous transaction is still completing. That does not take long, so retry.
             ErrorCode::ConcurrentTransactions if may_wait && now - verification.since < config.add_partitions_backoff_max => {
                 if self.transactional.to_retry.is_empty() {
                     self.set_transaction_timer(now + config.add_partitions_backoff, TransactionTimer::Verify, out);
@@ -355,7 +357,8 @@ impl Broker {
                     *error = match *error {
                         E::ProducerFenced => E::InvalidProducerEpoch,
                         E::ConcurrentTransactions if verify_only => E::NotEnoughReplicas,
-                        // Producers repeat a request with this error without fetching metadata first (ReplicaManager.handleProduceAppend).
+                        // Report NOT_ENOUGH_REPLICAS, which makes producers retry without refreshing their metadata
+                        // (`ReplicaManager.handleProduceAppend`).
                         E::NetworkException | E::CoordinatorLoadInProgress | E::CoordinatorNotAvailable | E::NotCoordinator => {
                             E::NotEnoughReplicas
                         }
@@ -365,7 +368,7 @@ impl Broker {
                 self.on_produce(now, &incoming, &refused, out);
             }
             Request::Group(request) => match refused.first() {
-                None => self.on_group(now, incoming.ticket, request, out),
+                None => self.on_group_request(now, incoming.ticket, request, out),
                 Some((_, error)) => {
                     let error = match error {
                         E::ProducerFenced => E::InvalidProducerEpoch,

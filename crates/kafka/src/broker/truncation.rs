@@ -1,5 +1,5 @@
-//! Follower log truncation. In current Kafka the leader's fetch response gives the offset; older protocols can be selected to show their
-//! flaws.
+//! Follower log truncation. In current Kafka, the leader's fetch response contains the offset to truncate to. Older protocols can be
+//! selected to demonstrate their flaws.
 
 use super::Broker;
 use super::replica::{Replica, ReplicaRole};
@@ -14,26 +14,27 @@ use serde::{Deserialize, Serialize};
 /// The protocol that a follower uses to find the offset to truncate its log to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Truncation {
-    /// `hw`: at the high watermark, as before 0.11.
+    /// `hw`: the follower truncates to its high watermark, as before Kafka 0.11.
     HighWatermark,
-    /// `kip101`: at the end offset of the follower's latest leader epoch, as reported by the leader.
+    /// `kip101`: the follower asks the leader where the follower's latest leader epoch ends, and truncates to that offset.
     Kip101,
     /// `kip279`: like `kip101`, but the leader's response also names the epoch that the offset belongs to.
     Kip279,
-    /// `kip320`: the leader finds the divergence from the epoch in Fetch itself.
+    /// `kip320`: the Fetch request carries the follower's last epoch, from which the leader detects where the logs diverge.
     #[default]
     Kip320,
 }
 
 impl Truncation {
-    /// Whether fetches carry the current leader epoch, so that outdated ones are fenced.
+    /// Whether Fetch requests carry the current leader epoch, so that the leader can reject requests with an outdated epoch.
     pub(crate) fn fences_stale_fetches(self) -> bool {
         self == Truncation::Kip320
     }
 }
 
 impl Broker {
-    /// Truncates, or prepares to, when a replica begins to follow in a new leader epoch. With KIP-320 there is nothing to do.
+    /// Starts truncation when a replica becomes a follower in a new leader epoch. Depending on the protocol, this truncates to the high
+    /// watermark, schedules an OffsetForLeaderEpoch request, or does nothing (KIP-320).
     pub(super) fn begin_truncation(&mut self, partition: &TopicPartition, is_new_leader: bool, out: &mut Effects) {
         let how = self.settings.truncation;
         let Some(r) = self.replicas.get_mut(partition) else { return };
@@ -45,7 +46,7 @@ impl Broker {
         }
     }
 
-    /// Sends OffsetForLeaderEpoch to `leader` for the local replicas that need it. Returns `None` if none does.
+    /// Sends OffsetForLeaderEpoch to `leader` for the replicas that need an epoch end offset. Returns `None` if there are no such replicas.
     pub(super) fn request_epoch_end_offsets(&mut self, now: Micros, leader: i32, out: &mut Effects) -> Option<crate::effect::CallId> {
         let mut partitions = Vec::new();
         for r in self.replicas.values() {
@@ -87,7 +88,7 @@ impl Broker {
                 _ if *end < 0 => r.high_watermark,
                 Truncation::Kip279 => {
                     let (own, _) = r.log.epochs.end_offset_for(*found, own_end);
-                    // The leader doesn't know this epoch, so go back to an earlier one and ask again.
+                    // If this replica's log lacks the epoch that the leader returned, truncate to an earlier epoch and ask again.
                     r.needs_epoch_end_offset = own >= 0 && own != *found;
                     truncation_offset(r, *found, *end)
                 }
@@ -98,7 +99,7 @@ impl Broker {
     }
 }
 
-/// Where to truncate, given the epoch and end offset at which the leader's log diverges.
+/// Returns the offset to truncate a follower's log to, given the diverging epoch and its end offset as reported by the leader.
 pub(super) fn truncation_offset(r: &Replica, epoch: i32, end: i64) -> i64 {
     let own_end = r.log.end_offset();
     match r.log.epochs.end_offset_for(epoch, own_end) {

@@ -32,7 +32,7 @@ pub struct Admin {
     broker_index: usize,
     pending: SortedMap<u64, PendingCall>,
     calls: SortedMap<CallId, u64>,
-    /// In ZooKeeper mode, requests go to the controller that the metadata names.
+    /// Whether requests go directly to the controller named in the metadata, as they do in ZooKeeper mode.
     sends_to_controller: bool,
     controller: Option<NodeId>,
     refreshed_at: Micros,
@@ -50,7 +50,7 @@ impl Admin {
     }
 
     /// Fetches the metadata again after a connection was lost (AdminMetadataManager).
-    pub fn on_lost(&mut self, out: &mut Effects) {
+    pub fn on_connection_lost(&mut self, out: &mut Effects) {
         if self.sends_to_controller && self.controller.is_some() {
             self.broker_index += 1;
             self.request_metadata(0, Vec::new(), out);
@@ -72,8 +72,8 @@ impl Admin {
         self.calls.insert(call, id);
     }
 
-    /// Removes and returns the result of a request: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it
-    /// failed.
+    /// Removes and returns the result of a request. Returns `None` while the request is pending, `Some(None)` if it succeeded, and
+    /// `Some(Some(exception))` if it failed.
     pub fn take_result(&mut self, id: u64) -> Option<Option<Exception>> {
         self.results.remove(&id)
     }
@@ -115,7 +115,7 @@ impl Admin {
         }
     }
 
-    /// Sends the request to the broker that a lookup response named: the partition's leader or the group's coordinator.
+    /// Sends a request to the broker found by the preceding lookup, which is the partition's leader or the group's coordinator.
     fn send_after_lookup(&mut self, now: Micros, id: u64, answer: &Response, out: &mut Effects) {
         let Some(request) = self.pending.get(&id).map(|asked| asked.request.clone()) else { return };
         let (named, request) = match (&*request, answer) {
@@ -163,7 +163,7 @@ impl Admin {
         if !self.pending.contains_key(&id) {
             return;
         }
-        if let Some(GroupResponse::OffsetCommit(results)) = reply.group() {
+        if let Some(GroupResponse::OffsetCommit(results)) = reply.group_response() {
             match results.first().map_or(ErrorCode::None, |(_, error)| *error) {
                 ErrorCode::None => self.finish(id, None),
                 // UNKNOWN_TOPIC_OR_PARTITION fails the partition and is not retried (`AlterConsumerGroupOffsetsHandler`).

@@ -18,7 +18,7 @@ pub(super) struct CoordinatorLookup {
 }
 
 impl CoordinatorLookup {
-    /// Sends FindCoordinator to the least loaded broker, unless a request is in flight. Returns when to poll again.
+    /// Sends FindCoordinator to the least loaded broker, unless a request is in flight. Returns the time at which to poll again.
     pub(super) fn poll(
         &mut self,
         now: Micros,
@@ -33,7 +33,7 @@ impl CoordinatorLookup {
         if self.retry_at > now {
             return Some(self.retry_at);
         }
-        let Some(to) = metadata.least_loaded(now, out.rng) else {
+        let Some(to) = metadata.least_loaded_node(now, out.rng) else {
             self.retry_at = now + config.retry_backoff;
             metadata.request_update();
             return Some(self.retry_at);
@@ -43,7 +43,8 @@ impl CoordinatorLookup {
         None
     }
 
-    /// Handles a FindCoordinator response. Returns the coordinator or a non-retriable error, or `None` if the lookup continues.
+    /// Handles a FindCoordinator response. Returns `None` while the lookup continues. Otherwise returns the coordinator or a non-retriable
+    /// error.
     pub(super) fn on_reply(
         &mut self,
         now: Micros,
@@ -52,7 +53,7 @@ impl CoordinatorLookup {
         out: &mut Effects,
     ) -> Option<Result<NodeId, ErrorCode>> {
         self.call.take_if(|call| *call == reply.call)?;
-        match reply.group() {
+        match reply.group_response() {
             Some(GroupResponse::FindCoordinator { error: ErrorCode::None, broker }) => {
                 self.attempts = 0;
                 Some(Ok(NodeId(*broker)))

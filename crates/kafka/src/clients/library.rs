@@ -12,14 +12,14 @@ pub struct Library {
 }
 
 impl Library {
-    /// Returns the error name that the library logs when a connection breaks before the response arrives, in which case Kafka sends no
-    /// error code. `None` if no such name is known.
+    /// Returns the error name that this library logs when a connection breaks before the response arrives, or `None` if the name is
+    /// unknown. Kafka has no error code for this case.
     pub fn disconnect_error_name(&self) -> Option<&'static str> {
         match &*self.name {
             "apache-kafka-java" => Some("NETWORK_EXCEPTION"),
             // Clients built on librdkafka can be recognized by their name or version.
             name if name == "librdkafka" || name.starts_with("confluent-kafka-") || self.version.contains("rdkafka") => Some("_TRANSPORT"),
-            // `io.EOF`: franz-go calls itself `kgo`.
+            // Both libraries log Go's `io.EOF`. The name `kgo` is reported by franz-go.
             "kgo" | "sarama" => Some("EOF"),
             "platformatic-kafka" => Some("PLT_KFK_NETWORK"),
             _ => None,

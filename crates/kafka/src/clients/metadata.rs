@@ -26,11 +26,11 @@ pub struct ClientConfig {
     pub request_timeout: Micros,
     /// `metadata.max.age.ms`.
     pub metadata_max_age: Micros,
-    /// `metadata.recovery.strategy` is `rebootstrap`.
+    /// Whether `metadata.recovery.strategy` is `rebootstrap`.
     pub(crate) rebootstrap: bool,
     /// `metadata.recovery.rebootstrap.trigger.ms`.
     pub(crate) rebootstrap_trigger: Micros,
-    /// `allow.auto.create.topics`; producers always allow it.
+    /// `allow.auto.create.topics`. Always true for producers.
     pub(crate) allow_auto_create_topics: bool,
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct CachedTopic {
     pub(crate) id: TopicId,
-    /// Sorted by partition number.
+    /// The metadata of the topic's partitions, sorted by partition number.
     pub(crate) partitions: Vec<PartitionMetadata>,
 }
 
@@ -70,7 +70,7 @@ pub(crate) struct CachedTopic {
 struct NodeState {
     connected: bool,
     in_flight: usize,
-    /// The number of calls on a lost connection whose replies have not been delivered yet.
+    /// The number of calls that failed with a lost connection, but whose failure replies have not reached the client yet.
     broken: usize,
     failures: u32,
     retry_at: Micros,
@@ -168,7 +168,7 @@ impl ClientMetadata {
     }
 
     /// The total number of cached partitions, which determines the size of the Java client's `HashMap` of partitions.
-    pub(crate) fn partition_entries(&self) -> usize {
+    pub(crate) fn total_partition_count(&self) -> usize {
         self.topics.values().map(|view| view.partitions.len()).sum()
     }
 
@@ -176,7 +176,7 @@ impl ClientMetadata {
         self.racks.get(&broker.0)
     }
 
-    /// Returns the known racks of the replicas of each partition of a topic.
+    /// For each partition of a topic, returns the set of racks that are known to host its replicas.
     pub(crate) fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
         let racks_of = |p: &PartitionMetadata| p.replicas.iter().filter_map(|id| self.racks.get(id).cloned()).collect();
         Some(self.topic(topic)?.partitions.iter().map(racks_of).collect())
@@ -194,7 +194,7 @@ impl ClientMetadata {
     }
 
     /// The number of in-flight requests to this node.
-    pub fn in_flight(&self, node: NodeId) -> usize {
+    pub fn in_flight_count(&self, node: NodeId) -> usize {
         self.nodes.get(&node).map_or(0, |state| state.in_flight)
     }
 
@@ -277,7 +277,7 @@ impl ClientMetadata {
     }
 
     /// Handles a lost connection. Stale metadata may be the cause, so this requests an update (NetworkClient.handleServerDisconnect).
-    pub(crate) fn on_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
+    pub(crate) fn on_connection_lost(&mut self, now: Micros, node: NodeId, why: CallError) {
         let state = self.nodes.entry(node).or_default();
         state.broken += std::mem::take(&mut state.in_flight);
         self.record_connection_failure(now, node, why);
@@ -295,9 +295,9 @@ impl ClientMetadata {
         }
     }
 
-    /// Picks a broker for a request that any broker can handle. Prefers an idle connection, then a busy one, then one that is being
-    /// established, then a new one. Returns `None` while every broker is in its reconnect backoff (NetworkClient.leastLoadedNode).
-    pub(crate) fn least_loaded(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
+    /// Picks a broker for a request that any broker can handle (`NetworkClient.leastLoadedNode`). In order of preference, the broker's
+    /// connection is idle, busy, being established, or closed. Returns `None` while every broker is in its reconnect backoff.
+    pub(crate) fn least_loaded_node(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
         let count = self.brokers.len();
         let first = rng.below(count as u64) as usize;
         let nodes = (0..count).map(|i| self.brokers[(first + i) % count]);
@@ -319,13 +319,13 @@ impl ClientMetadata {
 
     // ---- fetching metadata
 
-    /// Sends a metadata request if one is due. Returns when to poll again.
+    /// Sends a metadata request if one is due. Returns the time at which to poll again.
     pub(crate) fn poll(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if self.in_flight.is_some() {
             return None;
         }
         let learned = !self.topics.is_empty() || self.brokers != self.bootstrap;
-        if self.config.rebootstrap && self.update_requested && learned && self.least_loaded(now, out.rng).is_none() {
+        if self.config.rebootstrap && self.update_requested && learned && self.least_loaded_node(now, out.rng).is_none() {
             self.rebootstrap(now);
         }
         let expires = self.last_success.map_or(now, |at| at + self.config.metadata_max_age);
@@ -337,10 +337,10 @@ impl ClientMetadata {
         if self.config.rebootstrap && now - started > self.config.rebootstrap_trigger {
             self.rebootstrap(now);
         }
-        let mut to = self.least_loaded(now, out.rng);
+        let mut to = self.least_loaded_node(now, out.rng);
         if to.is_none() && self.config.rebootstrap {
             self.rebootstrap(now);
-            to = self.least_loaded(now, out.rng);
+            to = self.least_loaded_node(now, out.rng);
         }
         let Some(to) = to else {
             let next = self.brokers.iter().map(|node| self.ready_at(*node)).min();
@@ -418,7 +418,7 @@ impl ClientMetadata {
                 let key = TopicPartition::new(&topic.topic, new.partition);
                 let last = self.epochs.get(&key).filter(|(id, _)| *id == topic.topic_id).map_or(-1, |(_, epoch)| *epoch);
                 if new.leader_epoch < last {
-                    // The responding broker has stale metadata.
+                    // The responding broker's metadata for this partition is stale, so keep the cached entry.
                     let known = usize::try_from(new.partition).ok().and_then(|index| old.and_then(|old| old.partitions.get(index)));
                     match known {
                         Some(known) => *new = known.clone(),
@@ -435,7 +435,7 @@ impl ClientMetadata {
     }
 
     /// Applies the leader hint from an error response if its epoch is newer (KIP-951). Returns whether the hint was applied.
-    pub(crate) fn apply_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
+    pub(crate) fn apply_leader_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
         let Some(index) = usize::try_from(partition.partition).ok() else { return false };
         let Some(view) = self.topics.get_mut(&partition.topic) else { return false };
         let Some(known) = view.partitions.get_mut(index) else { return false };
@@ -450,7 +450,8 @@ impl ClientMetadata {
         true
     }
 
-    /// Raises the last seen leader epoch, so that older metadata is ignored, and requests an update (Metadata.updateLastSeenEpochIfNewer).
+    /// Records a newer leader epoch for a partition and requests a metadata update. Metadata with an older epoch is ignored from now on
+    /// (`Metadata.updateLastSeenEpochIfNewer`).
     pub(crate) fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(id) = self.topics.get(&partition.topic).map(|view| view.id) else { return };
         let known = self.epochs.entry(partition.clone()).or_insert((id, -1));

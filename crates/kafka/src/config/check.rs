@@ -15,9 +15,10 @@ type Text = Cow<'static, str>;
 pub enum ValidValues {
     /// Any value.
     Any,
-    /// A value from `low` to `high`, or equal to `also`. The bounds are strings because some are decimals.
+    /// A number from `low` to `high`. `also` is one additional valid value outside that range. The bounds are strings because some are
+    /// decimals.
     Range { low: Text, high: Option<Text>, also: Option<Text> },
-    /// One of these comma-separated values. For a list, this applies to every item.
+    /// One of these comma-separated values. If the configuration is a list, every item must be one of them.
     OneOf(Text),
     /// Like `OneOf`, but case-insensitive.
     OneOfAnyCase(Text),
@@ -28,7 +29,7 @@ pub enum ValidValues {
 }
 
 impl ValidValues {
-    pub(super) fn read(text: &'static str) -> Self {
+    pub(super) fn parse(text: &'static str) -> Self {
         match text.as_bytes().first() {
             None => ValidValues::Any,
             Some(b'=') => ValidValues::OneOf(text[1..].into()),
@@ -59,7 +60,7 @@ impl ValidValues {
                 value == "*" || every(&pair)
             }
             ValidValues::Range { low, high, also } => {
-                let (value, bound) = (billionths(value), |bound: &str| billionths(bound).unwrap_or(0));
+                let (value, bound) = (parse_billionths(value), |bound: &str| parse_billionths(bound).unwrap_or(0));
                 value.is_some_and(|value| {
                     let is_within = value >= bound(low) && high.as_deref().is_none_or(|high| value <= bound(high));
                     is_within || also.as_deref().is_some_and(|also| value == bound(also))
@@ -69,8 +70,8 @@ impl ValidValues {
     }
 }
 
-/// Whether `value` matches `valid`. `by_duration:PnDTnHnMn.nS` is a pattern for durations (`AutoOffsetResetStrategy`); other values must
-/// match exactly.
+/// Whether `value` matches the allowed value `valid`. The match must be exact, except that the pattern `by_duration:PnDTnHnMn.nS` accepts
+/// any duration (`AutoOffsetResetStrategy`).
 fn is_valid(valid: &str, value: &str) -> bool {
     match valid.strip_prefix("by_duration:") {
         Some(_) => value.strip_prefix("by_duration:").is_some_and(is_duration),
@@ -87,7 +88,7 @@ fn is_duration(text: &str) -> bool {
         while let Some(at) = text.find(|c: char| !c.is_ascii_digit() && c != '.') {
             let unit = text[at..].chars().next().unwrap_or(' ').to_ascii_uppercase();
             let Some(place) = left.find(unit) else { return false };
-            if at == 0 || (unit != 'S' && text[..at].contains('.')) || billionths(&text[..at]).is_none() {
+            if at == 0 || (unit != 'S' && text[..at].contains('.')) || parse_billionths(&text[..at]).is_none() {
                 return false;
             }
             left = &left[place + 1..];
@@ -101,11 +102,11 @@ fn is_duration(text: &str) -> bool {
 /// The requirement that an invalid configuration failed to meet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Expectation {
-    /// A name that Kafka knows. `nearest` is the most similar known name, if any.
+    /// The name must be one that Kafka knows. `nearest` is the most similar known name, if any.
     Name { scope: Scope, nearest: Option<Text> },
-    /// A value of this type.
+    /// The value must have this type.
     Type(ConfigType),
-    /// One of the valid values.
+    /// The value must be one of these valid values.
     Valid(ValidValues),
     /// A constraint that involves other configurations, in Kafka's wording.
     Rule(Text),
@@ -131,7 +132,7 @@ impl ConfigError {
 pub fn check(scope: Scope, name: &str, value: &str) -> Result<(), ConfigError> {
     let error = |expected| Err(ConfigError { name: Rc::from(name), found: Rc::from(value), expected });
     let Some(key) = lookup(scope, name) else {
-        return error(Expectation::Name { scope, nearest: super::nearest(scope, name).map(Text::from) });
+        return error(Expectation::Name { scope, nearest: super::nearest_name(scope, name).map(Text::from) });
     };
     let value = value.trim();
     if !has_type(key, value) {
@@ -149,14 +150,14 @@ fn has_type(key: &ConfigKey, value: &str) -> bool {
         ConfigType::Int => value.parse::<i32>().is_ok(),
         ConfigType::Long => value.parse::<i64>().is_ok(),
         ConfigType::Short => value.parse::<i16>().is_ok(),
-        ConfigType::Double => billionths(value).is_some(),
+        ConfigType::Double => parse_billionths(value).is_some(),
         ConfigType::Class => !value.is_empty() && !value.contains(char::is_whitespace),
         ConfigType::String | ConfigType::List | ConfigType::Password => true,
     }
 }
 
-/// A decimal number in billionths, rounded toward zero and saturating.
-pub(super) fn billionths(text: &str) -> Option<i128> {
+/// Parses a decimal number and returns it in billionths. Rounds toward zero, and saturates on overflow.
+pub(super) fn parse_billionths(text: &str) -> Option<i128> {
     let (negative, digits) = match text.as_bytes().first()? {
         b'-' => (true, &text[1..]),
         b'+' => (false, &text[1..]),
@@ -191,7 +192,7 @@ impl fmt::Display for ConfigError {
             Expectation::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => {
                 f.write_str("a whole number of milliseconds")
             }
-            Expectation::Name { scope, .. } => write!(f, "a {} configuration", scope.noun()),
+            Expectation::Name { scope, .. } => write!(f, "a {} configuration", scope.label()),
             Expectation::Type(ConfigType::Boolean) => f.write_str(r#""true" or "false""#),
             Expectation::Type(ConfigType::Int) => f.write_str("a 32-bit integer"),
             Expectation::Type(ConfigType::Long) => f.write_str("a 64-bit integer"),

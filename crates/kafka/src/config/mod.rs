@@ -21,7 +21,7 @@ use std::sync::LazyLock;
 pub use check::{ConfigError, Expectation, ValidValues, check};
 pub use rules::{EffectiveProducer, check_broker, check_consumer, check_dynamic, check_group, check_producer, check_topic};
 
-/// (name, value) pairs of configurations, in the order in which they were given.
+/// Configurations as (name, value) pairs, in the order in which they were given.
 pub type Configs = Vec<(Rc<str>, Rc<str>)>;
 
 /// The type of entity that a configuration applies to.
@@ -37,8 +37,8 @@ pub enum Scope {
 }
 
 impl Scope {
-    /// What an error message calls the owner of such a configuration.
-    pub fn noun(self) -> &'static str {
+    /// The scope's name in error messages, such as `admin client`.
+    pub fn label(self) -> &'static str {
         match self {
             Scope::Broker => "broker",
             Scope::Topic => "topic",
@@ -72,20 +72,20 @@ pub enum ConfigType {
     Short,
     Double,
     String,
-    /// Comma-separated.
+    /// A comma-separated list.
     List,
     Class,
     Password,
 }
 
-/// When a changed broker configuration takes effect (`DynamicBrokerConfig`).
+/// How a change to a broker configuration can be applied (`DynamicBrokerConfig`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UpdateMode {
-    /// When the broker restarts.
+    /// A change takes effect only when the broker restarts.
     ReadOnly,
-    /// Immediately; can be set for one broker.
+    /// A change takes effect immediately, and applies to a single broker.
     PerBroker,
-    /// Immediately; can be set for one broker or for all.
+    /// A change takes effect immediately, and can apply to a single broker or to all brokers.
     ClusterWide,
 }
 
@@ -107,7 +107,7 @@ pub struct ConfigKey {
     /// Whether a value must be given.
     pub(crate) required: bool,
     pub valid: ValidValues,
-    /// When a change takes effect. Only meaningful for broker configurations.
+    /// Whether the configuration can be changed without a restart. Only meaningful for broker configurations.
     pub update: UpdateMode,
     /// Whether Kafka marks the configuration as internal (undocumented).
     pub internal: bool,
@@ -155,7 +155,7 @@ fn parse_key(line: &'static str) -> Option<ConfigKey> {
         _ => ConfigType::String,
     };
     let default = fields.next().unwrap_or("");
-    let valid = ValidValues::read(fields.next().unwrap_or(""));
+    let valid = ValidValues::parse(fields.next().unwrap_or(""));
     let flags = fields.next().unwrap_or("");
     Some(ConfigKey {
         name,
@@ -189,8 +189,8 @@ pub fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     TABLE.get(&scope).into_iter().flat_map(|configs| configs.values())
 }
 
-/// The known name most similar to an unknown one.
-pub fn nearest(scope: Scope, name: &str) -> Option<&'static str> {
+/// Returns the known configuration name that is most similar to the unknown `name`.
+pub fn nearest_name(scope: Scope, name: &str) -> Option<&'static str> {
     nearest::nearest(name, keys(scope).map(|key| key.name))
 }
 
@@ -218,9 +218,9 @@ impl Config {
         Ok(config)
     }
 
-    /// A topic's configuration as a broker sees it: the topic's own values, then the broker's synonyms (`ServerTopicConfigSynonyms`), then
-    /// Kafka's defaults.
-    pub fn of_topic(topic: &SortedMap<Rc<str>, Rc<str>>, broker: &Config) -> Self {
+    /// Builds a topic's effective configuration on a broker. The topic's own values take precedence over the broker's synonyms
+    /// (`ServerTopicConfigSynonyms`), which take precedence over Kafka's defaults.
+    pub fn for_topic(topic: &SortedMap<Rc<str>, Rc<str>>, broker: &Config) -> Self {
         let mut config = Config { scope: Scope::Topic, set: topic.clone() };
         for key in keys(Scope::Topic).filter(|key| !topic.contains_key(key.name)) {
             let Some(synonym) = key.synonym else { continue };
@@ -288,8 +288,8 @@ impl Config {
         self.long(name).clamp(i32::MIN.into(), i32::MAX.into()) as i32
     }
 
-    /// Converts a value in milliseconds to microseconds. Kafka uses `Long.MAX_VALUE` for "never", so the result is clamped to leave room
-    /// for adding it to a timestamp.
+    /// Reads a value in milliseconds and returns it in microseconds. Kafka uses `Long.MAX_VALUE` for "never", so the result is clamped to
+    /// avoid overflow when it is added to a timestamp.
     pub fn micros(&self, name: &str) -> crate::sim::Micros {
         self.long(name).saturating_mul(crate::sim::MILLISECOND).clamp(i64::MIN / 4, i64::MAX / 4)
     }
@@ -301,11 +301,11 @@ impl Config {
 
     /// A decimal value in millionths; 0 if there is none.
     pub fn millionths(&self, name: &str) -> i64 {
-        self.get(name).and_then(check::billionths).map_or(0, |value| (value / 1_000).clamp(i64::MIN.into(), i64::MAX.into()) as i64)
+        self.get(name).and_then(check::parse_billionths).map_or(0, |value| (value / 1_000).clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
-    /// The names that are set but that the simulator ignores, so that the user can be warned.
-    pub fn not_simulated(&self) -> impl Iterator<Item = &str> {
+    /// The names of the configurations that are set but ignored by the simulator. Used to warn the user.
+    pub fn unsimulated_names(&self) -> impl Iterator<Item = &str> {
         self.set.keys().map(|name| &**name).filter(|name| lookup(self.scope, name).is_some_and(|key| !key.simulated))
     }
 

@@ -7,7 +7,7 @@ use super::{Config, ConfigError, Expectation, UpdateMode, lookup};
 /// A producer's configuration once `ProducerConfig` has reconciled its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveProducer {
-    /// 0, 1, or -1 for `all`.
+    /// The `acks` setting: 0, 1, or -1 for `all`.
     pub(crate) acks: i16,
     /// Whether idempotence is on. If it is only on by default, it is silently disabled when `acks` or `retries` conflict with it.
     pub idempotent: bool,

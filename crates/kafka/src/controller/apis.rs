@@ -24,7 +24,7 @@ impl Controller {
             Request::BrokerRegistration(request) => self.register_broker(now, request),
             Request::BrokerHeartbeat { broker, metadata_offset, want_fence, want_shut_down, offline_directories } => {
                 let answer = self.on_heartbeat(now, *broker, *metadata_offset, *want_fence, *want_shut_down)?;
-                self.directories_offline(broker.id, offline_directories);
+                self.on_directories_offline(broker.id, offline_directories);
                 Ok(answer)
             }
             Request::AssignReplicasToDirs { broker, replicas } => self.assign_replicas_to_dirs(*broker, replicas),
@@ -62,7 +62,7 @@ impl Controller {
                 self.deferred.truncate(said);
                 done
             }
-            // These go to a partition's leader and to a group's coordinator.
+            // These requests are handled by a partition leader or a group coordinator, not by the controller.
             AdminRequest::DeleteRecords { .. }
             | AdminRequest::AlterConsumerGroupOffsets { .. }
             | AdminRequest::AlterShareGroupOffsets { .. } => Err(ErrorCode::UnsupportedVersion.into()),

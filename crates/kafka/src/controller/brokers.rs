@@ -48,7 +48,7 @@ impl Controller {
                 self.defer_fact(Fact::RegistrationRefused { broker, error });
                 return Err(error);
             }
-            // An unregistered broker may still be in an ELR, but its epoch is gone, so nothing proves that its shutdown was clean.
+            // An unregistered broker may still be in an ELR. Its previous epoch is no longer stored, so its shutdown counts as unclean.
             _ => {
                 let clean = known.is_some_and(|(_, stored)| stored == request.previous_epoch);
                 if clean || !self.settings.elr_enabled {
@@ -131,7 +131,7 @@ impl Controller {
         })
     }
 
-    /// Whether every active broker has read the metadata that moved the leaders away from a broker that wants to stop.
+    /// Whether every active broker has read the metadata records that moved partition leadership away from the `stopping` broker.
     fn all_brokers_saw_shutdown(&self, stopping: i32) -> bool {
         let Some(offset) = self.contacts.get(&stopping).and_then(|c| c.controlled_shutdown_offset) else { return true };
         self.image
@@ -155,7 +155,7 @@ impl Controller {
     fn unfence(&mut self, broker: i32) {
         self.write(MetadataRecord::BrokerRegistrationChange { broker, fenced: false, in_controlled_shutdown: false });
         self.defer_fact(Fact::BrokerUnfenced { broker });
-        // The image already shows the broker as unfenced, so it needs no exception as an acceptable leader.
+        // Pass `NO_LEADER` instead of the broker's id: the image already shows the broker as unfenced, so it can be elected anyway.
         self.change_partitions(|p, rules, active| partition_change::broker_unfenced(p, NO_LEADER, rules, active));
     }
 
@@ -169,7 +169,8 @@ impl Controller {
         }
     }
 
-    /// Fences one broker whose session has expired. If there was one, the next check follows soon (QuorumController.maybeFenceReplicas).
+    /// Fences at most one broker whose session has expired. After fencing a broker, schedules the next check soon
+    /// (QuorumController.maybeFenceReplicas).
     pub(super) fn fence_stale_broker(&mut self, now: Micros, out: &mut Effects) {
         let expired: Vec<(i32, i64)> = self
             .image

@@ -18,14 +18,14 @@ impl Controller {
         out: &mut Effects,
     ) -> Result<(), AdminError> {
         let mut min_isr_changed = false;
-        for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
+        for (name, value) in compute_new_values(&self.image, resource, ops, &self.settings.server, out)? {
             // An unchanged value needs no record, and so doesn't clear the ELR.
             if self.image.configs.get(resource).and_then(|c| c.get(&name)) == value.as_ref() {
                 continue;
             }
             min_isr_changed |= &*name == "min.insync.replicas";
             self.write(MetadataRecord::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
-            self.defer_fact(Fact::ConfigChanged { resource: name_of(resource), name, value });
+            self.defer_fact(Fact::ConfigChanged { resource: resource_name(resource), name, value });
         }
         if self.settings.elr_enabled && min_isr_changed {
             let topic = match resource {
@@ -39,7 +39,7 @@ impl Controller {
 }
 
 /// The name of a resource as it appears in facts.
-pub(crate) fn name_of(resource: &ConfigResource) -> Rc<str> {
+pub(crate) fn resource_name(resource: &ConfigResource) -> Rc<str> {
     match resource {
         ConfigResource::Topic(name) | ConfigResource::Group(name) => name.clone(),
         ConfigResource::Broker(None) => "brokers".into(),
@@ -47,11 +47,11 @@ pub(crate) fn name_of(resource: &ConfigResource) -> Rc<str> {
     }
 }
 
-/// A configuration with its new value; `None` removes it.
+/// A configuration name and its new value. A value of `None` removes the configuration.
 type NewValue = (Rc<str>, Option<Rc<str>>);
 
 /// Applies the operations of an IncrementalAlterConfigs request, and returns the validated new value of each configuration.
-pub(crate) fn new_values(
+pub(crate) fn compute_new_values(
     image: &MetadataImage,
     resource: &ConfigResource,
     ops: &[(Rc<str>, AlterConfigOp)],
@@ -83,7 +83,7 @@ pub(crate) fn new_values(
     Ok(values)
 }
 
-/// Adds items to a list value or removes them, starting from the default if the resource has no value.
+/// Adds items to a list configuration, or removes items from it. Starts from the default list if the resource has no value.
 fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, AdminError> {
     let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or(ErrorCode::InvalidConfig)?;
     let present = present.map(|value| &**value).or(key.default).unwrap_or_default();
@@ -114,8 +114,9 @@ pub fn report_not_simulated(scope: config::Scope, configs: &Configs, out: &mut E
     }
 }
 
-/// Validates a resource's new configurations together with its `present` ones (`ControllerConfigurationValidator`). In Kafka a broker
-/// validates broker configurations, and reports all their errors as INVALID_REQUEST (`ConfigAdminManager.validateBrokerConfigChange`).
+/// Validates a resource's new configurations together with its existing ones, `present` (`ControllerConfigurationValidator`). All errors in
+/// broker configurations are reported as INVALID_REQUEST, because in Kafka the broker validates them
+/// (`ConfigAdminManager.validateBrokerConfigChange`).
 pub(crate) fn check_configs(
     resource: &ConfigResource,
     present: Option<&SortedMap<Rc<str>, Rc<str>>>,

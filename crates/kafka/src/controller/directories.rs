@@ -11,7 +11,8 @@ use crate::record::{DirectoryId, TopicId, TopicPartition};
 use std::rc::Rc;
 
 impl Controller {
-    /// The directory of each replica: the one known from `was`, or else the broker's directory if it has only one.
+    /// Returns the log directory of each replica, taken from the previous registration `was`. A replica without one gets its broker's
+    /// directory, if the broker has only one.
     pub(super) fn directories(&self, replicas: &[i32], was: &PartitionRegistration) -> Vec<DirectoryId> {
         let of = |id: &i32| match was.directory(*id) {
             DirectoryId::UNASSIGNED => self.image.brokers.get(id).map_or(DirectoryId::UNASSIGNED, |b| b.default_directory()),
@@ -20,9 +21,9 @@ impl Controller {
         replicas.iter().map(of).collect()
     }
 
-    /// A heartbeat reported failed directories, so their replicas leave the ISR and can't lead
+    /// Handles failed log directories that a heartbeat reported: their replicas leave the ISR and can't lead
     /// (ReplicationControlManager.handleDirectoriesOffline).
-    pub(super) fn directories_offline(&mut self, broker: i32, offline: &[DirectoryId]) {
+    pub(super) fn on_directories_offline(&mut self, broker: i32, offline: &[DirectoryId]) {
         let Some(registration) = self.image.brokers.get(&broker) else { return };
         let failed: Vec<DirectoryId> = registration.directories.iter().copied().filter(|d| offline.contains(d)).collect();
         if failed.is_empty() {
@@ -37,8 +38,8 @@ impl Controller {
         self.write(MetadataRecord::BrokerDirectories { broker, directories });
     }
 
-    /// Handles AssignReplicasToDirs (`ReplicationControlManager.handleAssignReplicasToDirs`). As in Kafka, the builder runs with ELR
-    /// disabled, so the change also clears the ELR, and the election still uses the previous directories.
+    /// Handles AssignReplicasToDirs (`ReplicationControlManager.handleAssignReplicasToDirs`). As in Kafka, the partition change is computed
+    /// with ELR disabled, which clears the ELR. Any leader election still uses the previous directories.
     pub(super) fn assign_replicas_to_dirs(
         &mut self,
         broker: BrokerEpoch,
@@ -54,7 +55,7 @@ impl Controller {
             if image.topics.get(&partition.topic).is_none_or(|t| t.id != *topic_id) {
                 continue;
             }
-            let rules = ElectionRules { elr_enabled: false, ..self.rules(&partition.topic) };
+            let rules = ElectionRules { elr_enabled: false, ..self.election_rules(&partition.topic) };
             let active = |id: i32| image.may_lead(id, registration);
             let mut change = PartitionChangeBuilder::new(registration, &rules, &active).build().unwrap_or_default();
             let mut directories = self.directories(&registration.replicas, registration);
@@ -67,7 +68,7 @@ impl Controller {
             }
             let online = image.brokers.get(&broker.id).is_some_and(|b| b.has_online_directory(*directory));
             if !online {
-                let rules = self.rules(&partition.topic);
+                let rules = self.election_rules(&partition.topic);
                 let now = self.image.clone();
                 if let Some(r) = now.partition(partition)
                     && let Some(change) = partition_change::directory_failed(r, broker.id, &rules, &|id| now.may_lead(id, r))

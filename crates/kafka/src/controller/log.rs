@@ -32,7 +32,7 @@ impl MetadataLog {
         self.batches.get(first..last).unwrap_or(&[])
     }
 
-    /// The largest epoch up to `epoch`, and its end offset (ReplicatedLog.endOffsetForEpoch).
+    /// Returns the largest epoch in the log that is at most `epoch`, together with its end offset (ReplicatedLog.endOffsetForEpoch).
     pub(crate) fn end_of_epoch(&self, epoch: i32) -> (i32, i64) {
         let behind = self.batches.partition_point(|b| b.epoch <= epoch);
         self.batches[..behind].last().map_or((0, 0), |b| (b.epoch, b.next_offset()))

@@ -21,7 +21,7 @@ use crate::fact::Fact;
 use crate::metadata::registration::LeaderRecoveryState::Recovering;
 use crate::metadata::registration::PartitionRegistration;
 use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
-use crate::protocol::{CreatableTopic, FetchMetadata, Response};
+use crate::protocol::{CreatableTopic, FetchMetadataRequest, Response};
 use crate::record::{Topic, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, SortedMap};
@@ -46,7 +46,7 @@ pub struct ControllerSettings {
     pub num_partitions: i32,
     pub default_replication_factor: i16,
     pub quorum: QuorumSettings,
-    /// `server.properties`, for the limits of groups' configurations.
+    /// The contents of `server.properties`, which set the limits for group configurations.
     pub server: Rc<Config>,
 }
 
@@ -66,7 +66,7 @@ pub struct BrokerContact {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct DelayedMetadataFetch {
     ticket: Ticket,
-    fetch: FetchMetadata,
+    fetch: FetchMetadataRequest,
 }
 
 /// A fact or response that is held back until all records written before it are committed.
@@ -82,7 +82,8 @@ pub struct Controller {
     pub id: i32,
     pub settings: ControllerSettings,
     pub(crate) running: bool,
-    /// The cluster metadata: up to the log end on the active controller, and up to the known high watermark on the others.
+    /// The cluster metadata. The active controller has applied records up to its log end, and standby controllers up to their high
+    /// watermark.
     pub(crate) image: Rc<MetadataImage>,
     /// The heartbeat state of each broker. Only the active controller has it, and only in memory.
     pub contacts: SortedMap<i32, BrokerContact>,
@@ -90,7 +91,7 @@ pub struct Controller {
     /// Whether this is the active controller: it leads the quorum, and all records from earlier epochs are committed.
     pub is_active: bool,
     log: MetadataLog,
-    /// The committed metadata. Set only while this controller leads a quorum with other voters, when `image` may be ahead of it.
+    /// The committed metadata, which `image` may be ahead of. It is `None` unless this controller leads a quorum with other voters.
     committed: Option<Rc<MetadataImage>>,
     batch: Vec<MetadataRecord>,
     delayed_fetches: Vec<DelayedMetadataFetch>,
@@ -99,8 +100,8 @@ pub struct Controller {
 }
 
 impl Controller {
-    /// Creates a controller that has never run. Its log starts with the record that formatting writes (`BootstrapMetadata`), which sets the
-    /// cluster's `min.insync.replicas`.
+    /// Creates a controller that has never run. Its log starts with the bootstrap record from formatting the storage (`BootstrapMetadata`),
+    /// which sets the cluster's `min.insync.replicas`.
     pub fn new(id: i32, voters: Vec<i32>, settings: ControllerSettings) -> Controller {
         let min_isr = Rc::from(settings.min_insync_replicas.to_string());
         let mut controller = Controller {
@@ -127,7 +128,7 @@ impl Controller {
     }
 
     /// The metadata that this controller knows to be committed.
-    pub fn committed(&self) -> &Rc<MetadataImage> {
+    pub fn committed_image(&self) -> &Rc<MetadataImage> {
         self.committed.as_ref().unwrap_or(&self.image)
     }
 
@@ -209,7 +210,7 @@ impl Controller {
     }
 
     /// Creates a topic directly, without a CreateTopics request.
-    pub fn adopt_topic(&mut self, now: Micros, topic: &CreatableTopic, out: &mut Effects) -> Result<(), ErrorCode> {
+    pub fn create_topic_directly(&mut self, now: Micros, topic: &CreatableTopic, out: &mut Effects) -> Result<(), ErrorCode> {
         let created = self.create_topic(topic, out).map_err(|refused| refused.error);
         self.commit(now, out);
         created
@@ -342,7 +343,7 @@ impl Controller {
                 unclean,
             });
         }
-        // Sort the ISR in assignment order, in which the first live replica would be the next leader.
+        // Sort the ISR in the order of the replica assignment, so that the first live replica is the next leader.
         let in_order = |ids: &[i32]| {
             let mut ids = ids.to_vec();
             ids.sort_by_cached_key(|id| (after.replicas.iter().position(|replica| replica == id).unwrap_or(usize::MAX), *id));

@@ -6,7 +6,7 @@ use crate::errors::ErrorCode;
 use crate::java;
 use crate::metadata::registration::{LeaderRecoveryState, NO_LEADER, PartitionChange, PartitionRegistration};
 
-/// Determines which replicas may become the leader (`PartitionChangeBuilder.Election`).
+/// The type of leader election, which determines which replicas may become the leader (`PartitionChangeBuilder.Election`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Election {
     /// The preferred replica, if possible.
@@ -32,7 +32,7 @@ pub struct ElectionRules {
 
 impl ElectionRules {
     /// The default election type, for events that don't request a specific one.
-    pub(crate) fn election(&self) -> Election {
+    pub(crate) fn default_election(&self) -> Election {
         if self.unclean_leader_election_enable { Election::Unclean } else { Election::Online }
     }
 
@@ -42,7 +42,7 @@ impl ElectionRules {
     }
 }
 
-/// Computes the change that brings a partition to a target state. [`PartitionChangeBuilder::new`] starts from the present state; callers
+/// Computes the change that brings a partition to a target state. `new` starts from the present state; callers
 /// then set what they want to change.
 pub struct PartitionChangeBuilder<'a> {
     pub partition: &'a PartitionRegistration,
@@ -52,8 +52,8 @@ pub struct PartitionChangeBuilder<'a> {
     pub min_isr: usize,
     pub election: Election,
     pub elr_enabled: bool,
-    /// Whether the last known leader can be elected once ISR and ELR are empty. If false, `last_known_elr` holds the last known ELR instead
-    /// of that leader.
+    /// Whether the last known leader can be elected once ISR and ELR are empty. If true, `last_known_elr` holds that leader. If false, it
+    /// holds the last known ELR.
     pub use_last_known_leader: bool,
     pub bump_leader_epoch_on_isr_shrink: bool,
     pub reassignment_awaits_all: bool,
@@ -77,7 +77,7 @@ impl<'a> PartitionChangeBuilder<'a> {
             partition,
             acceptable_leader,
             min_isr: rules.effective_min_isr(partition),
-            election: rules.election(),
+            election: rules.default_election(),
             elr_enabled: rules.elr_enabled,
             use_last_known_leader: true,
             bump_leader_epoch_on_isr_shrink: rules.bump_leader_epoch_on_isr_shrink,
@@ -165,7 +165,8 @@ impl<'a> PartitionChangeBuilder<'a> {
         (change != PartitionChange::default()).then_some(change)
     }
 
-    /// The target ELR and last known ELR: while the ISR is smaller than the min ISR, replicas that leave it stay eligible.
+    /// Computes the new ELR and the new last known ELR. While the ISR is smaller than the min ISR, replicas that leave the ISR stay
+    /// eligible.
     fn target_elr(&self) -> (Vec<i32>, Vec<i32>) {
         let was = self.partition;
         if !self.elr_enabled {
@@ -236,7 +237,7 @@ fn union(a: &[i32], b: &[i32]) -> Vec<i32> {
     all
 }
 
-/// The iteration order of Java's `HashSet` of broker ids, in which Kafka writes the ELR.
+/// Orders broker ids as Java's `HashSet` iterates over them. Kafka writes the ELR in this order.
 fn hash_set_order(ids: &[i32]) -> Vec<i32> {
     java::hash_map_order(ids.iter().map(|id| (*id, *id)), java::DEFAULT_CAPACITY)
 }
@@ -245,7 +246,7 @@ fn without(ids: &[i32], id: i32) -> Vec<i32> {
     ids.iter().copied().filter(|other| *other != id).collect()
 }
 
-/// A broker was fenced, or began its controlled shutdown: it leaves the ISR and can't lead.
+/// Computes the partition change for a broker that was fenced or began a controlled shutdown. The broker leaves the ISR and can't lead.
 pub fn broker_fenced(
     partition: &PartitionRegistration,
     broker: i32,
@@ -255,7 +256,8 @@ pub fn broker_fenced(
     partition.isr.contains(&broker).then(|| remove_broker(partition, broker, false, rules, active)).flatten()
 }
 
-/// A broker was unregistered: as if it were fenced, but this also affects partitions that have it in the ELR.
+/// Computes the partition change for a broker that was unregistered. Works like fencing, but also affects partitions that have the broker
+/// in their ELR.
 pub fn broker_unregistered(
     partition: &PartitionRegistration,
     broker: i32,
@@ -266,7 +268,8 @@ pub fn broker_unregistered(
     concerned.then(|| remove_broker(partition, broker, false, rules, active)).flatten()
 }
 
-/// A broker registered after an unclean shutdown, so it may have lost records. With ELR in use, it leaves both ISR and ELR (KIP-966).
+/// Computes the partition change for a broker that registered after an unclean shutdown and may have lost records. With ELR enabled, the
+/// broker leaves both ISR and ELR (KIP-966).
 pub fn broker_shut_down_uncleanly(
     partition: &PartitionRegistration,
     broker: i32,
@@ -277,7 +280,7 @@ pub fn broker_shut_down_uncleanly(
     (rules.elr_enabled && concerned).then(|| remove_broker(partition, broker, true, rules, active)).flatten()
 }
 
-/// The log directory of a broker's replica failed: the replica leaves the ISR and can't lead.
+/// Computes the partition change for a replica whose log directory failed. The replica leaves the ISR and can't lead.
 pub(crate) fn directory_failed(
     partition: &PartitionRegistration,
     broker: i32,
@@ -303,7 +306,7 @@ fn remove_broker(
     builder.build()
 }
 
-/// A broker was unfenced, so it may lead partitions that have no leader.
+/// Computes the partition change for a broker that was unfenced. The broker may become the leader if the partition has none.
 pub fn broker_unfenced(
     partition: &PartitionRegistration,
     broker: i32,

@@ -1,4 +1,4 @@
-//! Applies events to all partitions that they affect, and handles requests about leaders, ISRs and reassignments
+//! Applies cluster events to the affected partitions, and handles requests about leaders, ISRs and reassignments
 //! (ReplicationControlManager).
 
 use super::partition_change::{self, Election, ElectionRules, IsrProposal};
@@ -14,7 +14,7 @@ use std::rc::Rc;
 const MAX_ELECTIONS: usize = 1000;
 
 impl Controller {
-    pub(super) fn rules(&self, topic: &Topic) -> ElectionRules {
+    pub(super) fn election_rules(&self, topic: &Topic) -> ElectionRules {
         let number = |name| self.topic_value(topic, name).and_then(|v| v.parse().ok());
         let unclean = self.topic_value(topic, "unclean.leader.election.enable").map(|v| &**v == "true");
         ElectionRules {
@@ -40,7 +40,7 @@ impl Controller {
     ) {
         let image = self.image.clone();
         for (topic, t) in &image.topics {
-            let rules = self.rules(topic);
+            let rules = self.election_rules(topic);
             for (index, registration) in t.partitions.iter().enumerate() {
                 let active = |id: i32| image.may_lead(id, registration);
                 if let Some(change) = event(registration, &rules, &active) {
@@ -84,7 +84,7 @@ impl Controller {
         };
         partition_change::check_alter_partition(registration, &proposal, &eligible)?;
         let active = |id: i32| image.may_lead(id, registration);
-        let rules = self.rules(&item.partition.topic);
+        let rules = self.election_rules(&item.partition.topic);
         if let Some(change) = partition_change::alter_partition(registration, &ids, recovery_state, &rules, &active) {
             self.change_partition(&item.partition, change);
         }
@@ -103,18 +103,19 @@ impl Controller {
             ElectionType::Preferred => Election::Preferred,
             ElectionType::Unclean => Election::Unclean,
         };
-        let change =
-            partition_change::elect_leader(registration, election, &self.rules(&partition.topic), &|id| image.may_lead(id, registration))?;
+        let change = partition_change::elect_leader(registration, election, &self.election_rules(&partition.topic), &|id| {
+            image.may_lead(id, registration)
+        })?;
         self.change_partition(partition, change);
         Ok(())
     }
 
-    /// The periodic run that elects preferred leaders (ReplicationControlManager.maybeBalancePartitionLeaders).
+    /// Runs the periodic election of preferred leaders (ReplicationControlManager.maybeBalancePartitionLeaders).
     pub(super) fn elect_preferred_leaders(&mut self) {
         self.elect_where(Election::Preferred, |r| r.leader != r.replicas.first().copied().unwrap_or(NO_LEADER));
     }
 
-    /// The periodic run that elects unclean leaders where that is allowed (ReplicationControlManager.maybeElectUncleanLeaders).
+    /// Runs the periodic unclean leader election for partitions that allow it (ReplicationControlManager.maybeElectUncleanLeaders).
     pub(super) fn elect_unclean_leaders(&mut self) {
         self.elect_where(Election::Unclean, |r| r.leader == NO_LEADER);
     }
@@ -123,7 +124,7 @@ impl Controller {
         let image = self.image.clone();
         let mut elections = 0;
         for (topic, t) in &image.topics {
-            let rules = self.rules(topic);
+            let rules = self.election_rules(topic);
             if election == Election::Unclean && !rules.unclean_leader_election_enable {
                 continue;
             }
@@ -145,7 +146,7 @@ impl Controller {
     pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), AdminError> {
         let image = self.image.clone();
         let registration = image.partition(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let rules = self.rules(&partition.topic);
+        let rules = self.election_rules(&partition.topic);
         let active = |id: i32| image.may_lead(id, registration);
         let change = match target {
             None => reassignment::cancel(registration, &rules, &active)?,

@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 /// A source of random numbers.
 pub trait RandomSource {
-    /// A number in `0..n`, or 0 if `n` is 0.
+    /// Returns a random number in `0..n`, or 0 if `n` is 0.
     fn below(&mut self, n: u32) -> u32;
 }
 
@@ -27,7 +27,7 @@ pub(crate) type ApiError = (ErrorCode, String);
 pub struct UsableBroker {
     pub id: i32,
     pub rack: Option<Rc<str>>,
-    /// Fenced brokers come last, and never lead.
+    /// Whether the broker is fenced. Fenced brokers are chosen last, and never as the leader.
     pub fenced: bool,
 }
 
@@ -100,7 +100,8 @@ pub struct StripedReplicaPlacer {
 }
 
 impl StripedReplicaPlacer {
-    /// Draws a random start offset for each rack's non-empty lists of fenced and unfenced brokers, then draws the first rack.
+    /// Creates a placer. Each rack gets a random start offset for its fenced brokers and another for its unfenced brokers, if it has any.
+    /// The first rack is then chosen at random.
     pub fn new(brokers: &[UsableBroker], rng: &mut dyn RandomSource) -> Self {
         let mut by_name: SortedMap<Option<Rc<str>>, Rack> = SortedMap::new();
         for broker in brokers {
@@ -108,7 +109,7 @@ impl StripedReplicaPlacer {
             let list = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
             list.brokers.push(broker.id);
         }
-        let names = Self::draw_order(by_name.keys().cloned());
+        let names = Self::racks_in_draw_order(by_name.keys().cloned());
         let mut racks: Vec<Rack> = names.iter().filter_map(|name| by_name.remove(name)).collect();
         for rack in &mut racks {
             rack.fenced.initialize(rng);
@@ -121,8 +122,8 @@ impl StripedReplicaPlacer {
         StripedReplicaPlacer { racks, stripes, brokers: brokers.len(), unfenced, epoch: 0, offset }
     }
 
-    /// The order in which [`StripedReplicaPlacer::new`] draws random numbers for these racks.
-    pub fn draw_order(names: impl IntoIterator<Item = Option<Rc<str>>>) -> Vec<Option<Rc<str>>> {
+    /// Returns the rack names in the order in which [`StripedReplicaPlacer::new`] draws their random start offsets.
+    pub fn racks_in_draw_order(names: impl IntoIterator<Item = Option<Rc<str>>>) -> Vec<Option<Rc<str>>> {
         let hashed = names.into_iter().map(|name| (name.as_deref().map_or(0, java::string_hash), name));
         java::hash_map_order(hashed, java::DEFAULT_CAPACITY)
     }
@@ -175,8 +176,8 @@ impl StripedReplicaPlacer {
         }
         let mut rack = self.offset;
         let mut fruitless = 0;
-        // After a shuffle, a list that was used in an epoch of the same number may already be exhausted, so this gives up after two rounds
-        // without a broker.
+        // Stop after two rounds over the racks that yield no broker. After a shuffle, epoch numbers repeat, so a broker list may already be
+        // exhausted for this epoch.
         while replicas.len() < wanted && fruitless <= 2 * count {
             let found = if first_rack == Some(rack) {
                 first_rack = None;
@@ -247,21 +248,21 @@ fn invalid(found: String) -> ApiError {
 pub struct LegacyStart {
     /// The index of the broker that gets the first replica of partition 0.
     pub index: u32,
-    /// The initial offset of the followers from the first replica.
+    /// The initial distance in the broker list between a partition's first replica and its followers.
     pub shift: u32,
     /// The number of the first partition.
     pub partition: u32,
 }
 
 impl LegacyStart {
-    pub(crate) fn draw(brokers: usize, rng: &mut dyn RandomSource) -> Self {
+    pub(crate) fn random(brokers: usize, rng: &mut dyn RandomSource) -> Self {
         let brokers = brokers as u32;
         LegacyStart { index: rng.below(brokers), shift: rng.below(brokers), partition: 0 }
     }
 }
 
-/// The placement of ZooKeeper clusters and of `kafka-reassign-partitions.sh` (AdminUtils.assignReplicasToBrokers). It goes through the
-/// brokers in the given order, and takes racks into account if every broker has one.
+/// Places replicas as ZooKeeper clusters and `kafka-reassign-partitions.sh` do (AdminUtils.assignReplicasToBrokers). Brokers are used in
+/// the given order. Racks are taken into account only if every broker has a rack.
 pub fn place_legacy(
     brokers: &[(i32, Option<Rc<str>>)],
     partitions: i32,

@@ -54,7 +54,7 @@ pub struct VoterProgress {
     pub end_offset: i64,
     /// The time of the voter's last fetch, or 0 if it hasn't fetched in this epoch.
     pub last_fetch_at: Micros,
-    /// Whether the voter has fetched since the leader last counted a majority of fetches.
+    /// Whether this voter already counts toward the leader's current check that a majority is still fetching.
     counted: bool,
 }
 
@@ -75,17 +75,17 @@ pub struct Quorum {
     pub high_watermark: i64,
     /// The progress of the other voters, while this voter is the leader.
     pub others: Vec<VoterProgress>,
-    /// When the current role's timeout expires: the election timeout, the follower's fetch timeout, or the leader's timeout for fetches
-    /// from a majority.
+    /// The time at which the current role times out. This is the election timeout, a follower's fetch timeout, or a leader's timeout for
+    /// receiving fetches from a majority.
     pub(super) deadline: Micros,
-    /// When the pending timer fires.
+    /// The time at which the pending timer fires.
     pub(super) timer_at: Option<Micros>,
     pub(super) granted: Vec<i32>,
     pub(super) rejected: Vec<i32>,
     pub(super) epoch_start: i64,
     pub(super) has_fetched: bool,
     pub(super) fetch_call: Option<CallId>,
-    /// Whether the process exits as soon as the other voters know of its resignation.
+    /// Whether this voter is shutting down. Its process exits as soon as the other voters know that it has resigned.
     pub(super) stopping: bool,
 }
 
@@ -150,8 +150,8 @@ impl Quorum {
         }
     }
 
-    /// The leader's next high watermark: the offset that a majority has reached, once it covers a record of the leader's own epoch
-    /// (`LeaderState.maybeUpdateHighWatermark`).
+    /// Returns the leader's next high watermark, which is the offset that a majority of voters has reached. It advances only once a
+    /// majority has a record from the leader's own epoch (`LeaderState.maybeUpdateHighWatermark`).
     pub(super) fn next_high_watermark(&self, log: &MetadataLog) -> Option<i64> {
         let mut ends = vec![log.end_offset()];
         ends.extend(self.others.iter().map(|o| o.end_offset));
@@ -160,8 +160,8 @@ impl Quorum {
         (offset > self.epoch_start && offset > self.high_watermark).then_some(offset)
     }
 
-    /// Records a voter's fetch (`LeaderState.updateReplicaState`). Returns true if a majority has fetched since the last time this returned
-    /// true.
+    /// Records a voter's fetch (`LeaderState.updateReplicaState`). Returns true once a majority of voters has fetched, and then starts
+    /// counting again.
     pub(super) fn record_fetch(&mut self, now: Micros, voter: i32, offset: i64) -> bool {
         let Some(other) = self.others.iter_mut().find(|o| o.id == voter) else { return false };
         other.end_offset = other.end_offset.max(offset);
@@ -185,7 +185,7 @@ impl Quorum {
         *self = cold;
     }
 
-    pub(super) fn lead(&mut self, epoch_start: i64) {
+    pub(super) fn become_leader(&mut self, epoch_start: i64) {
         self.role = QuorumRole::Leader;
         self.leader = Some(self.id);
         self.epoch_start = epoch_start;

@@ -6,7 +6,7 @@ use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataRecord;
-use crate::protocol::{FetchMetadata, FetchedMetadata, QuorumLeader, Request, Response};
+use crate::protocol::{FetchMetadataRequest, FetchMetadataResponse, QuorumLeader, Request, Response};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::timer::ControllerTimer;
@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 /// How long the leader may delay a fetch (KafkaRaftClient.MAX_FETCH_WAIT_MS).
 const FETCH_MAX_WAIT: Micros = 500 * MILLISECOND;
-/// How long a leader that shuts down waits for the other voters to learn of its resignation (`KafkaRaftManager.shutdown`).
+/// How long a leader waits during shutdown for the other voters to learn of its resignation (`KafkaRaftManager.shutdown`).
 const SHUTDOWN_TIMEOUT: Micros = 5 * SECOND;
 
 impl Controller {
@@ -64,7 +64,8 @@ impl Controller {
         self.reset_deadline(now, timeout, out);
     }
 
-    /// Ensures that a timer fires by the deadline. An earlier timer suffices, because it sets the next one when it fires.
+    /// Schedules a timer for the quorum deadline, unless an earlier timer is pending. The earlier timer schedules the next one when it
+    /// fires.
     fn arm_quorum_timer(&mut self, out: &mut Effects) {
         let deadline = self.quorum.deadline;
         if self.quorum.timer_at.is_none_or(|at| deadline < at) {
@@ -86,7 +87,8 @@ impl Controller {
             QuorumRole::Unattached | QuorumRole::Follower | QuorumRole::Candidate => self.become_prospective(now, out),
             QuorumRole::Prospective => self.end_pre_vote(now, out),
             QuorumRole::Leader => {
-                // No majority has fetched for one and a half fetch timeouts, so another leader may be elected already.
+                // The leader has had no fetches from a majority for 1.5 times the fetch timeout, so another leader may already have been
+                // elected.
                 self.renounce(out);
                 self.become_resigned(now, out);
             }
@@ -139,7 +141,7 @@ impl Controller {
         }
     }
 
-    /// Ends a failed pre-vote: the voter follows its leader again, or becomes unattached if it knows none.
+    /// Ends a failed pre-vote: the voter becomes a follower again, or unattached if it knows no leader.
     fn end_pre_vote(&mut self, now: Micros, out: &mut Effects) {
         if self.quorum.leader.is_some_and(|l| l != self.id) {
             self.follow(now, self.quorum.known_leader(), out);
@@ -155,7 +157,7 @@ impl Controller {
 
     fn become_leader(&mut self, now: Micros, out: &mut Effects) {
         let epoch = self.quorum.epoch;
-        self.quorum.lead(self.log.end_offset());
+        self.quorum.become_leader(self.log.end_offset());
         if self.quorum.is_single_voter() {
             self.quorum.voted = Some(self.id);
         } else {
@@ -300,7 +302,7 @@ impl Controller {
         }
     }
 
-    fn on_fetch(&mut self, now: Micros, ticket: Ticket, fetch: &FetchMetadata, out: &mut Effects) {
+    fn on_fetch(&mut self, now: Micros, ticket: Ticket, fetch: &FetchMetadataRequest, out: &mut Effects) {
         let error = match fetch.epoch {
             epoch if epoch >= 0 && epoch < self.quorum.epoch => ErrorCode::FencedLeaderEpoch,
             epoch if epoch > self.quorum.epoch => ErrorCode::UnknownLeaderEpoch,
@@ -332,8 +334,8 @@ impl Controller {
         }
     }
 
-    /// Whether a fetch needn't wait: there are new records, or a newer high watermark (KIP-1166).
-    fn can_complete_fetch(&self, fetch: &FetchMetadata) -> bool {
+    /// Whether a fetch can be answered now, because there are new records or a newer high watermark (KIP-1166).
+    fn can_complete_fetch(&self, fetch: &FetchMetadataRequest) -> bool {
         if self.quorum.voters.contains(&fetch.replica) {
             self.log.end_offset() > fetch.offset || self.quorum.high_watermark > fetch.high_watermark
         } else {
@@ -360,13 +362,14 @@ impl Controller {
         }
     }
 
-    /// Responds to a fetch. Voters get records up to the log end; brokers get only committed records, since they can't apply others.
+    /// Responds to a fetch. Voters get records up to the log end. Brokers get only committed records, since they can't apply uncommitted
+    /// ones.
     fn complete_fetch(&self, delayed: &DelayedMetadataFetch, diverging: Option<(i32, i64)>, out: &mut Effects) {
         let fetch = &delayed.fetch;
         let is_voter = self.quorum.voters.contains(&fetch.replica);
         let to = if is_voter { self.log.end_offset() } else { self.quorum.high_watermark };
         let batches = if diverging.is_some() { Vec::new() } else { self.log.batches(fetch.offset, to).to_vec() };
-        let fetched = FetchedMetadata {
+        let fetched = FetchMetadataResponse {
             error: ErrorCode::None,
             quorum: self.quorum.known_leader(),
             high_watermark: self.quorum.high_watermark,
@@ -378,7 +381,7 @@ impl Controller {
 
     pub(super) fn refuse_fetch(&self, ticket: Ticket, error: ErrorCode, out: &mut Effects) {
         let fetched =
-            FetchedMetadata { error, quorum: self.quorum.known_leader(), high_watermark: -1, diverging: None, batches: Vec::new() };
+            FetchMetadataResponse { error, quorum: self.quorum.known_leader(), high_watermark: -1, diverging: None, batches: Vec::new() };
         out.respond(ticket, Response::FetchMetadata(Box::new(fetched)));
     }
 
@@ -386,7 +389,7 @@ impl Controller {
 
     pub(super) fn fetch(&mut self, out: &mut Effects) {
         let Some(leader) = self.quorum.leader.filter(|_| self.quorum.role == QuorumRole::Follower) else { return };
-        let request = FetchMetadata {
+        let request = FetchMetadataRequest {
             replica: self.id,
             epoch: self.quorum.epoch,
             offset: self.log.end_offset(),
@@ -466,7 +469,7 @@ impl Controller {
         }
     }
 
-    fn on_fetched(&mut self, now: Micros, asked: &FetchMetadata, fetched: &FetchedMetadata, out: &mut Effects) {
+    fn on_fetched(&mut self, now: Micros, asked: &FetchMetadataRequest, fetched: &FetchMetadataResponse, out: &mut Effects) {
         let before = (self.quorum.epoch, self.quorum.role);
         self.maybe_transition(now, fetched.quorum, out);
         if before != (self.quorum.epoch, self.quorum.role) || asked.epoch != self.quorum.epoch {

@@ -15,11 +15,11 @@ fn minus(a: &[i32], b: &[i32]) -> Vec<i32> {
     a.iter().copied().filter(|id| !b.contains(id)).collect()
 }
 
-/// Completes a reassignment once the added replicas are in the ISR (`PartitionReassignmentReplicas.maybeCompleteReassignment`). The
-/// retained replicas must be in the ISR too if the number of replicas decreases, or with `awaits_all`.
+/// Completes a reassignment once the added replicas are in the ISR (`PartitionReassignmentReplicas.maybeCompleteReassignment`). If the
+/// number of replicas decreases or `awaits_all` is set, the retained replicas must be in the ISR too.
 ///
-/// A reassignment that replaces another and adds no replicas inherits the other's `adding` list. If it removes one of those replicas, it
-/// never completes.
+/// If a new reassignment replaces a running one and adds no replicas, it inherits the old `adding` list. If it also removes a replica in
+/// that list, it never completes.
 pub fn complete(removing: &[i32], adding: &[i32], replicas: &[i32], target_isr: &[i32], awaits_all: bool) -> Option<CompletedReassignment> {
     if removing.is_empty() && adding.is_empty() {
         return None;

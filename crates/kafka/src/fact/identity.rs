@@ -1,11 +1,11 @@
-//! Which fields of a fact say what happened, and which only count what happened before it.
+//! Compares facts across runs by ignoring fields that depend on earlier events, such as offsets and epochs.
 
 use super::Fact;
 use std::rc::Rc;
 
 impl Fact {
-    /// This fact with its counters set to zero: offsets, epochs, generations, record counts and times. Facts of two runs describe the same
-    /// event if their identities are equal.
+    /// Returns a copy of this fact with all offsets, epochs, generations, record counts and times set to zero. Facts from two runs describe
+    /// the same event if these copies are equal.
     pub fn identity(&self) -> Fact {
         let mut fact = self.clone();
         // Every field is listed, so that a new one does not compile until it is classified here.

@@ -32,9 +32,9 @@ pub struct ClassicGroupMember {
     pub(super) session: MemberSession,
     /// Whether the member is still waiting for the response to its first JoinGroup.
     pub(super) is_new: bool,
-    /// The member's JoinGroup request, while its response is delayed.
+    /// The member's pending JoinGroup request, or `None` if it is not waiting for a JoinGroup response.
     pub(super) awaiting_join: Option<Ticket>,
-    /// The member's SyncGroup request, while its response is delayed.
+    /// The member's pending SyncGroup request, or `None` if it is not waiting for a SyncGroup response.
     pub(super) awaiting_sync: Option<Ticket>,
 }
 
@@ -56,7 +56,7 @@ pub struct ClassicGroup {
     /// Whether the group was empty before the current rebalance.
     pub(super) was_empty: bool,
     pub(super) generation: i32,
-    /// `consumer` for a consumer group; `None` if the group never had members.
+    /// The protocol type, which is `consumer` for a consumer group, or `None` if the group never had members.
     pub(super) protocol_type: Option<Rc<str>>,
     /// The name of the selected assignor.
     pub(super) protocol: Option<Rc<str>>,
@@ -64,17 +64,17 @@ pub struct ClassicGroup {
     pub(super) members: SortedMap<Rc<str>, ClassicGroupMember>,
     /// The member ids by instance id.
     pub(super) static_members: SortedMap<Rc<str>, Rc<str>>,
-    /// Member ids handed out with MEMBER_ID_REQUIRED, each with its handle.
+    /// The member ids that were handed out with MEMBER_ID_REQUIRED and have not joined yet, each with its timer handle and session.
     pub(super) pending_members: SortedMap<Rc<str>, (u32, MemberSession)>,
     pub(super) pending_sync: BTreeSet<Rc<str>>,
     /// Whether a member joined during the current initial rebalance delay.
     pub(super) new_member_added: bool,
-    /// The current initial rebalance delay and the time by which it can still be extended, in milliseconds.
+    /// The length of the current initial rebalance delay, and the maximum by which it can still be extended. Both are in milliseconds.
     pub(super) initial_delay: Option<(i64, i64)>,
     pub(super) join_stamp: u32,
     pub(super) join_deadline: Option<Micros>,
     pub(super) sync_deadline: Option<Micros>,
-    /// `None` if the group never had members.
+    /// The time at which the group became empty, or `None` if it never had members.
     pub(super) empty_since_ms: Option<i64>,
 }
 
@@ -148,7 +148,7 @@ impl ClassicGroup {
         self.members.iter().map(describe).collect()
     }
 
-    pub(super) fn progress(&self) -> Option<RebalanceProgress> {
+    pub(super) fn rebalance_progress(&self) -> Option<RebalanceProgress> {
         let (missing, deadline) = match self.state {
             GroupState::PreparingRebalance => {
                 (self.members.iter().filter(|(_, m)| m.awaiting_join.is_none()).map(|(id, _)| id.clone()).collect(), self.join_deadline)
@@ -199,8 +199,9 @@ impl ClassicGroup {
         if self.members.contains_key(member_id) { ErrorCode::None } else { ErrorCode::UnknownMemberId }
     }
 
-    /// Whether a member with these assignors can join: every other member must support one of them (ClassicGroup.supportsProtocols).
-    pub(super) fn supports(&self, protocol_type: &str, protocols: &[(Rc<str>, OpaqueBytes)]) -> bool {
+    /// Whether a member with these assignors can join: at least one of the assignors must be supported by all current members
+    /// (ClassicGroup.supportsProtocols).
+    pub(super) fn supports_protocols(&self, protocol_type: &str, protocols: &[(Rc<str>, OpaqueBytes)]) -> bool {
         if self.state == GroupState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
@@ -247,10 +248,10 @@ impl ClassicGroup {
             self.static_members.insert(instance.clone(), id.clone());
         }
         self.members.insert(id.clone(), member);
-        cx.fact(Fact::MemberJoined { group: self.id.clone(), member: id.clone() });
+        cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: id.clone() });
     }
 
-    /// Removes a member or a pending id. The first of the remaining members replaces a leader that left.
+    /// Removes a member or a pending member id. If the leader is removed, the first remaining member becomes the leader.
     pub(super) fn remove(&mut self, id: &str, expired: bool, cx: &mut GroupContext) -> Option<ClassicGroupMember> {
         self.pending_members.remove(id);
         self.pending_sync.remove(id);
@@ -263,7 +264,7 @@ impl ClassicGroup {
         if self.is_leader(id) {
             self.leader = self.ids_in_hash_order().into_iter().next();
         }
-        cx.fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired });
+        cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: id.into(), expired });
         Some(member)
     }
 
@@ -291,7 +292,7 @@ impl ClassicGroup {
         member.session.restart(deadline, timer, cx);
     }
 
-    /// The group as it is stored, with each member's assignment from `assignment`.
+    /// Builds the group's stored metadata. The `assignment` callback supplies each member's assignment.
     pub(super) fn to_metadata(&self, assignment: impl Fn(&Rc<str>, &ClassicGroupMember) -> OpaqueBytes) -> GroupMetadata {
         let subscription = |member: &ClassicGroupMember| self.protocol.as_ref().and_then(|protocol| member.subscription(protocol)).cloned();
         let store = |(id, member): (&Rc<str>, &ClassicGroupMember)| {

@@ -16,7 +16,7 @@ pub struct GroupConfig {
     pub max_session_timeout_ms: i32,
     /// `group.max.size`.
     pub max_size: i32,
-    /// The configurations of the consumer protocol; `None` for brokers that don't know it.
+    /// The settings for the consumer protocol (KIP-848), or `None` if the broker doesn't support that protocol.
     pub consumer: Option<ConsumerGroupConfig>,
     /// `offset.metadata.max.bytes`.
     pub offset_metadata_max_bytes: usize,

@@ -18,14 +18,15 @@ use std::rc::Rc;
 /// The member epoch of a static member that has left temporarily.
 pub(super) const LEAVE_GROUP_STATIC_MEMBER_EPOCH: i32 = -2;
 
-/// A member of a consumer protocol group. During a migration it may itself still use the classic protocol.
+/// A member of a consumer protocol group. During a migration, the member may still use the classic protocol.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ConsumerMember {
     pub(super) handle: u32,
     pub(super) metadata: Rc<MemberMetadata>,
     pub(super) current: CurrentAssignment,
     pub(super) session: MemberSession,
-    /// The deadline for revoking partitions or, for a classic member, for its next JoinGroup or SyncGroup.
+    /// The time by which the member must revoke its partitions. For a classic member, this is the deadline for its next JoinGroup or
+    /// SyncGroup.
     pub(super) rebalance_deadline: Option<Micros>,
 }
 
@@ -34,7 +35,7 @@ impl ConsumerMember {
         &self.metadata
     }
 
-    pub fn current(&self) -> &CurrentAssignment {
+    pub fn current_assignment(&self) -> &CurrentAssignment {
         &self.current
     }
 
@@ -61,7 +62,7 @@ pub struct ConsumerGroup {
     pub(super) topics: SortedMap<Topic, i32>,
     /// The group epoch that the target assignment belongs to.
     pub(super) target_epoch: i32,
-    /// When the target assignment was computed, in milliseconds; 0 if that isn't known.
+    /// The time in milliseconds at which the target assignment was computed, or 0 if unknown.
     pub(super) assigned_at_ms: i64,
     pub(super) target: SortedMap<Rc<str>, Vec<TopicPartition>>,
     pub(super) members: SortedMap<Rc<str>, ConsumerMember>,
@@ -96,7 +97,7 @@ impl ConsumerGroup {
     }
 
     /// Returns a member's target assignment.
-    pub fn target_of(&self, member: &str) -> &[TopicPartition] {
+    pub fn target_assignment(&self, member: &str) -> &[TopicPartition] {
         self.target.get(member).map(Vec::as_slice).unwrap_or_default()
     }
 
@@ -205,7 +206,7 @@ impl ConsumerGroup {
     }
 
     /// Builds the input for the assignor.
-    pub(super) fn spec(&self) -> GroupSpec {
+    pub(super) fn assignor_spec(&self) -> GroupSpec {
         let topics = self.topics.iter().enumerate();
         let topics =
             topics.map(|(rank, (name, partitions))| SubscribedTopic { name: name.clone(), partitions: *partitions, rank }).collect();
@@ -214,7 +215,7 @@ impl ConsumerGroup {
             Some(MemberSpec {
                 instance_id: member.metadata.instance_id.clone(),
                 topics: member.metadata.topics.iter().filter(|topic| self.topics.contains_key(*topic)).cloned().collect(),
-                current: self.target_of(&id).to_vec(),
+                current: self.target_assignment(&id).to_vec(),
                 id,
             })
         };
@@ -227,7 +228,7 @@ impl ConsumerGroup {
         }
     }
 
-    pub(super) fn progress(&self) -> Option<RebalanceProgress> {
+    pub(super) fn rebalance_progress(&self) -> Option<RebalanceProgress> {
         let state = self.state();
         let revoking =
             || self.members.iter().filter(|(_, m)| !m.current.revoking.is_empty() || m.current.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH);

@@ -35,7 +35,7 @@ pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
 /// The records that one request writes for a group, and the group's state before the request.
 pub(super) struct GroupChange {
     pub(super) records: Vec<CoordinatorRecord>,
-    /// The previous group, which is restored if the records can't be written.
+    /// The group as it was before the change. It is restored if the records can't be written.
     former: Option<Box<GroupKind>>,
     state: GroupState,
     target_epoch: i32,
@@ -56,7 +56,7 @@ impl GroupChange {
         if !self.records.is_empty() {
             cx.append(partition, group, self.records, AppendPurpose::ConsumerGroup { answer, former: self.former });
         } else if let Some((ticket, response)) = answer {
-            cx.answer(ticket, response);
+            cx.respond(ticket, response);
         }
     }
 }
@@ -86,15 +86,15 @@ impl ConsumerGroup {
         let (group, state) = (self.id.clone(), self.state());
         let is_new = (state, self.target_epoch) != (change.state, change.target_epoch);
         match state {
-            GroupState::Stable if is_new => cx.fact(Fact::GroupStable {
+            GroupState::Stable if is_new => cx.emit_fact(Fact::GroupStable {
                 group,
                 generation: self.target_epoch,
                 protocol: self.assignor_name(cx.default_assignor()),
                 members: self.members.len() as i32,
             }),
-            GroupState::Empty if is_new => cx.fact(Fact::GroupEmpty { group }),
+            GroupState::Empty if is_new => cx.emit_fact(Fact::GroupEmpty { group }),
             GroupState::Assigning | GroupState::Reconciling if matches!(change.state, GroupState::Stable | GroupState::Empty) => {
-                cx.fact(Fact::RebalanceStarted { group, generation: self.epoch });
+                cx.emit_fact(Fact::RebalanceStarted { group, generation: self.epoch });
             }
             _ => {}
         }
@@ -113,7 +113,7 @@ impl ConsumerGroup {
         let config = with_group_overrides(config, &self.id, image);
         let id = &heartbeat.member_id;
         if let Err(error) = self.admit(heartbeat, &config, &mut change, cx) {
-            return cx.answer(ticket, heartbeat_error(error));
+            return cx.respond(ticket, heartbeat_error(error));
         }
         let former = self.members.get(id).map(|member| member.current.assigned.clone()).unwrap_or_default();
         let known = self.members.get(id).map(|member| &*member.metadata);
@@ -180,9 +180,9 @@ impl ConsumerGroup {
     pub(super) fn replace_member(&mut self, instance: &str, new: &Rc<str>, change: &mut GroupChange, cx: &mut GroupContext) {
         let Some((old, member)) = self.static_member(instance) else { return };
         let (old, metadata) = (old.clone(), member.metadata.clone());
-        cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
+        cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
         let current = CurrentAssignment { epoch: 0, previous_epoch: 0, ..member.current.clone() };
-        let target = self.target_of(&old).to_vec();
+        let target = self.target_assignment(&old).to_vec();
         let tombstones = ConsumerGroup::member_tombstones(&old).into_iter();
         let records = tombstones.chain([
             ConsumerGroupRecord::Member(new.clone(), Some(metadata)),
@@ -209,7 +209,7 @@ impl ConsumerGroup {
         let known = self.members.get(id).map(|member| member.metadata.clone());
         let subscription_changed = known.as_ref().map(|known| &known.topics) != Some(&metadata.topics);
         if known.is_none() {
-            cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
+            cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
         }
         if known.as_deref() != Some(&metadata) {
             self.stage_record(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))), change, cx);
@@ -232,7 +232,7 @@ impl ConsumerGroup {
         }
         let preferred = self.preferred_assignor().and_then(|name| ServerAssignor::from_name(&name));
         let Some(assignor) = preferred.or(cx.default_assignor()) else { return };
-        let (epoch, mut assignment) = (self.epoch, assignor.assign(&self.spec()));
+        let (epoch, mut assignment) = (self.epoch, assignor.assign(&self.assignor_spec()));
         let new_target = |id: &Rc<str>| {
             let target = assignment.remove(id).unwrap_or_default();
             (self.target.get(id) != Some(&target)).then(|| ConsumerGroupRecord::Target(id.clone(), Some(target)))
@@ -242,7 +242,7 @@ impl ConsumerGroup {
             self.stage_record(record, change, cx);
         }
         self.stage_record(ConsumerGroupRecord::TargetEpoch(Some((epoch, cx.now_ms()))), change, cx);
-        cx.fact(Fact::TargetAssigned { group: self.id.clone(), epoch, assignor: assignor.name().into() });
+        cx.emit_fact(Fact::TargetAssigned { group: self.id.clone(), epoch, assignor: assignor.name().into() });
     }
 
     fn reconcile(
@@ -259,13 +259,13 @@ impl ConsumerGroup {
         }
         let step = Reconciliation {
             target_epoch: self.target_epoch,
-            target: self.target_of(id),
+            target: self.target_assignment(id),
             subscribes: &|topic| member.metadata.topics.contains(topic) && self.topics.contains_key(topic),
             subscription_changed,
             owned,
             is_owned: &|partition| self.is_owned(partition),
         };
-        let Ok(next) = step.step(&member.current) else { return };
+        let Ok(next) = step.next_assignment(&member.current) else { return };
         if next == member.current {
             return;
         }
@@ -282,7 +282,7 @@ impl ConsumerGroup {
         if let Some(member) = self.members.get_mut(id) {
             member.rebalance_deadline = by;
             if let Some(by) = by {
-                cx.wake(by, GroupTimer::Rebalance { group: self.handle, member: handle });
+                cx.schedule_timer(by, GroupTimer::Rebalance { group: self.handle, member: handle });
             }
         }
     }
@@ -297,8 +297,8 @@ impl ConsumerGroup {
         }
     }
 
-    /// Handles a heartbeat with which a member leaves permanently or, if static, temporarily (GroupMetadataManager.consumerGroupLeave).
-    /// Returns the classic group if the group was downgraded.
+    /// Handles a heartbeat with which a member leaves the group (GroupMetadataManager.consumerGroupLeave). A static member may leave
+    /// temporarily. Returns the classic group if the group was downgraded.
     pub(super) fn leave(&mut self, ticket: Ticket, heartbeat: &ConsumerGroupHeartbeat, cx: &mut GroupContext) -> Option<ClassicGroup> {
         let id = &heartbeat.member_id;
         let found = match &heartbeat.instance_id {
@@ -311,7 +311,7 @@ impl ConsumerGroup {
             Some(_) => ErrorCode::None,
         };
         let (Some((_, member)), ErrorCode::None) = (found, error) else {
-            cx.answer(ticket, heartbeat_error(error));
+            cx.respond(ticket, heartbeat_error(error));
             return None;
         };
         let response = GroupResponse::ConsumerGroupHeartbeat { error, epoch: heartbeat.epoch, heartbeat_interval_ms: 0, assignment: None };
@@ -328,7 +328,7 @@ impl ConsumerGroup {
             assigned,
             revoking: OwnedPartitions::new(),
         };
-        cx.fact(Fact::MemberAway { group: self.id.clone(), member: member.metadata.client_id.clone() });
+        cx.emit_fact(Fact::MemberAway { group: self.id.clone(), member: member.metadata.client_id.clone() });
         let mut change = self.begin_change();
         self.stage_record(ConsumerGroupRecord::Current(id.clone(), Some(away)), &mut change, cx);
         self.end_change(change, Some((ticket, response)), cx);
@@ -346,7 +346,7 @@ impl ConsumerGroup {
     ) -> Option<ClassicGroup> {
         let mut change = self.begin_change();
         for member in ids.iter().filter_map(|id| self.members.get(id)) {
-            cx.fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired });
+            cx.emit_fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired });
         }
         if self.should_downgrade(ids, cx) {
             let group = self.downgrade(ids, &mut change, cx);
@@ -377,13 +377,13 @@ impl ConsumerGroup {
         }
         let id = id.clone();
         if matches!(timer, GroupTimer::Rebalance { .. }) {
-            cx.fact(Fact::RebalanceOverdue { group: self.id.clone(), member: member.metadata.client_id.clone() });
+            cx.emit_fact(Fact::RebalanceOverdue { group: self.id.clone(), member: member.metadata.client_id.clone() });
         }
         self.remove_members(&[id], true, None, cx)
     }
 
-    /// Validates an offset commit. It must carry the member's current epoch or, since 4.3, an older epoch in which the member already owned
-    /// the partitions (ConsumerGroup.validateOffsetCommit).
+    /// Validates an offset commit (ConsumerGroup.validateOffsetCommit). The commit must carry the member's current epoch. Since 4.3, an
+    /// older epoch is also accepted if the member already owned the partitions in that epoch.
     pub(super) fn validate_commit(
         &self,
         epoch: i32,
@@ -443,7 +443,8 @@ impl ConsumerMember {
     }
 }
 
-/// Accepts a join, the member's current epoch, or its previous epoch if the last response may have been lost.
+/// Checks a heartbeat's member epoch. It must be 0 (a join) or the member's current epoch. The previous epoch is also accepted if the last
+/// response may have been lost.
 fn check_epoch(current: &CurrentAssignment, heartbeat: &ConsumerGroupHeartbeat) -> Result<(), ErrorCode> {
     let is_subset = || heartbeat.owned.as_ref().is_some_and(|owned| owned.iter().all(|partition| current.assigned.contains_key(partition)));
     let is_late = heartbeat.epoch < current.epoch && heartbeat.epoch == current.previous_epoch && is_subset();

@@ -1,7 +1,7 @@
 //! A broker's group coordinator: the groups in those partitions of `__consumer_offsets` that the broker leads (GroupCoordinatorService).
 //!
-//! The coordinator never accesses a log directly. It requests each write as an `CoordinatorAppend`, and delays the responses that depend on
-//! it until the broker calls [`GroupCoordinator::append_done`] or [`GroupCoordinator::append_failed`].
+//! The coordinator never accesses a log directly. It requests each write as a `CoordinatorAppend`. Responses that depend on the write are
+//! delayed until the broker calls [`GroupCoordinator::append_done`] or [`GroupCoordinator::append_failed`].
 
 use super::classic_group::ClassicGroup;
 use super::config::GroupConfig;
@@ -74,7 +74,7 @@ impl GroupCoordinator {
     /// # Errors
     ///
     /// Returns NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS.
-    pub fn coordinates(&self, group: &str) -> Result<(), ErrorCode> {
+    pub fn check_is_coordinator(&self, group: &str) -> Result<(), ErrorCode> {
         match self.led_partitions.get(&self.partition_for(group)) {
             None => Err(ErrorCode::NotCoordinator),
             Some(LoadState::Loading) => Err(ErrorCode::CoordinatorLoadInProgress),
@@ -167,7 +167,7 @@ impl GroupCoordinator {
                 group.restart_session(id, &mut cx);
             }
             if ids.len() > usize::try_from(cx.config.max_size).unwrap_or(0) {
-                group.prepare_or_complete(&mut cx);
+                group.prepare_rebalance_or_complete_join(&mut cx);
             }
         }
     }
@@ -214,7 +214,7 @@ impl GroupCoordinator {
             return out.answers.push((ticket, group_error_response(request, ErrorCode::InvalidRequest)));
         };
         let partition = self.partition_for(id);
-        let error = match self.coordinates(id) {
+        let error = match self.check_is_coordinator(id) {
             Ok(()) => self.validate(id, request),
             Err(error) => error,
         };
@@ -229,14 +229,14 @@ impl GroupCoordinator {
                 let group = match groups.get_mut(id) {
                     Some(group) => group,
                     None if heartbeat.epoch == 0 => get_or_create_group(groups, id, partition, cx),
-                    None => return cx.answer(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
+                    None => return cx.respond(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
                 };
                 group.on_consumer_heartbeat(ticket, heartbeat, image, cx);
             }
             GroupRequest::JoinGroup(join) => {
                 let is_new = !groups.contains_key(id);
                 if is_new && !join.member_id.is_empty() {
-                    return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &join.member_id));
+                    return cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, &join.member_id));
                 }
                 let group = get_or_create_group(groups, id, partition, cx);
                 group.delete_empty_consumer_group(cx);
@@ -257,10 +257,10 @@ impl GroupCoordinator {
                         Ok(assignment) => sync_response(ErrorCode::None, assignment),
                         Err(error) => sync_response(error, OpaqueBytes::default()),
                     };
-                    cx.answer(ticket, response);
+                    cx.respond(ticket, response);
                 }
                 Some(GroupKind::Classic(group)) => group.sync(ticket, request, cx),
-                None => cx.answer(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
+                None => cx.respond(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
             },
             GroupRequest::Heartbeat { generation, member_id, instance_id, .. } => {
                 let error = match groups.get_mut(id).map(|group| &mut group.kind) {
@@ -268,20 +268,21 @@ impl GroupCoordinator {
                     Some(GroupKind::Classic(group)) => group.heartbeat(*generation, member_id, instance_id.as_deref(), cx),
                     None => ErrorCode::UnknownMemberId,
                 };
-                cx.answer(ticket, GroupResponse::Heartbeat { error });
+                cx.respond(ticket, GroupResponse::Heartbeat { error });
             }
             GroupRequest::LeaveGroup { members, .. } => match groups.get_mut(id) {
                 Some(group) => group.leave(ticket, members, cx),
-                None => cx.answer(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
+                None => cx.respond(ticket, group_error_response(request, ErrorCode::UnknownMemberId)),
             },
             GroupRequest::OffsetCommit { .. } | GroupRequest::TxnOffsetCommit { .. } => {
                 commit(groups, ticket, id, partition, request, image, cx)
             }
             GroupRequest::OffsetFetch { member, require_stable, partitions, .. } => {
                 let group = groups.get(id);
-                let error = group.and_then(Group::consumer).map_or(ErrorCode::None, |group| group.validate_offset_fetch(member.as_ref()));
+                let error =
+                    group.and_then(Group::as_consumer_group).map_or(ErrorCode::None, |group| group.validate_offset_fetch(member.as_ref()));
                 if !error.is_none() {
-                    return cx.answer(ticket, group_error_response(request, error));
+                    return cx.respond(ticket, group_error_response(request, error));
                 }
                 let known = group.map(|group| &group.offsets);
                 let committed = |partition: &TopicPartition| {
@@ -294,13 +295,13 @@ impl GroupCoordinator {
                     Some(partitions) => partitions.iter().map(committed).collect(),
                     None => known.into_iter().flat_map(|offsets| offsets.keys()).map(committed).collect(),
                 };
-                cx.answer(ticket, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets });
+                cx.respond(ticket, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets });
             }
             GroupRequest::OffsetDelete { partitions, .. } => delete_offsets(groups, ticket, id, partitions, cx),
             GroupRequest::DeleteGroup { .. } => match groups.get(id).map(Group::state) {
-                None => cx.answer(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
+                None => cx.respond(ticket, group_error_response(request, ErrorCode::GroupIdNotFound)),
                 Some(GroupState::Empty) => delete_group(groups, ticket, id, cx),
-                Some(_) => cx.answer(ticket, group_error_response(request, ErrorCode::NonEmptyGroup)),
+                Some(_) => cx.respond(ticket, group_error_response(request, ErrorCode::NonEmptyGroup)),
             },
         }
     }
@@ -327,22 +328,22 @@ impl GroupCoordinator {
         }
     }
 
-    /// Completes a write that the high watermark has passed: applies it and responds to the waiting requests.
+    /// Completes a write once the high watermark has passed it. Applies its records and responds to the waiting requests.
     pub fn append_done(&mut self, now: Micros, id: AppendId, out: &mut CoordinatorEffects) {
         let Some(PendingAppend { partition, group: name, purpose }) = self.pending.remove(&id) else { return };
         let (groups, mut cx) = self.groups_and_context(now, out);
         match purpose {
             AppendPurpose::NewGroup | AppendPurpose::Emptied | AppendPurpose::Deleted(None) => {}
-            AppendPurpose::Deleted(Some((ticket, _))) => cx.answer(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
+            AppendPurpose::Deleted(Some((ticket, _))) => cx.respond(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
             AppendPurpose::DeletedOffsets { ticket, response, offsets } => {
                 for of in &offsets {
                     apply_offset(groups, &name, partition, of, None, &mut cx);
                 }
-                cx.answer(ticket, response);
+                cx.respond(ticket, response);
             }
             AppendPurpose::ConsumerGroup { answer, .. } => {
                 if let Some((ticket, response)) = answer {
-                    cx.answer(ticket, response);
+                    cx.respond(ticket, response);
                 }
             }
             AppendPurpose::Assignment { generation, by_member } => {
@@ -351,19 +352,19 @@ impl GroupCoordinator {
                 }
             }
             AppendPurpose::StaticRejoin { ticket, old, new, can_skip, .. } => match groups.get_mut(&name).map(|group| &mut group.kind) {
-                Some(GroupKind::Classic(group)) => group.static_rejoined(ticket, &old, &new, can_skip, &mut cx),
-                _ => cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &new)),
+                Some(GroupKind::Classic(group)) => group.on_static_rejoin_written(ticket, &old, &new, can_skip, &mut cx),
+                _ => cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, &new)),
             },
             AppendPurpose::PendingOffsets { answer, producer, offsets } => {
                 get_or_create_group(groups, &name, partition, &mut cx);
                 for (of, committed) in &offsets {
                     cx.transactions.add(partition, producer.id, &name, of, committed.clone());
                 }
-                cx.answer(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+                cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
             }
             AppendPurpose::EndTransaction { producer_id, commit } => {
                 for (group, offsets) in end_transaction(groups, partition, producer_id, commit, &mut cx) {
-                    cx.fact(Fact::OffsetsCommitted { group, offsets });
+                    cx.emit_fact(Fact::OffsetsCommitted { group, offsets });
                 }
             }
             AppendPurpose::Offsets { answer, offsets } => {
@@ -372,10 +373,10 @@ impl GroupCoordinator {
                 }
                 let committed: Vec<_> = offsets.iter().filter_map(|(of, c)| Some((of.clone(), c.as_ref()?.offset))).collect();
                 if !committed.is_empty() {
-                    cx.fact(Fact::OffsetsCommitted { group: name, offsets: committed });
+                    cx.emit_fact(Fact::OffsetsCommitted { group: name, offsets: committed });
                 }
                 if let Some(answer) = answer {
-                    cx.answer(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+                    cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
                 }
             }
         }
@@ -403,10 +404,10 @@ impl GroupCoordinator {
         match (purpose, &mut group.kind) {
             (AppendPurpose::ConsumerGroup { former: Some(former), .. }, kind) if !timed_out => *kind = *former,
             (AppendPurpose::Assignment { generation, .. }, GroupKind::Classic(group)) => {
-                group.assignment_failed(generation, answer, &mut cx)
+                group.on_assignment_write_failed(generation, answer, &mut cx)
             }
             (AppendPurpose::StaticRejoin { instance, old, new, former, .. }, GroupKind::Classic(group)) => {
-                group.static_rejoin_failed(&instance, &old, &new, &former, &mut cx);
+                group.on_static_rejoin_failed(&instance, &old, &new, &former, &mut cx);
             }
             (AppendPurpose::NewGroup, GroupKind::Classic(classic))
                 if !timed_out && classic.members.is_empty() && group.offsets.is_empty() =>
@@ -578,7 +579,7 @@ fn commit(
     let (mut refused, mut committed) = (Vec::new(), Vec::with_capacity(offsets.len()));
     for (of, OffsetAndMetadata { offset, leader_epoch, metadata }) in offsets {
         if !is_known(of) {
-            // `KafkaApis.handleOffsetCommitRequest`
+            // Reject offsets for unknown partitions, as `KafkaApis.handleOffsetCommitRequest` does.
             refused.push((of.clone(), ErrorCode::UnknownTopicOrPartition));
         } else if !error.is_none() {
             refused.push((of.clone(), error));
@@ -592,7 +593,7 @@ fn commit(
     }
     let answer = PendingCommitResponse { ticket, rejected: refused };
     if committed.is_empty() {
-        return cx.answer(ticket, answer.response(std::iter::empty(), ErrorCode::None));
+        return cx.respond(ticket, answer.response(std::iter::empty(), ErrorCode::None));
     }
     let Some(producer) = producer else {
         return append_offsets(
@@ -615,9 +616,9 @@ fn commit(
 
 /// Handles OffsetDelete. Offsets of topics that members subscribe to are not deleted (OffsetMetadataManager.deleteOffsets).
 fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions: &[TopicPartition], cx: &mut GroupContext) {
-    let refuse = |error, cx: &mut GroupContext| cx.answer(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
+    let refuse = |error, cx: &mut GroupContext| cx.respond(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
     let Some(group) = groups.get(id) else { return refuse(ErrorCode::GroupIdNotFound, cx) };
-    if group.classic().is_some_and(|classic| classic.state != GroupState::Empty && !classic.is_consumer_group()) {
+    if group.as_classic_group().is_some_and(|classic| classic.state != GroupState::Empty && !classic.is_consumer_group()) {
         return refuse(ErrorCode::NonEmptyGroup, cx);
     }
     let result = |of: &TopicPartition| {
@@ -629,7 +630,7 @@ fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions:
     let offsets: Vec<_> = results.iter().filter(|(of, error)| error.is_none() && is_there(of)).map(|(of, _)| of.clone()).collect();
     let response = GroupResponse::OffsetDelete { error: ErrorCode::None, partitions: results };
     if offsets.is_empty() {
-        return cx.answer(ticket, response);
+        return cx.respond(ticket, response);
     }
     let records = offsets.iter().map(|of| tombstone(id, of)).collect();
     cx.append(group.partition, id, records, AppendPurpose::DeletedOffsets { ticket, response, offsets });
@@ -648,8 +649,8 @@ fn delete_group(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, cx: &mut Grou
     append_group_tombstones(id, records, &group, Some((ticket, Box::new(group.clone()))), cx);
 }
 
-/// Appends the group's tombstones after `records`, the tombstones of its offsets. `asked` holds the DeleteGroups request to respond to, if
-/// any.
+/// Writes the tombstones that delete a group. `records` holds the tombstones of its offsets, which are written first. `asked` holds the
+/// DeleteGroups request to respond to, if any.
 fn append_group_tombstones(
     name: &Rc<str>,
     mut records: Vec<CoordinatorRecord>,
@@ -657,7 +658,7 @@ fn append_group_tombstones(
     asked: Option<(Ticket, Box<Group>)>,
     cx: &mut GroupContext,
 ) {
-    records.extend(group.consumer().map(ConsumerGroup::tombstones).unwrap_or_default());
+    records.extend(group.as_consumer_group().map(ConsumerGroup::tombstones).unwrap_or_default());
     records.push(CoordinatorRecord::Group { group: name.clone(), metadata: None });
     cx.append(group.partition, name, records, AppendPurpose::Deleted(asked));
 }

@@ -44,15 +44,15 @@ pub struct CoordinatorEffects {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum AppendPurpose {
     NewGroup,
-    /// The last member left.
+    /// Stores the empty group after its last member left.
     Emptied,
-    /// The leader's assignment for a generation.
+    /// Stores the group leader's assignment for a generation.
     Assignment {
         generation: i32,
         by_member: SortedMap<Rc<str>, OpaqueBytes>,
     },
-    /// A static member rejoined under a new id; `former` is its previous state. If it is the group leader, `can_skip` says whether it
-    /// supports skipping the assignment. If it does not, the response hides that it is the leader.
+    /// Stores the new id of a static member that rejoined. `former` is the member's previous state. `can_skip` says whether the member
+    /// supports skipping the assignment. A group leader without that support is not told that it is the leader.
     StaticRejoin {
         ticket: Ticket,
         instance: Rc<str>,
@@ -61,17 +61,17 @@ pub(super) enum AppendPurpose {
         former: Box<ClassicGroupMember>,
         can_skip: bool,
     },
-    /// A change to a consumer protocol group, with the response that waits for it and the previous group for rollback.
+    /// Stores a change to a consumer protocol group. Holds the pending response, and the previous group for rollback.
     ConsumerGroup {
         answer: Option<(Ticket, GroupResponse)>,
         former: Option<Box<GroupKind>>,
     },
-    /// Committed offsets; `None` removes one.
+    /// Stores committed offsets. An offset of `None` removes the partition's committed offset.
     Offsets {
         answer: Option<PendingCommitResponse>,
         offsets: Vec<(TopicPartition, Option<CommittedOffset>)>,
     },
-    /// Offsets that a transaction commits.
+    /// Stores offsets that are committed within a transaction.
     PendingOffsets {
         answer: PendingCommitResponse,
         producer: ProducerIdAndEpoch,
@@ -82,9 +82,10 @@ pub(super) enum AppendPurpose {
         producer_id: i64,
         commit: bool,
     },
-    /// A group deletion. For a DeleteGroups request, holds the request and the group, which is restored if the write fails.
+    /// Deletes a group. For a DeleteGroups request, the value holds the request and a copy of the group, which is restored if the write
+    /// fails.
     Deleted(Option<(Ticket, Box<Group>)>),
-    /// Deleted offsets, with the response that waits for them.
+    /// Deletes committed offsets. Holds the response to send once the write is committed.
     DeletedOffsets {
         ticket: Ticket,
         response: GroupResponse,
@@ -101,7 +102,7 @@ pub(super) struct PendingCommitResponse {
 }
 
 impl PendingCommitResponse {
-    /// Builds the response from the rejected partitions and from `others`, which all get `error`.
+    /// Builds the response. The rejected partitions keep their own errors, and the partitions in `others` get `error`.
     pub(super) fn response(&self, others: impl Iterator<Item = TopicPartition>, error: ErrorCode) -> GroupResponse {
         GroupResponse::OffsetCommit(self.rejected.iter().cloned().chain(others.map(|partition| (partition, error))).collect())
     }
@@ -131,7 +132,7 @@ impl GroupContext<'_> {
         self.now.div_euclid(MILLISECOND)
     }
 
-    /// The assignor of groups whose members don't ask for one.
+    /// The assignor to use if no member of a group asks for a specific one.
     pub(super) fn default_assignor(&self) -> Option<ServerAssignor> {
         self.config.consumer.as_ref()?.assignors.first().copied()
     }
@@ -141,15 +142,15 @@ impl GroupContext<'_> {
         *self.next_handle
     }
 
-    pub(super) fn answer(&mut self, ticket: Ticket, response: GroupResponse) {
+    pub(super) fn respond(&mut self, ticket: Ticket, response: GroupResponse) {
         self.out.answers.push((ticket, response));
     }
 
-    pub(super) fn fact(&mut self, fact: Fact) {
+    pub(super) fn emit_fact(&mut self, fact: Fact) {
         self.out.facts.push(fact);
     }
 
-    pub(super) fn wake(&mut self, at: Micros, timer: GroupTimer) {
+    pub(super) fn schedule_timer(&mut self, at: Micros, timer: GroupTimer) {
         self.out.wakes.push((at, timer));
     }
 
@@ -174,7 +175,7 @@ fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
             (format!("{group} {partition}"), Some(value))
         }
         CoordinatorRecord::Group { group, metadata } => (group.to_string(), metadata.as_ref().map(group_metadata_text)),
-        // The transaction coordinator writes these.
+        // Only the transaction coordinator writes transaction records and end markers.
         CoordinatorRecord::Transaction { .. } | CoordinatorRecord::EndMarker { .. } => (String::new(), None),
         CoordinatorRecord::ConsumerGroup { group, record } => {
             let (key, value) = consumer_group_record_text(record);

@@ -34,18 +34,18 @@ impl ClassicGroup {
     pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, rng: &mut Rng, cx: &mut GroupContext) {
         if !self.accepts(&join.member_id, cx) {
             self.remove(&join.member_id, false, cx);
-            return cx.answer(ticket, join_error(ErrorCode::GroupMaxSizeReached, &join.member_id));
+            return cx.respond(ticket, join_error(ErrorCode::GroupMaxSizeReached, &join.member_id));
         }
-        let refuse = |error, cx: &mut GroupContext| cx.answer(ticket, join_error(error, &join.member_id));
+        let refuse = |error, cx: &mut GroupContext| cx.respond(ticket, join_error(error, &join.member_id));
         if self.state == GroupState::Dead {
             return refuse(ErrorCode::CoordinatorNotAvailable, cx);
         }
-        if !self.supports(&join.protocol_type, &join.protocols) {
+        if !self.supports_protocols(&join.protocol_type, &join.protocols) {
             return refuse(ErrorCode::InconsistentGroupProtocol, cx);
         }
         if join.member_id.is_empty() {
             let prefix = join.instance_id.as_ref().unwrap_or(&join.client_id);
-            let member_id: Rc<str> = format!("{prefix}-{}", java::uuid(rng)).into();
+            let member_id: Rc<str> = format!("{prefix}-{}", java::random_uuid(rng)).into();
             return self.join_unknown(ticket, join, member_id, cx);
         }
         if join.instance_id.is_none() && self.pending_members.contains_key(&join.member_id) {
@@ -62,22 +62,22 @@ impl ClassicGroup {
                 // The member may have missed the response to its first JoinGroup.
                 let members = if self.is_leader(&join.member_id) { self.joined_members() } else { Vec::new() };
                 self.restart_session(&join.member_id, cx);
-                cx.answer(ticket, self.join_response(&join.member_id, members, false));
+                cx.respond(ticket, self.join_response(&join.member_id, members, false));
             }
             // A leader rejoins when the metadata of its topics has changed.
             GroupState::Stable if unchanged && !self.is_leader(&join.member_id) => {
                 self.restart_session(&join.member_id, cx);
-                cx.answer(ticket, self.join_response(&join.member_id, Vec::new(), false));
+                cx.respond(ticket, self.join_response(&join.member_id, Vec::new(), false));
             }
             _ => {
                 self.update(ticket, join, &join.member_id);
-                self.prepare_or_complete(cx);
+                self.prepare_rebalance_or_complete_join(cx);
             }
         }
     }
 
-    /// Whether `group.max.size` admits this member; during a rebalance, only members that have rejoined count
-    /// (GroupMetadataManager.acceptJoiningMember).
+    /// Whether `group.max.size` leaves room for this member (GroupMetadataManager.acceptJoiningMember). During a rebalance, only members
+    /// that have rejoined count toward the limit.
     fn accepts(&self, member_id: &str, cx: &GroupContext) -> bool {
         let max = usize::try_from(cx.config.max_size).unwrap_or(0);
         match self.state {
@@ -98,7 +98,7 @@ impl ClassicGroup {
             let mut session = MemberSession::default();
             let deadline = cx.now + i64::from(join.session_timeout_ms) * MILLISECOND;
             session.restart(deadline, GroupTimer::Session { group: self.handle, member: handle }, cx);
-            cx.answer(ticket, join_error(ErrorCode::MemberIdRequired, &member_id));
+            cx.respond(ticket, join_error(ErrorCode::MemberIdRequired, &member_id));
             self.pending_members.insert(member_id, (handle, session));
             return;
         }
@@ -135,7 +135,7 @@ impl ClassicGroup {
             self.protocol_type = Some(join.protocol_type.clone());
         }
         self.add(member_id, member, cx);
-        self.prepare_or_complete(cx);
+        self.prepare_rebalance_or_complete_join(cx);
     }
 
     fn update(&mut self, ticket: Ticket, join: &JoinGroup, member_id: &str) {
@@ -157,7 +157,7 @@ impl ClassicGroup {
             GroupState::Stable => {
                 self.update(ticket, join, new);
                 if self.select_protocol() != self.protocol {
-                    return self.prepare_or_complete(cx);
+                    return self.prepare_rebalance_or_complete_join(cx);
                 }
                 // The response waits for the write, not for a rebalance.
                 if let Some(member) = self.members.get_mut(new) {
@@ -168,22 +168,22 @@ impl ClassicGroup {
                 let purpose = AppendPurpose::StaticRejoin { ticket, instance, old, new, former, can_skip: join.can_skip_assignment() };
                 self.store(metadata, purpose, cx);
             }
-            // The leader may already be computing an assignment with the old id, so the group needs a new generation in any case.
+            // The leader may already be computing an assignment that uses the old member id, so the group needs a new generation.
             _ => {
                 self.update(ticket, join, new);
-                self.prepare_or_complete(cx);
+                self.prepare_rebalance_or_complete_join(cx);
             }
         }
     }
 
-    /// Gives a static member a new id, and fences requests that still wait under the old one.
+    /// Gives a static member a new member id, and fences any pending requests that use the old id.
     pub(super) fn replace_static(&mut self, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut GroupContext) {
         let Some(mut member) = self.members.remove(old) else { return };
         if let Some(ticket) = member.awaiting_join.take() {
-            cx.answer(ticket, join_error(ErrorCode::FencedInstanceId, old));
+            cx.respond(ticket, join_error(ErrorCode::FencedInstanceId, old));
         }
         if let Some(ticket) = member.awaiting_sync.take() {
-            cx.answer(ticket, sync_response(ErrorCode::FencedInstanceId, OpaqueBytes::default()));
+            cx.respond(ticket, sync_response(ErrorCode::FencedInstanceId, OpaqueBytes::default()));
         }
         if self.is_leader(old) {
             self.leader = Some(new.clone());
@@ -198,7 +198,7 @@ impl ClassicGroup {
     }
 
     /// Reverts a static member to its previous state because the new id couldn't be written.
-    pub(super) fn static_rejoin_failed(
+    pub(super) fn on_static_rejoin_failed(
         &mut self,
         instance: &Rc<str>,
         old: &Rc<str>,
@@ -219,23 +219,23 @@ impl ClassicGroup {
     }
 
     /// Responds to a restarted static member once its new id is written. If the member is the group leader and can't skip the assignment,
-    /// the response names its old id as the leader, so that it does not compute an assignment.
-    pub(super) fn static_rejoined(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut GroupContext) {
+    /// the response names the old id as the leader. This keeps the member from computing an assignment.
+    pub(super) fn on_static_rejoin_written(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut GroupContext) {
         if !self.members.contains_key(new) {
-            return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, new));
+            return cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, new));
         }
         let leader = self.is_leader(new);
         if leader && !can_skip {
-            cx.fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
+            cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
             let mut answer = self.join_response(new, Vec::new(), false);
             if let GroupResponse::JoinGroup { leader, .. } = &mut answer {
                 *leader = old.clone();
             }
-            return cx.answer(ticket, answer);
+            return cx.respond(ticket, answer);
         }
         let members = if leader { self.joined_members() } else { Vec::new() };
-        cx.fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
-        cx.answer(ticket, self.join_response(new, members, leader));
+        cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: new.clone() });
+        cx.respond(ticket, self.join_response(new, members, leader));
     }
 
     fn join_response(&self, member_id: &Rc<str>, members: Vec<JoinedMember>, skip_assignment: bool) -> GroupResponse {
@@ -251,7 +251,7 @@ impl ClassicGroup {
     }
 
     /// Starts a rebalance, or completes the join phase of the current one if all members have joined.
-    pub(super) fn prepare_or_complete(&mut self, cx: &mut GroupContext) {
+    pub(super) fn prepare_rebalance_or_complete_join(&mut self, cx: &mut GroupContext) {
         match self.state {
             GroupState::Empty | GroupState::CompletingRebalance | GroupState::Stable => self.prepare_rebalance(cx),
             GroupState::PreparingRebalance => self.maybe_complete_join(cx),
@@ -267,7 +267,7 @@ impl ClassicGroup {
         self.pending_sync.clear();
         self.was_empty = self.state == GroupState::Empty;
         self.state = GroupState::PreparingRebalance;
-        cx.fact(Fact::RebalanceStarted { group: self.id.clone(), generation: self.generation });
+        cx.emit_fact(Fact::RebalanceStarted { group: self.id.clone(), generation: self.generation });
         if self.was_empty {
             // Wait for the initial rebalance delay, because more members are likely to join a new group soon.
             let delay = cx.config.initial_rebalance_delay_ms.max(0);
@@ -304,7 +304,7 @@ impl ClassicGroup {
     fn schedule_join(&mut self, after: Micros, cx: &mut GroupContext) {
         self.join_stamp = self.join_stamp.wrapping_add(1);
         self.join_deadline = Some(cx.now + after);
-        cx.wake(cx.now + after, GroupTimer::Join { group: self.handle, stamp: self.join_stamp });
+        cx.schedule_timer(cx.now + after, GroupTimer::Join { group: self.handle, stamp: self.join_stamp });
     }
 
     pub(super) fn on_join_timer(&mut self, stamp: u32, cx: &mut GroupContext) {
@@ -336,7 +336,7 @@ impl ClassicGroup {
             self.remove(id, true, cx);
         }
         if !self.elect_joined_leader() && !self.members.is_empty() {
-            // Only static members are left, and none has joined. Wait until they do or their sessions expire.
+            // Only static members are left, and none has rejoined. Wait until one rejoins or their sessions expire.
             return self.schedule_join(self.rebalance_timeout(), cx);
         }
         self.initial_delay = None;
@@ -348,7 +348,7 @@ impl ClassicGroup {
             self.leader = None;
             self.state = GroupState::Empty;
             self.empty_since_ms = Some(cx.now_ms());
-            cx.fact(Fact::GroupEmpty { group: self.id.clone() });
+            cx.emit_fact(Fact::GroupEmpty { group: self.id.clone() });
             let metadata = self.to_metadata(|_, _| OpaqueBytes::default());
             return self.store(metadata, AppendPurpose::Emptied, cx);
         }
@@ -361,7 +361,7 @@ impl ClassicGroup {
             if let Some(member) = self.members.get_mut(&id) {
                 member.is_new = false;
                 if let Some(ticket) = member.awaiting_join.take() {
-                    cx.answer(ticket, answer);
+                    cx.respond(ticket, answer);
                 }
             }
             self.restart_session(&id, cx);
@@ -369,6 +369,6 @@ impl ClassicGroup {
         }
         let deadline = cx.now + self.rebalance_timeout();
         self.sync_deadline = Some(deadline);
-        cx.wake(deadline, GroupTimer::Sync { group: self.handle, generation: self.generation });
+        cx.schedule_timer(deadline, GroupTimer::Sync { group: self.handle, generation: self.generation });
     }
 }

@@ -59,14 +59,14 @@ impl Group {
         }
     }
 
-    pub fn client_of(&self, member: &str) -> Option<&Rc<str>> {
+    pub fn client_id_of(&self, member: &str) -> Option<&Rc<str>> {
         match &self.kind {
             GroupKind::Classic(group) => group.members.get(member).map(|member| &member.client_id),
             GroupKind::Consumer(group) => group.members.get(member).map(|member| &member.metadata.client_id),
         }
     }
 
-    /// When the session of the member with this client id expires.
+    /// The time at which the session of the member with this client id expires.
     pub fn session_ends_at(&self, client: &str) -> Option<Micros> {
         let session = match &self.kind {
             GroupKind::Classic(group) => &group.members.values().find(|member| *member.client_id == *client)?.session,
@@ -79,13 +79,13 @@ impl Group {
         &self.offsets
     }
 
-    /// `None` for a group with the classic protocol.
-    pub fn consumer(&self) -> Option<&ConsumerGroup> {
+    /// The group's consumer protocol state, or `None` if it uses the classic protocol.
+    pub fn as_consumer_group(&self) -> Option<&ConsumerGroup> {
         if let GroupKind::Consumer(group) = &self.kind { Some(group) } else { None }
     }
 
-    /// `None` for a group with the consumer protocol.
-    pub fn classic(&self) -> Option<&ClassicGroup> {
+    /// The group's classic protocol state, or `None` if it uses the consumer protocol.
+    pub fn as_classic_group(&self) -> Option<&ClassicGroup> {
         if let GroupKind::Classic(group) = &self.kind { Some(group) } else { None }
     }
 
@@ -110,10 +110,10 @@ impl Group {
     }
 
     /// The progress of the current rebalance, if there is one.
-    pub fn rebalance(&self) -> Option<RebalanceProgress> {
+    pub fn rebalance_progress(&self) -> Option<RebalanceProgress> {
         match &self.kind {
-            GroupKind::Classic(group) => group.progress(),
-            GroupKind::Consumer(group) => group.progress(),
+            GroupKind::Classic(group) => group.rebalance_progress(),
+            GroupKind::Consumer(group) => group.rebalance_progress(),
         }
     }
 
@@ -125,8 +125,8 @@ impl Group {
         }
     }
 
-    /// Whether a committed offset has been unused for `retention_ms`. The time counts from when the group became empty or, for topics
-    /// without subscribers and for consumers outside a group, from the commit.
+    /// Whether a committed offset has been unused for `retention_ms`. Retention normally starts when the group becomes empty. It starts at
+    /// the commit if no member subscribes to the topic, or if the consumer is not a group member.
     pub(super) fn has_expired(&self, of: &TopicPartition, committed: &CommittedOffset, now_ms: i64, retention_ms: i64) -> bool {
         let since = match &self.kind {
             GroupKind::Classic(group) if group.state == GroupState::Empty => group.empty_since_ms.unwrap_or(committed.timestamp_ms),
@@ -182,7 +182,7 @@ impl Group {
         };
         match (change, &mut self.kind) {
             (Ok(change), GroupKind::Consumer(group)) => group.heartbeat(ticket, heartbeat, change, config, image, cx),
-            (Err(error), _) => cx.answer(ticket, heartbeat_error(error)),
+            (Err(error), _) => cx.respond(ticket, heartbeat_error(error)),
             (Ok(_), GroupKind::Classic(_)) => {}
         }
     }
@@ -196,12 +196,12 @@ impl Group {
             }
             GroupKind::Classic(group) => {
                 let (error, members) = group.leave(members, cx);
-                cx.answer(ticket, GroupResponse::LeaveGroup { error, members });
+                cx.respond(ticket, GroupResponse::LeaveGroup { error, members });
             }
         }
     }
 
-    /// Switches to the classic group, if removing the last consumer protocol member produced one.
+    /// Replaces this group with `downgraded`, if given. A group is downgraded when its last consumer protocol member is removed.
     pub(super) fn apply_downgrade(&mut self, downgraded: Option<ClassicGroup>) {
         if let Some(group) = downgraded {
             self.kind = GroupKind::Classic(group);

@@ -1,5 +1,5 @@
-//! Online migration of a group between the classic and the consumer protocol, and support for classic members in a consumer protocol group
-//! (`group.consumer.migration.policy`).
+//! Online migration of a group between the classic and the consumer protocol (`group.consumer.migration.policy`). Also handles classic
+//! members in a consumer protocol group.
 
 use super::classic_group::ClassicGroup;
 use super::config::ConsumerGroupConfig;
@@ -43,7 +43,8 @@ impl ClassicGroup {
         // Members that are waiting in the classic rebalance must rejoin.
         self.fail_waiting_requests(ErrorCode::RebalanceInProgress, cx);
         if !is_empty && self.protocol.is_none() {
-            // Before its first generation a group has no assignor, which Kafka doesn't expect here (ConsumerGroup.fromClassicGroup).
+            // A group has no assignor before its first generation. Kafka doesn't handle this case and fails
+            // (ConsumerGroup.fromClassicGroup).
             return Err(ErrorCode::UnknownServerError);
         }
         let mut change = GroupChange::new(self.state, -1);
@@ -85,7 +86,7 @@ impl ClassicGroup {
             consumer.topics = consumer.subscribed_topics(image);
             let records = consumer.to_records().into_iter();
             change.records.extend(records.map(|record| CoordinatorRecord::ConsumerGroup { group: self.id.clone(), record }));
-            cx.fact(Fact::ProtocolChanged { group: self.id.clone(), protocol: "consumer".into() });
+            cx.emit_fact(Fact::ProtocolChanged { group: self.id.clone(), protocol: "consumer".into() });
         }
         consumer.restart_sessions(cx);
         Ok((consumer, change))
@@ -95,10 +96,10 @@ impl ClassicGroup {
     fn fail_waiting_requests(&mut self, error: ErrorCode, cx: &mut GroupContext) {
         for (id, member) in &mut self.members {
             if let Some(ticket) = member.awaiting_join.take() {
-                cx.answer(ticket, join_error(error, id));
+                cx.respond(ticket, join_error(error, id));
             }
             if let Some(ticket) = member.awaiting_sync.take() {
-                cx.answer(ticket, sync_response(error, OpaqueBytes::default()));
+                cx.respond(ticket, sync_response(error, OpaqueBytes::default()));
             }
         }
     }
@@ -128,7 +129,7 @@ impl ConsumerGroup {
                 instance_id: member.metadata.instance_id.clone(),
                 session_timeout_ms: member.metadata.classic.as_ref().map_or(0, |classic| classic.session_timeout_ms),
                 rebalance_timeout_ms: member.metadata.rebalance_timeout_ms,
-                assignment: encode_assignment(self.target_of(id), &subscription),
+                assignment: encode_assignment(self.target_assignment(id), &subscription),
                 subscription,
             };
             (id.clone(), stored)
@@ -149,12 +150,12 @@ impl ConsumerGroup {
         group.protocol = group.select_protocol();
         let metadata = group.to_metadata(|_, member| member.assignment.clone());
         change.records.push(CoordinatorRecord::Group { group: self.id.clone(), metadata: Some(metadata) });
-        cx.fact(Fact::ProtocolChanged { group: self.id.clone(), protocol: "classic".into() });
+        cx.emit_fact(Fact::ProtocolChanged { group: self.id.clone(), protocol: "classic".into() });
         let ids: Vec<Rc<str>> = group.members.keys().cloned().collect();
         for id in ids {
             group.restart_session(&id, cx);
         }
-        group.prepare_or_complete(cx);
+        group.prepare_rebalance_or_complete_join(cx);
         group
     }
 
@@ -165,7 +166,7 @@ impl ConsumerGroup {
     pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, image: &MetadataImage, rng: &mut Rng, cx: &mut GroupContext) {
         let Some(config) = cx.config.consumer.clone() else { return };
         let config = with_group_overrides(config, &self.id, image);
-        let refuse = |error, id: &Rc<str>, cx: &mut GroupContext| cx.answer(ticket, join_error(error, id));
+        let refuse = |error, id: &Rc<str>, cx: &mut GroupContext| cx.respond(ticket, join_error(error, id));
         let classic = || self.members.values().filter_map(|member| member.metadata.classic.as_ref());
         let knows = |classic: &ClassicMember, name: &Rc<str>| classic.protocols.iter().any(|(known, _)| known == name);
         let is_common = |(name, _): &(Rc<str>, OpaqueBytes)| classic().all(|classic| knows(classic, name));
@@ -176,7 +177,7 @@ impl ConsumerGroup {
         let Some((subscription, _)) = subscription else { return refuse(ErrorCode::UnknownServerError, &join.member_id, cx) };
         let is_new = join.member_id.is_empty();
         let id: Rc<str> = if is_new {
-            format!("{}-{}", join.instance_id.as_ref().unwrap_or(&join.client_id), java::uuid(rng)).into()
+            format!("{}-{}", join.instance_id.as_ref().unwrap_or(&join.client_id), java::random_uuid(rng)).into()
         } else {
             join.member_id.clone()
         };
@@ -293,7 +294,7 @@ impl ConsumerGroup {
     pub fn waits_on_unreleased_partition(&self, member_id: &str) -> bool {
         let assigned = self.members.get(member_id).map(|member| &member.current.assigned);
         let is_missing = |partition: &&TopicPartition| assigned.is_some_and(|assigned| !assigned.contains_key(*partition));
-        self.target_of(member_id).iter().filter(is_missing).any(|partition| self.is_owned(partition))
+        self.target_assignment(member_id).iter().filter(is_missing).any(|partition| self.is_owned(partition))
     }
 
     fn expect_rejoin(&mut self, member_id: &str, cx: &mut GroupContext) {
@@ -317,7 +318,7 @@ impl ConsumerGroup {
         }
         let response = GroupResponse::LeaveGroup { error: ErrorCode::None, members: results };
         if leaving.is_empty() {
-            cx.answer(ticket, response);
+            cx.respond(ticket, response);
             return None;
         }
         self.remove_members(&leaving, false, Some((ticket, response)), cx)

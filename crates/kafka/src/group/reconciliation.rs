@@ -13,7 +13,7 @@ pub struct Reconciliation<'a> {
     pub subscription_changed: bool,
     /// The partitions that the member reports as owned; `None` if the heartbeat omitted them.
     pub owned: Option<&'a [TopicPartition]>,
-    /// Whether any member owns a partition or has yet to revoke it.
+    /// Returns whether any member owns the given partition or has yet to revoke it.
     pub is_owned: &'a dyn Fn(&TopicPartition) -> bool,
 }
 
@@ -23,7 +23,7 @@ impl Reconciliation<'_> {
     /// # Errors
     ///
     /// Returns FENCED_MEMBER_EPOCH if the member's state is `Unknown` and it may still own partitions.
-    pub fn step(&self, member: &CurrentAssignment) -> Result<CurrentAssignment, ErrorCode> {
+    pub fn next_assignment(&self, member: &CurrentAssignment) -> Result<CurrentAssignment, ErrorCode> {
         Ok(match member.state {
             ReconciliationState::Stable if member.epoch != self.target_epoch => self.next(member, member.epoch),
             ReconciliationState::Stable => self.drop_unsubscribed(member),

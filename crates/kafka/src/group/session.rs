@@ -43,7 +43,7 @@ impl ClassicGroup {
         }
         let results: Vec<_> = members.iter().map(|member| (member.clone(), self.leave_one(member, cx))).collect();
         if self.state != GroupState::Empty && results.iter().any(|(_, error)| error.is_none()) {
-            self.prepare_or_complete(cx);
+            self.prepare_rebalance_or_complete_join(cx);
         }
         (ErrorCode::None, results)
     }
@@ -85,7 +85,7 @@ impl ClassicGroup {
         let id = id.clone();
         self.evict_member(&id, true, cx);
         match self.state {
-            GroupState::Stable | GroupState::CompletingRebalance => self.prepare_or_complete(cx),
+            GroupState::Stable | GroupState::CompletingRebalance => self.prepare_rebalance_or_complete_join(cx),
             _ => self.complete_join_if_all_joined(cx),
         }
     }
@@ -94,10 +94,10 @@ impl ClassicGroup {
     fn evict_member(&mut self, member_id: &str, expired: bool, cx: &mut GroupContext) {
         let Some(member) = self.remove(member_id, expired, cx) else { return };
         if let Some(ticket) = member.awaiting_join {
-            cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &"".into()));
+            cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, &"".into()));
         }
         if let Some(ticket) = member.awaiting_sync {
-            cx.answer(ticket, sync_response(ErrorCode::UnknownMemberId, OpaqueBytes::default()));
+            cx.respond(ticket, sync_response(ErrorCode::UnknownMemberId, OpaqueBytes::default()));
         }
     }
 }

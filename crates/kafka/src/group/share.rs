@@ -8,7 +8,7 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataImage;
 use crate::record::coordinator::CoordinatorRecord;
-use crate::record::share::{IdPartition, ShareGroupMetadata, ShareMember};
+use crate::record::share::{ShareGroupMetadata, ShareMember, TopicIdPartition};
 use crate::record::{Record, Topic, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, SECOND, SortedMap};
 use serde::{Deserialize, Serialize};
@@ -50,8 +50,9 @@ pub(crate) struct ShareHeartbeatResult {
     pub(crate) assignment: Vec<TopicPartition>,
     /// Whether the group has changed and must be written.
     pub(crate) changed: bool,
-    /// Partitions whose state must be initialized at a share coordinator before they can be assigned, each with its start offset or -1.
-    pub(crate) initialize: Vec<(IdPartition, i64)>,
+    /// The partitions whose state a share coordinator must initialize before they can be assigned. Each comes with its start offset, or -1
+    /// if that is not determined yet.
+    pub(crate) initialize: Vec<(TopicIdPartition, i64)>,
     pub(crate) facts: Vec<Fact>,
 }
 
@@ -61,11 +62,11 @@ pub struct ShareGroup {
     /// The group's partition of `__consumer_offsets`.
     partition: i32,
     metadata: ShareGroupMetadata,
-    initializing: SortedMap<IdPartition, Micros>,
+    initializing: SortedMap<TopicIdPartition, Micros>,
     /// The subscribed topics with their number of partitions, as of the last heartbeat.
     topics: SortedMap<Topic, usize>,
     assigned_at: Option<Micros>,
-    /// When each member's session ends.
+    /// The time at which each member's session expires.
     sessions: SortedMap<Rc<str>, Micros>,
 }
 
@@ -105,7 +106,7 @@ impl ShareGroup {
     }
 
     /// Builds the `__consumer_offsets` record that stores the group.
-    pub(crate) fn record(&self, name: &Rc<str>, now: Micros) -> Record {
+    pub(crate) fn to_record(&self, name: &Rc<str>, now: Micros) -> Record {
         let metadata = &self.metadata;
         let value = format!("epoch={} members={}", metadata.epoch, metadata.members.len());
         let typed = CoordinatorRecord::ShareGroup { group: name.clone(), metadata: Some(metadata.clone()) };
@@ -126,7 +127,7 @@ impl ShareGroup {
         true
     }
 
-    /// Whether an initialized partition of a subscribed topic is not assigned to any member
+    /// Whether the subscribed topics have a partition that is initialized but not assigned to any member
     /// (GroupMetadataManager.initializedAssignmentPending).
     fn has_unassigned_partitions(&self) -> bool {
         let assigned: BTreeSet<&TopicPartition> = self.metadata.members.values().flat_map(|member| &member.target).collect();
@@ -173,7 +174,7 @@ impl ShareGroup {
         self.metadata.epoch += i32::from(bump);
         let may_assign = self.assigned_at.is_none_or(|at| now >= at + config.assignment_interval);
         if self.metadata.assignment_epoch < self.metadata.epoch && may_assign {
-            let is_there = |(p, id): &&IdPartition| image.topics.get(&p.topic).is_some_and(|topic| topic.id == *id);
+            let is_there = |(p, id): &&TopicIdPartition| image.topics.get(&p.topic).is_some_and(|topic| topic.id == *id);
             let partitions = self.metadata.initialized.iter().filter(is_there).map(|(partition, _)| partition.clone()).collect();
             share_assignor::assign(&mut self.metadata.members, &partitions);
             self.metadata.assignment_epoch = self.metadata.epoch;
@@ -199,11 +200,11 @@ impl ShareGroup {
 
     /// Returns the subscribed partitions that need to be initialized, and marks them as initializing. A new partition of a known topic
     /// starts at offset 0, so that no record is missed.
-    fn uninitialized(&mut self, now: Micros, image: &MetadataImage) -> Vec<(IdPartition, i64)> {
+    fn uninitialized(&mut self, now: Micros, image: &MetadataImage) -> Vec<(TopicIdPartition, i64)> {
         let mut found = Vec::new();
         for (topic, count) in &self.topics {
             let Some(id) = image.topics.get(topic).map(|topic| topic.id) else { continue };
-            let of_topic = |(partition, of): &IdPartition| partition.topic == *topic && *of == id;
+            let of_topic = |(partition, of): &TopicIdPartition| partition.topic == *topic && *of == id;
             let is_known = self.metadata.initialized.iter().chain(self.initializing.keys()).any(of_topic);
             for index in 0..*count as i32 {
                 let partition = (TopicPartition::new(topic, index), id);
@@ -293,7 +294,7 @@ impl ShareGroups {
     }
 
     /// Records the result of initializing a partition's state. `done` is false if the request to the share coordinator failed.
-    pub(crate) fn on_initialize_result(&mut self, group: &str, partition: &IdPartition, done: bool) {
+    pub(crate) fn on_initialize_result(&mut self, group: &str, partition: &TopicIdPartition, done: bool) {
         if let Some(group) = self.groups.get_mut(group)
             && group.initializing.remove(partition).is_some()
             && done
@@ -308,7 +309,13 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Returns NON_EMPTY_GROUP if the group has members.
-    pub(crate) fn alter_offset(&mut self, now: Micros, held_by: i32, group: &Rc<str>, partition: &IdPartition) -> Result<i32, ErrorCode> {
+    pub(crate) fn alter_offset(
+        &mut self,
+        now: Micros,
+        held_by: i32,
+        group: &Rc<str>,
+        partition: &TopicIdPartition,
+    ) -> Result<i32, ErrorCode> {
         let group = self.groups.entry(group.clone()).or_insert_with(|| ShareGroup::new(held_by));
         if !group.metadata.members.is_empty() {
             return Err(ErrorCode::NonEmptyGroup);
@@ -323,18 +330,18 @@ impl ShareGroups {
     /// # Errors
     ///
     /// Fails if the group is unknown or has members, or if it has no state for `topic`.
-    pub(crate) fn partitions_to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
+    pub(crate) fn partitions_to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<TopicIdPartition>, ErrorCode> {
         let metadata = &self.groups.get(group).ok_or(ErrorCode::GroupIdNotFound)?.metadata;
         if !metadata.members.is_empty() {
             return Err(ErrorCode::NonEmptyGroup);
         }
-        let is_its = |(partition, _): &&IdPartition| topic.is_none_or(|topic| partition.topic == *topic);
-        let partitions: Vec<IdPartition> = metadata.initialized.iter().filter(is_its).cloned().collect();
+        let is_its = |(partition, _): &&TopicIdPartition| topic.is_none_or(|topic| partition.topic == *topic);
+        let partitions: Vec<TopicIdPartition> = metadata.initialized.iter().filter(is_its).cloned().collect();
         if topic.is_some() && partitions.is_empty() { Err(ErrorCode::UnknownTopicOrPartition) } else { Ok(partitions) }
     }
 
     /// Marks a partition as uninitialized after its state was deleted from the share coordinator.
-    pub(crate) fn forget_partition(&mut self, group: &str, partition: &IdPartition) {
+    pub(crate) fn forget_partition(&mut self, group: &str, partition: &TopicIdPartition) {
         if let Some(group) = self.groups.get_mut(group) {
             group.metadata.initialized.remove(partition);
         }
@@ -346,7 +353,7 @@ impl ShareGroups {
     }
 
     /// Removes members whose session has expired. Returns the groups that changed.
-    pub(crate) fn expire(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
+    pub(crate) fn expire_members(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
         let mut changed = Vec::new();
         for (name, group) in &mut self.groups {
             let silent: Vec<Rc<str>> = group.sessions.iter().filter(|(_, ends)| **ends <= now).map(|(member, _)| member.clone()).collect();

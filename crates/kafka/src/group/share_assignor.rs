@@ -1,5 +1,5 @@
 //! The `simple` assignor of share groups, which balances both the members per partition and the partitions per member (SimpleAssignor).
-//! Kafka iterates over hash maps of random ids; this iterates by name, which is one of the possible orders.
+//! Kafka iterates over hash maps keyed by random ids. This module iterates in name order, which is one of the orders that Kafka could use.
 
 use crate::record::share::ShareMember;
 use crate::record::{Topic, TopicPartition};
@@ -28,8 +28,8 @@ pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: 
     }
 }
 
-/// Distributes `partitions` among `members`, which keep their current partitions up to their quota. `concerns` selects which of their
-/// current partitions are considered.
+/// Distributes `partitions` among `members`. Each member keeps its current partitions up to its quota. Current partitions for which
+/// `concerns` returns false are left alone.
 fn distribute(
     members: &[usize],
     partitions: &[TopicPartition],

@@ -21,7 +21,7 @@ pub enum GroupState {
     Assigning,
     /// Some member doesn't have its target assignment yet (KIP-848).
     Reconciling,
-    /// Every member can get its assignment.
+    /// No rebalance is in progress, and every member's assignment is available.
     Stable,
     /// The group was deleted.
     Dead,
@@ -42,7 +42,8 @@ impl GroupState {
     }
 }
 
-/// A member's session deadline. `armed` is the time of its pending timer, so that a heartbeat need not schedule a new one.
+/// The session of a group member: its deadline and, in `armed`, the time of its pending timer. A heartbeat can move the deadline without
+/// scheduling a new timer.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct MemberSession {
     pub(super) deadline: Micros,
@@ -55,7 +56,7 @@ impl MemberSession {
         self.deadline = deadline;
         if self.armed.is_none_or(|at| at > deadline) {
             self.armed = Some(deadline);
-            cx.wake(deadline, timer);
+            cx.schedule_timer(deadline, timer);
         }
     }
 
@@ -77,16 +78,17 @@ impl MemberSession {
 /// The progress of a rebalance, for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RebalanceProgress {
-    /// PreparingRebalance or CompletingRebalance for a classic group; Assigning or Reconciling with the consumer protocol.
+    /// The phase of the rebalance. A classic group is in PreparingRebalance or CompletingRebalance, and a consumer protocol group in
+    /// Assigning or Reconciling.
     pub(crate) state: GroupState,
-    /// Whether this is the initial delay of a group that was empty (`group.initial.rebalance.delay.ms`).
+    /// Whether the rebalance is in the initial delay that applies to a previously empty group (`group.initial.rebalance.delay.ms`).
     pub initial_delay: bool,
     /// The members that the rebalance is waiting for: those that have yet to join, to sync (CompletingRebalance) or to revoke partitions
     /// (Reconciling).
     pub missing: Vec<Rc<str>>,
-    /// Member ids that the coordinator handed out, and that haven't joined yet.
+    /// The member ids that the coordinator handed out to members that haven't joined yet.
     pub(crate) pending: Vec<Rc<str>>,
-    /// When this phase ends at the latest.
+    /// The time at which the current phase times out.
     pub deadline: Option<Micros>,
 }
 
@@ -108,7 +110,7 @@ pub struct GroupDescription {
     /// The selected assignor. For a classic group it is empty unless the group is Stable.
     pub protocol: Rc<str>,
     pub generation: i32,
-    /// Sorted by client id, then member id.
+    /// The members, sorted by client id and then by member id.
     pub members: Vec<MemberDescription>,
     pub committed: Vec<(TopicPartition, CommittedOffset)>,
 }

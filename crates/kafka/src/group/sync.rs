@@ -33,13 +33,13 @@ impl ClassicGroup {
             error => error,
         };
         if !error.is_none() {
-            return cx.answer(ticket, sync_response(error, OpaqueBytes::default()));
+            return cx.respond(ticket, sync_response(error, OpaqueBytes::default()));
         }
         match self.state {
             GroupState::Empty | GroupState::Dead | GroupState::Assigning | GroupState::Reconciling => {
-                cx.answer(ticket, sync_response(ErrorCode::UnknownMemberId, OpaqueBytes::default()));
+                cx.respond(ticket, sync_response(ErrorCode::UnknownMemberId, OpaqueBytes::default()));
             }
-            GroupState::PreparingRebalance => cx.answer(ticket, sync_response(ErrorCode::RebalanceInProgress, OpaqueBytes::default())),
+            GroupState::PreparingRebalance => cx.respond(ticket, sync_response(ErrorCode::RebalanceInProgress, OpaqueBytes::default())),
             GroupState::CompletingRebalance => {
                 self.pending_sync.remove(member_id);
                 if let Some(member) = self.members.get_mut(member_id) {
@@ -55,7 +55,7 @@ impl ClassicGroup {
                 self.pending_sync.remove(member_id);
                 self.restart_session(member_id, cx);
                 let assignment = self.members.get(member_id).map(|member| member.assignment.clone()).unwrap_or_default();
-                cx.answer(ticket, sync_response(ErrorCode::None, assignment));
+                cx.respond(ticket, sync_response(ErrorCode::None, assignment));
             }
         }
     }
@@ -70,7 +70,7 @@ impl ClassicGroup {
         }
         self.state = GroupState::Stable;
         self.propagate_assignment(ErrorCode::None, cx);
-        cx.fact(Fact::GroupStable {
+        cx.emit_fact(Fact::GroupStable {
             group: self.id.clone(),
             generation,
             protocol: self.protocol.clone().unwrap_or_else(|| "".into()),
@@ -79,10 +79,10 @@ impl ClassicGroup {
     }
 
     /// Makes every member rejoin because the assignment couldn't be written.
-    pub(super) fn assignment_failed(&mut self, generation: i32, error: ErrorCode, cx: &mut GroupContext) {
+    pub(super) fn on_assignment_write_failed(&mut self, generation: i32, error: ErrorCode, cx: &mut GroupContext) {
         if self.state == GroupState::CompletingRebalance && generation == self.generation {
             self.reset_assignment(error, cx);
-            self.prepare_or_complete(cx);
+            self.prepare_rebalance_or_complete_join(cx);
         }
     }
 
@@ -99,12 +99,12 @@ impl ClassicGroup {
         for id in ids {
             let Some(member) = self.members.get_mut(&id) else { continue };
             let Some(ticket) = member.awaiting_sync.take() else { continue };
-            cx.answer(ticket, sync_response(error, member.assignment.clone()));
+            cx.respond(ticket, sync_response(error, member.assignment.clone()));
             self.restart_session(&id, cx);
         }
     }
 
-    /// Removes the members of a generation that never synced, and rebalances the rest (GroupMetadataManager.expirePendingSync).
+    /// Removes the members that did not send SyncGroup in this generation, and starts a rebalance (GroupMetadataManager.expirePendingSync).
     pub(super) fn on_sync_timer(&mut self, generation: i32, cx: &mut GroupContext) {
         let syncing = matches!(self.state, GroupState::CompletingRebalance | GroupState::Stable);
         if !syncing || generation != self.generation || self.sync_deadline.is_none_or(|at| at > cx.now) {
@@ -117,6 +117,6 @@ impl ClassicGroup {
         for id in std::mem::take(&mut self.pending_sync) {
             self.remove(&id, true, cx);
         }
-        self.prepare_or_complete(cx);
+        self.prepare_rebalance_or_complete_join(cx);
     }
 }

@@ -38,7 +38,7 @@ impl PendingOffsets {
         self.0.push(PendingOffset { stored_in, producer_id, group, partition, committed, outdated: false });
     }
 
-    /// Supersedes a partition's pending offsets after a non-transactional commit, or drops them if the offset was deleted.
+    /// Updates a partition's pending offsets after a non-transactional write. A commit marks them as outdated, and a deletion drops them.
     pub(super) fn on_offset_written(&mut self, group: &Rc<str>, partition: &TopicPartition, deleted: bool) {
         for pending in self.0.iter_mut().filter(|p| p.group == *group && p.partition == *partition) {
             pending.outdated = true;

@@ -63,7 +63,7 @@ impl Log {
                 kept.push(batch.clone());
                 continue;
             }
-            // A stock client's batch that can't be decoded was sent before compaction was enabled for the topic; keep it.
+            // Keep a stock client's batch that can't be decoded. Such a batch was sent before compaction was enabled for the topic.
             if opened.is_none() && matches!(batch.records, BatchRecords::Raw(_)) {
                 with_data.insert(batch.producer_id);
                 kept.push(batch.clone());
@@ -93,7 +93,7 @@ impl Log {
             if is_data(batch) && left > 0 {
                 with_data.insert(batch.producer_id);
             }
-            // The last batch of a producer holds its sequence number, so it stays even without records.
+            // Keep each producer's last batch even if it has no records left, because it holds the producer's sequence number.
             let is_last = self.producers.get(batch.producer_id).is_some_and(|state| state.last_offset == batch.last_offset);
             if left == entries.len() {
                 kept.push(batch.clone());
@@ -113,12 +113,12 @@ impl Log {
         self.sealed = batches.chunks(CHUNK_BATCHES).map(|batches| Rc::new(Chunk::new(batches.to_vec()))).collect();
     }
 
-    /// Merges the closed segments before `to` into one.
+    /// Merges the closed segments before offset `to` into one segment.
     fn merge_closed_segments(&mut self, to: i64) {
         let compacted = self.closed.iter().take_while(|segment| segment.base_offset < to).count();
         let end = self.closed.get(compacted).map_or(self.active_segment.base_offset, |next| next.base_offset);
         if compacted > 0 {
-            let merged = self.measure(self.first_offset(), end);
+            let merged = self.rebuild_segment(self.first_offset(), end);
             self.closed.splice(..compacted, [merged]);
         }
     }
@@ -161,7 +161,7 @@ fn is_data(batch: &RecordBatch) -> bool {
     matches!(batch.kind, BatchKind::Data | BatchKind::Transactional)
 }
 
-/// The base offsets of the batches before `to` whose transaction was aborted.
+/// Returns the base offsets of the batches that belong to aborted transactions and lie before offset `to`.
 fn aborted(batches: &[Rc<RecordBatch>], to: i64) -> BTreeSet<i64> {
     let mut ends: SortedMap<i64, BatchKind> = SortedMap::new();
     let mut aborted = BTreeSet::new();

@@ -45,8 +45,8 @@ impl LeaderEpochCache {
         true
     }
 
-    /// The largest epoch up to `requested`, and its end offset, as OffsetsForLeaderEpoch returns them. Both are -1 if `requested` is -1 or
-    /// newer than every epoch.
+    /// Returns the largest known epoch that is at most `requested`, and its end offset, as in an OffsetsForLeaderEpoch response. Both are
+    /// -1 if `requested` is -1 or newer than every known epoch.
     pub fn end_offset_for(&self, requested: i32, log_end_offset: i64) -> (i32, i64) {
         const UNDEFINED: (i32, i64) = (UNDEFINED_EPOCH, UNDEFINED_EPOCH_OFFSET);
         if requested == UNDEFINED_EPOCH {
@@ -74,7 +74,7 @@ impl LeaderEpochCache {
         }
     }
 
-    /// Makes `start_offset` the start of the epoch that it belongs to, and removes earlier entries.
+    /// Removes the epochs that end before `start_offset`, and moves the start of the epoch that contains this offset up to it.
     pub fn truncate_from_start(&mut self, start_offset: i64) {
         let dropped = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         if let Some(last) = dropped.checked_sub(1) {

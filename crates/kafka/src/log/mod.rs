@@ -19,7 +19,7 @@ use std::rc::Rc;
 /// The number of batches in a chunk. Snapshots share chunks, so this affects only performance.
 const CHUNK_BATCHES: usize = 128;
 
-/// An immutable run of batches that snapshots can share. Chunks are unrelated to Kafka's segments.
+/// An immutable sequence of batches that snapshots can share. Chunks are unrelated to Kafka's segments.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Chunk {
     batches: Vec<Rc<RecordBatch>>,
@@ -33,7 +33,7 @@ pub struct FlushPolicy {
     pub messages: i64,
     /// `segment.bytes`: a full segment is flushed when the next one begins.
     pub segment_bytes: i64,
-    /// `segment.ms`: a segment that spans more than this is also rolled and flushed.
+    /// `segment.ms`: a segment is rolled and flushed once it spans more than this time.
     pub segment_ms: i64,
 }
 
@@ -52,16 +52,17 @@ pub struct Log {
     active: Vec<Rc<RecordBatch>>,
     /// The recovery point: all records before this offset are on disk, not only in the page cache.
     pub flushed_to: i64,
-    /// When the log was last flushed or loaded.
+    /// The time at which the log was last flushed or loaded.
     pub(crate) flushed_at: Micros,
     /// The log directory that holds this log.
     pub directory: DirectoryId,
-    /// Kafka's segments before the active one.
+    /// The closed segments, which precede the active segment.
     closed: Vec<Segment>,
     active_segment: Segment,
     /// All records before this offset have been compacted (`cleaner-offset-checkpoint`).
     clean_to: i64,
-    /// Maps a batch's base offset to the time in ms when compaction may remove its tombstones or marker (KIP-534).
+    /// Maps a batch's base offset to the time, in milliseconds, after which compaction may remove the batch's tombstones or transaction
+    /// marker (KIP-534).
     delete_horizons: SortedMap<i64, i64>,
     pub epochs: LeaderEpochCache,
     pub producers: ProducerStates,
@@ -74,7 +75,7 @@ impl Log {
         Log { start_offset: offset, end_offset: offset, flushed_to: offset, active_segment: Segment::starting_at(offset), ..Log::default() }
     }
 
-    pub(crate) fn new_in(directory: DirectoryId) -> Log {
+    pub(crate) fn in_directory(directory: DirectoryId) -> Log {
         Log { directory, ..Log::default() }
     }
 
@@ -87,7 +88,7 @@ impl Log {
         self.end_offset
     }
 
-    /// The epoch of the last record, or -1.
+    /// The leader epoch of the last record, or -1 if there is none.
     pub fn latest_epoch(&self) -> i32 {
         self.epochs.latest_epoch().unwrap_or(-1)
     }
@@ -120,7 +121,7 @@ impl Log {
 
     /// The batches from the one that contains offset `from` onwards, as one slice per chunk.
     fn batch_slices(&self, from: i64) -> impl Iterator<Item = &[Rc<RecordBatch>]> {
-        // Readers are nearly always at the end.
+        // Fast path: most reads are at the end of the log.
         let at_end = self.active.first().is_some_and(|b| b.base_offset <= from);
         let lies_before = |s: &Rc<Chunk>| s.batches.last().is_none_or(|b| b.last_offset < from);
         let first = if at_end { self.sealed.len() } else { self.sealed.partition_point(lies_before) };
@@ -133,8 +134,8 @@ impl Log {
         self.batch_slices(from).flatten().take_while(move |b| b.base_offset < to)
     }
 
-    /// The offset and timestamp of the first record at or after `from` whose timestamp is at least `timestamp_ms`. Unlike the broker's
-    /// lookup, which only finds a stock client's batch, this decodes the batch.
+    /// Returns the offset and timestamp of the first record at or after `from` whose timestamp is at least `timestamp_ms`. This decodes a
+    /// stock client's batch to find the exact record, whereas the broker's own lookup only finds the batch.
     pub fn find_by_timestamp(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
         let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
         let batch = batches.next()?;
@@ -142,8 +143,8 @@ impl Log {
         found.map(|(offset, record)| (offset, record.timestamp_ms))
     }
 
-    /// The offset, timestamp and leader epoch of the first record with the largest timestamp before offset `before`
-    /// (`ListOffsetsRequest.MAX_TIMESTAMP`).
+    /// Finds the record with the largest timestamp among those before offset `before` (`ListOffsetsRequest.MAX_TIMESTAMP`). Returns its
+    /// offset, timestamp and leader epoch. On a tie, the earliest record wins.
     pub fn find_max_timestamp(&self, before: i64) -> Option<(i64, i64, i32)> {
         let batches = self.batches(self.start_offset, before);
         let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
@@ -151,7 +152,7 @@ impl Log {
         found.map(|(offset, record)| (offset, record.timestamp_ms, batch.leader_epoch))
     }
 
-    /// Reads whole batches in `from..to`, up to `max_bytes` but at least one (LocalLog.read).
+    /// Reads whole batches in `from..to`, up to `max_bytes` in total. The first batch is returned even if it is larger (LocalLog.read).
     pub(crate) fn read(&self, from: i64, to: i64, max_bytes: i32) -> Vec<Rc<RecordBatch>> {
         let (mut bytes, mut out) = (0, Vec::new());
         for run in self.batch_slices(from) {
@@ -194,7 +195,7 @@ impl Log {
         while self.active_segment.base_offset > self.end_offset {
             self.active_segment = self.closed.pop().unwrap_or(Segment::starting_at(self.end_offset));
         }
-        self.active_segment = self.measure(self.active_segment.base_offset, self.end_offset);
+        self.active_segment = self.rebuild_segment(self.active_segment.base_offset, self.end_offset);
     }
 
     /// Removes everything and starts again at `offset`.
@@ -210,8 +211,8 @@ impl Log {
         }
     }
 
-    /// Discards unflushed records or, if `keep` is given, all records from that offset on. The epoch cache is kept, because its checkpoint
-    /// file is synced on every write.
+    /// Simulates a power loss, which discards the unflushed records. If `keep` is given, discards all records from that offset on instead.
+    /// The epoch cache is kept, because its checkpoint file is synced on every write.
     pub fn lose_power(&mut self, keep: Option<i64>) {
         let epochs = self.epochs.clone();
         self.truncate_to(keep.unwrap_or(self.flushed_to).max(self.start_offset));
@@ -227,8 +228,8 @@ impl Log {
         self.flushed_to = self.end_offset;
     }
 
-    /// Flushes the log and snapshots the producer state at shutdown. After a restart, only the state in the snapshot is known
-    /// (`UnifiedLog.close`).
+    /// Flushes the log and snapshots the producer state at shutdown (`UnifiedLog.close`). Producer state that is not in the snapshot is
+    /// lost.
     pub fn close(&mut self) {
         self.flush();
         self.snapshot_at = self.end_offset;

@@ -88,8 +88,8 @@ impl ProducerStates {
     /// Validates a batch's producer epoch and sequence numbers (`ProducerAppendInfo`). Data batches without a producer id always pass.
     pub fn check(&self, batch: &RecordBatch) -> AppendCheck {
         let (first, last) = (batch.base_sequence, batch.last_sequence());
-        // Each transaction starts at sequence 0. A higher first sequence without earlier batches means that the transaction began on a
-        // different topic (KIP-890).
+        // Each transaction starts at sequence 0. If an unknown producer's first batch has a higher sequence number, its transaction began
+        // on a different topic (KIP-890).
         let joins_late = batch.kind == BatchKind::Transactional && first > 0;
         let known = match self.producers.get(&batch.producer_id) {
             Some(known) if batch.producer_id != NO_PRODUCER_ID => known,
@@ -120,13 +120,14 @@ impl ProducerStates {
         if in_order { AppendCheck::Append } else { AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber) }
     }
 
-    /// Whether a producer of this epoch has an open transaction.
+    /// Whether this producer has an open transaction in the given epoch.
     pub fn has_transaction(&self, producer: ProducerIdAndEpoch) -> bool {
         self.get(producer.id).is_some_and(|known| known.epoch == producer.epoch && known.current_transaction_first_offset.is_some())
     }
 
-    /// The error for a marker that must not be appended, if any (`ProducerAppendInfo.appendEndTxnMarker`). Each transaction ends in its own
-    /// epoch, so `strict` rejects a late marker that would end the next transaction (KIP-1228).
+    /// Validates a transaction marker, and returns the error if it must be rejected (`ProducerAppendInfo.appendEndTxnMarker`). With
+    /// `strict`, a marker must have a higher epoch than the open transaction, so that a late marker cannot end the next transaction
+    /// (KIP-1228).
     pub fn marker_error(&self, producer: ProducerIdAndEpoch, coordinator_epoch: i32, strict: bool) -> Option<ErrorCode> {
         let known = self.get(producer.id)?;
         let late = strict && producer.epoch == known.epoch && known.current_transaction_first_offset.is_some();
@@ -136,14 +137,16 @@ impl ProducerStates {
         (coordinator_epoch < known.coordinator_epoch).then_some(ErrorCode::TransactionCoordinatorFenced)
     }
 
-    /// The start of the first transaction that is open, or whose marker is not below the high watermark.
+    /// Returns the first offset of the earliest unstable transaction. A transaction is unstable until its marker is below the high
+    /// watermark.
     pub(crate) fn first_unstable_offset(&self, high_watermark: i64) -> Option<i64> {
         let ended = self.ended.iter().rev().take_while(|ended| ended.last_offset >= high_watermark).map(|ended| ended.first_offset);
         ended.chain(self.open.first().copied()).min()
     }
 
-    /// The aborted transactions that overlap these offsets: each producer id with its first offset (LogSegment.collectAbortedTxns).
-    pub(crate) fn aborted(&self, from: i64, to: i64) -> Vec<(i64, i64)> {
+    /// Returns the producer id and first offset of each aborted transaction that overlaps the offsets from `from` to `to`
+    /// (LogSegment.collectAbortedTxns).
+    pub(crate) fn aborted_transactions(&self, from: i64, to: i64) -> Vec<(i64, i64)> {
         let first = self.aborted.partition_point(|ended| ended.last_offset < from);
         let overlapping = self.aborted[first..].iter().filter(|ended| ended.first_offset < to);
         overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()

@@ -55,7 +55,7 @@ impl Log {
     }
 
     /// Recomputes the metadata of the segment from `base_offset` to `end`, after its records changed.
-    pub(super) fn measure(&self, base_offset: i64, end: i64) -> Segment {
+    pub(super) fn rebuild_segment(&self, base_offset: i64, end: i64) -> Segment {
         let mut segment = Segment::starting_at(base_offset);
         self.batches(base_offset, end).for_each(|batch| segment.add(batch));
         segment

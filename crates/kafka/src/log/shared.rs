@@ -23,7 +23,8 @@ pub struct SharedChunks {
 #[derive(Debug, Default)]
 pub(super) struct ChunkCache {
     stored: OnceCell<Bytes>,
-    /// `None` if the hash depends on the current time, because records of simulated clients have timestamps.
+    /// The cached hash. It is `None` if the chunk has records of simulated clients, whose timestamps make the hash depend on the current
+    /// time.
     hash: OnceCell<Option<u64>>,
 }
 
@@ -73,8 +74,9 @@ impl SharedChunks {
         SharedChunks { chunks: chunks.iter().map(|chunk| chunk.stored()).collect(), logs: places }
     }
 
-    /// Restores the chunks to the same logs, in the same order. Returns `None` if chunks are missing or corrupt.
-    pub fn put_into<'a>(&self, logs: impl Iterator<Item = &'a mut Log>) -> Option<()> {
+    /// Restores the chunks that `take_from` removed. `logs` must yield the same logs in the same order. Returns `None` if chunks are
+    /// missing or corrupt.
+    pub fn restore_into<'a>(&self, logs: impl Iterator<Item = &'a mut Log>) -> Option<()> {
         let read = |stored: &Bytes| postcard::from_bytes(stored).ok().map(|batches| Rc::new(Chunk::new(batches)));
         let chunks: Vec<Rc<Chunk>> = self.chunks.iter().map(read).collect::<Option<_>>()?;
         let mut places = self.logs.iter();

@@ -31,11 +31,11 @@ pub enum MetadataRecord {
     Partition { partition: TopicPartition, registration: Rc<PartitionRegistration> },
     /// PartitionChangeRecord.
     PartitionChange { partition: TopicPartition, change: Rc<PartitionChange> },
-    /// ConfigRecord; `None` removes the value.
+    /// ConfigRecord. A `value` of `None` removes the configuration.
     Config { resource: ConfigResource, name: Rc<str>, value: Option<Rc<str>> },
     /// ProducerIdsRecord, with the next id to hand out.
     ProducerIds { next: i64 },
-    /// ClearElrRecord, of one topic or of all.
+    /// ClearElrRecord: clears the ELRs of `topic`, or of all topics if it is `None`.
     ClearElr { topic: Option<Topic> },
 }
 
@@ -46,7 +46,7 @@ pub struct MetadataBatch {
     pub base_offset: i64,
     /// The quorum epoch in which the batch was written.
     pub epoch: i32,
-    /// Never empty.
+    /// The records of the batch. There is at least one.
     pub records: Rc<[MetadataRecord]>,
 }
 
@@ -61,10 +61,10 @@ impl MetadataBatch {
 pub struct BrokerRegistration {
     /// Identifies the process that registered.
     pub incarnation: u64,
-    /// The offset of the registration record.
+    /// The broker epoch, which is the offset of the registration record.
     pub epoch: i64,
     pub rack: Option<Rc<str>>,
-    /// A fenced broker can't lead.
+    /// Whether the broker is fenced. A fenced broker can't lead partitions.
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
     /// The log directories that are online.
@@ -100,7 +100,7 @@ pub struct TopicImage {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ConfigResource {
     Topic(Topic),
-    /// One broker, or with `None` the default for all brokers.
+    /// The broker with this id. `None` stands for the default configuration of all brokers.
     Broker(Option<i32>),
     /// A consumer group or share group.
     Group(Rc<str>),
@@ -142,7 +142,7 @@ impl MetadataImage {
         self.configs.get(&ConfigResource::Topic(topic.clone()))?.get(name)
     }
 
-    /// The dynamic value of this broker, or else the default for all brokers.
+    /// Returns a dynamic configuration value for this broker, falling back to the dynamic default for all brokers.
     pub fn broker_config(&self, broker: i32, name: &str) -> Option<&Rc<str>> {
         let of = |id| self.configs.get(&ConfigResource::Broker(id)).and_then(|c| c.get(name));
         of(Some(broker)).or_else(|| of(None))

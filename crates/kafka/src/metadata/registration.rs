@@ -25,13 +25,13 @@ pub struct PartitionRegistration {
     pub isr: Vec<i32>,
     /// The eligible leader replicas (KIP-966).
     pub elr: Vec<i32>,
-    /// The last known leader, once both ISR and ELR are empty.
+    /// Holds the last known leader once both the ISR and the ELR are empty.
     pub last_known_elr: Vec<i32>,
     /// The replicas that a reassignment adds.
     pub adding_replicas: Vec<i32>,
     /// The replicas that a reassignment removes.
     pub removing_replicas: Vec<i32>,
-    /// [`NO_LEADER`] if the partition is offline.
+    /// The leader's broker id, or [`NO_LEADER`] if the partition is offline.
     pub leader: i32,
     pub leader_epoch: i32,
     /// The version of this registration.
@@ -49,7 +49,7 @@ pub struct PartitionChange {
     pub last_known_elr: Option<Vec<i32>>,
     pub adding_replicas: Option<Vec<i32>>,
     pub removing_replicas: Option<Vec<i32>>,
-    /// Setting this increments the leader epoch, even if the leader stays the same.
+    /// The new leader. Setting it increments the leader epoch, even if the leader stays the same.
     pub leader: Option<i32>,
     pub leader_recovery_state: Option<LeaderRecoveryState>,
 }

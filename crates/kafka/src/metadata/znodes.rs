@@ -1,7 +1,7 @@
-//! The nodes that Kafka keeps in ZooKeeper, and the writes that change them (ZkData).
+//! The znodes that Kafka keeps in ZooKeeper, and the writes that change them (ZkData).
 //!
-//! `/brokers/topics`, the partition states below it, `/config` and `/brokers/ids` are a [`MetadataImage`], so a cluster's true state is
-//! found in the same place in both modes. A partition epoch is the version of the partition's state node.
+//! A [`MetadataImage`] stores `/brokers/topics` with its partition states, `/config` and `/brokers/ids`. ZooKeeper mode and KRaft mode
+//! therefore keep the cluster's state in the same type. A partition epoch is the version of the partition's state znode.
 
 use super::registration::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
 use super::{BrokerRegistration, ConfigResource, MetadataImage, TopicImage};
@@ -9,32 +9,32 @@ use crate::record::{Topic, TopicId, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The leader epoch and partition epoch of a partition whose state node doesn't exist yet.
+/// The leader epoch and partition epoch of a partition whose state znode doesn't exist yet.
 pub(crate) const NO_STATE: i32 = -1;
 
 /// A write to ZooKeeper by the controller. Each variant names the path that it changes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkWrite {
-    /// `/brokers/topics/T`: a new topic or additional partitions, which have no state node yet.
+    /// Writes `/brokers/topics/T` to create a topic or add partitions. The new partitions have no state znode yet.
     Topic { topic: Topic, id: TopicId, assignments: Vec<Vec<i32>> },
     /// `/brokers/topics/T`: the assignment of one partition.
     Assignment { partition: TopicPartition, replicas: Vec<i32>, adding: Vec<i32>, removing: Vec<i32> },
-    /// `/brokers/topics/T/partitions/P/state`, conditional on the node having `version`. [`NO_STATE`] creates the node.
+    /// Writes `/brokers/topics/T/partitions/P/state` if that znode still has `version`. A `version` of [`NO_STATE`] creates the znode.
     State { partition: TopicPartition, version: i32, leader: i32, leader_epoch: i32, isr: Vec<i32>, recovery: LeaderRecoveryState },
-    /// `/admin/delete_topics/T`.
+    /// Writes `/admin/delete_topics/T`, which marks a topic for deletion.
     DeleteTopic { topic: Topic },
-    /// Deletes all nodes of a topic.
+    /// Deletes all znodes of a topic.
     RemoveTopic { topic: Topic },
     /// `/config/topics/T` or `/config/brokers/N`, with a notification in `/config/changes`.
     Config { resource: ConfigResource, name: Rc<str>, value: Option<Rc<str>> },
     /// Deletes the notifications in `/log_dir_event_notification`.
     ClearLogDirEvents,
-    /// `/latest_producer_id_block`.
+    /// Writes `/latest_producer_id_block`, with the next producer id to hand out.
     ProducerIds { next: i64 },
 }
 
 impl ZkWrite {
-    /// Whether the node still has the expected version.
+    /// Whether the znode still has the version that this write expects.
     pub(crate) fn version_matches(&self, image: &MetadataImage) -> bool {
         match self {
             ZkWrite::State { partition, version, .. } => image.partition(partition).is_none_or(|p| p.partition_epoch == *version),
@@ -91,7 +91,7 @@ fn slot<'a>(image: &'a mut MetadataImage, partition: &TopicPartition) -> Option<
     image.topics.get_mut(&partition.topic)?.partitions.get_mut(index)
 }
 
-/// Builds the registration of a broker in `/brokers/ids`. A broker with a node there is alive, so it is never fenced.
-pub(crate) fn registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
+/// Builds the registration of a broker in `/brokers/ids`. A broker with a znode there is alive, so it is never fenced.
+pub(crate) fn broker_registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
     BrokerRegistration { incarnation: session, epoch, rack, fenced: false, in_controlled_shutdown: false, directories: Rc::from([]) }
 }

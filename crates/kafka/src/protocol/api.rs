@@ -65,7 +65,7 @@ pub enum Api {
     Vote,
     BeginQuorumEpoch,
     EndQuorumEpoch,
-    // A scenario cannot wait for the following ones.
+    // A scenario's `on` trigger cannot wait for this API or for any API listed after it.
     LeaderAndIsr,
     UpdateMetadata,
     StopReplica,
@@ -98,8 +98,8 @@ impl Api {
         Api::VARIANTS.iter().copied().take_while(|api| *api < Api::LeaderAndIsr)
     }
 
-    /// Looks up one of [`Api::awaitable`] by its name.
-    pub fn awaitable_named(name: &str) -> Option<Api> {
+    /// Looks up an API by name among those that a scenario can wait for ([`Api::awaitable`]).
+    pub fn find_awaitable(name: &str) -> Option<Api> {
         Api::awaitable().find(|api| api.name() == name)
     }
 }

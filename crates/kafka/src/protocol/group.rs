@@ -20,7 +20,7 @@ pub struct JoinedMember {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct JoinGroup {
     pub group: Rc<str>,
-    /// Empty until the coordinator has assigned a member id.
+    /// The member id. It is empty until the coordinator has assigned one.
     pub member_id: Rc<str>,
     /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
@@ -77,9 +77,9 @@ impl OffsetAndMetadata {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConsumerGroupHeartbeat {
     pub group: Rc<str>,
-    /// Chosen by the member.
+    /// The member id, which the member generates itself.
     pub member_id: Rc<str>,
-    /// 0 to join, -1 to leave, -2 for a static member that will be back.
+    /// The member epoch. Special values are 0 to join, -1 to leave, and -2 for a static member that leaves temporarily.
     pub epoch: i32,
     /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
@@ -95,15 +95,15 @@ pub struct ConsumerGroupHeartbeat {
     pub owned: Option<Vec<TopicPartition>>,
 }
 
-/// A request to a group coordinator, or to find one.
+/// A request to a group coordinator, or a FindCoordinator request to any broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupRequest {
     /// Asks which broker coordinates the group.
     FindCoordinator { group: Rc<str> },
     /// Joins or rejoins a classic group.
     JoinGroup(JoinGroup),
-    /// Requests the member's assignment; the group leader also sends all assignments. Since version 5, it includes the expected protocol
-    /// type and assignor.
+    /// Requests the member's assignment. The group leader's request also carries the assignments of all members. Since version 5, the
+    /// request includes the expected protocol type and assignor.
     SyncGroup {
         group: Rc<str>,
         generation: i32,
@@ -115,7 +115,7 @@ pub enum GroupRequest {
     },
     /// Keeps the session alive.
     Heartbeat { group: Rc<str>, generation: i32, member_id: Rc<str>, instance_id: Option<Rc<str>> },
-    /// Joins, heartbeats to or leaves a group that uses the consumer protocol.
+    /// Joins, stays in, or leaves a group that uses the consumer protocol.
     ConsumerGroupHeartbeat(Box<ConsumerGroupHeartbeat>),
     /// Removes members from the group.
     LeaveGroup { group: Rc<str>, members: Vec<LeavingMember> },
@@ -137,7 +137,8 @@ pub enum GroupRequest {
         generation: i32,
         member_id: Rc<str>,
         instance_id: Option<Rc<str>>,
-        /// Whether the coordinator adds its partition to the transaction. Before version 5, the producer has done so (AddOffsetsToTxn).
+        /// Whether the group coordinator adds its `__consumer_offsets` partition to the transaction. Before version 5, the producer does
+        /// this itself with AddOffsetsToTxn.
         adds_partition: bool,
         offsets: Vec<(TopicPartition, OffsetAndMetadata)>,
     },
@@ -213,12 +214,12 @@ impl GroupResponse {
 /// The response to a [`GroupRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupResponse {
-    /// The coordinator, or -1 with an error.
+    /// The coordinator's broker id, which is -1 if there is an error.
     FindCoordinator {
         error: ErrorCode,
         broker: i32,
     },
-    /// The new generation; only the leader gets `members`.
+    /// The new generation. Only the group leader's response lists the `members`.
     JoinGroup {
         error: ErrorCode,
         generation: i32,
@@ -233,7 +234,7 @@ pub enum GroupResponse {
         error: ErrorCode,
         assignment: OpaqueBytes,
     },
-    /// An error means that the member can't continue in its current generation.
+    /// The result of a heartbeat. An error means that the member can't continue in its current generation.
     Heartbeat {
         error: ErrorCode,
     },
@@ -251,7 +252,7 @@ pub enum GroupResponse {
     },
     /// The outcome for each partition.
     OffsetCommit(Vec<(TopicPartition, ErrorCode)>),
-    /// The committed offsets; `None` where there is none.
+    /// The committed offset of each partition, or `None` for a partition that has none.
     OffsetFetch {
         error: ErrorCode,
         offsets: Vec<(TopicPartition, Result<Option<CommittedOffset>, ErrorCode>)>,
@@ -267,7 +268,7 @@ pub enum GroupResponse {
 }
 
 impl GroupResponse {
-    pub(super) fn answers(&self, request: &GroupRequest) -> bool {
+    pub(super) fn is_response_to(&self, request: &GroupRequest) -> bool {
         match self {
             GroupResponse::FindCoordinator { .. } => matches!(request, GroupRequest::FindCoordinator { .. }),
             GroupResponse::JoinGroup { .. } => matches!(request, GroupRequest::JoinGroup { .. }),

@@ -36,7 +36,7 @@ pub type PartitionError = (TopicPartition, ErrorCode);
 /// How far a fetch may read (FetchIsolation).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Isolation {
-    /// Followers: up to the log end.
+    /// Up to the log end offset. Followers use this.
     LogEnd,
     /// `read_uncommitted`: up to the high watermark.
     HighWatermark,
@@ -48,7 +48,7 @@ pub enum Isolation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BrokerEpoch {
     pub id: i32,
-    /// -1 if it isn't known.
+    /// The broker epoch, or -1 if it isn't known.
     pub epoch: i64,
 }
 
@@ -60,7 +60,7 @@ pub struct FetchPartition {
     /// The fetcher's own leader epoch, or -1.
     pub current_leader_epoch: i32,
     pub fetch_offset: i64,
-    /// The epoch of the fetcher's last record; -1 for consumers, and if there is none.
+    /// The leader epoch of the fetcher's last record, or -1 if the fetcher is a consumer or its log is empty.
     pub last_fetched_epoch: i32,
     /// The start of the fetcher's own log; -1 for consumers.
     pub log_start_offset: i64,
@@ -69,7 +69,7 @@ pub struct FetchPartition {
 /// A Fetch request from a follower or a consumer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchRequest {
-    /// The follower; `None` for a consumer.
+    /// The follower that is fetching, or `None` for a consumer.
     pub replica: Option<BrokerEpoch>,
     /// How long the leader may wait for data.
     pub max_wait: Micros,
@@ -82,7 +82,7 @@ pub struct FetchRequest {
     pub isolation: Isolation,
     /// A consumer's `client.rack` (KIP-392).
     pub rack: Option<Rc<str>>,
-    /// 0 starts a fetch session. Later requests in the session list only the partitions that changed (KIP-227).
+    /// The fetch session epoch; 0 starts a session. Later requests in the session list only the partitions that changed (KIP-227).
     pub session_epoch: i32,
     pub partitions: Vec<FetchPartition>,
     /// Partitions of the session that are no longer fetched.
@@ -94,14 +94,14 @@ pub struct FetchRequest {
 pub struct FetchedPartition {
     pub partition: TopicPartition,
     pub error: ErrorCode,
-    /// The leader's high watermark before this fetch advanced it (ReplicaManager.readFromLog); -1 with an error.
+    /// The leader's high watermark before this fetch advanced it (ReplicaManager.readFromLog), or -1 if there is an error.
     pub high_watermark: i64,
     pub last_stable_offset: i64,
     /// The start of the leader's log.
     pub log_start_offset: i64,
     /// The epoch and end offset where the fetcher's log diverges from the leader's (KIP-595).
     pub diverging: Option<(i32, i64)>,
-    /// With `read_committed`, the aborted transactions among the batches: each producer id with its first offset.
+    /// The producer id and first offset of each aborted transaction in the returned batches. Only filled for `read_committed` fetches.
     pub aborted: Vec<(i64, i64)>,
     /// The replica that the consumer should fetch from instead (KIP-392).
     pub preferred_read_replica: Option<i32>,
@@ -129,7 +129,7 @@ pub struct BrokerInfo {
 /// A partition in a Metadata response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartitionMetadata {
-    /// LEADER_NOT_AVAILABLE if there is no leader.
+    /// The partition's error code, which is LEADER_NOT_AVAILABLE if it has no leader.
     pub error: ErrorCode,
     pub partition: i32,
     /// The leader's broker id, or -1 if there is no leader.
@@ -145,7 +145,7 @@ pub struct TopicMetadata {
     pub error: ErrorCode,
     pub topic: Topic,
     pub topic_id: TopicId,
-    /// Sorted by partition number.
+    /// The topic's partitions, sorted by number.
     pub partitions: Vec<PartitionMetadata>,
 }
 
@@ -210,7 +210,7 @@ pub struct AlteredPartition {
 }
 
 impl AlteredPartition {
-    /// Builds the result from `current`, the partition's state, which is `None` if the partition doesn't exist.
+    /// Builds the response for one partition. `current` is the partition's state, or `None` if the partition doesn't exist.
     pub(crate) fn new(partition: &TopicPartition, error: ErrorCode, current: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
         AlteredPartition {
             partition: partition.clone(),
@@ -232,7 +232,7 @@ pub struct QuorumLeader {
 
 /// A fetch of the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct FetchMetadata {
+pub struct FetchMetadataRequest {
     /// The voter or the broker that fetches.
     pub(crate) replica: i32,
     /// The quorum's epoch as far as the fetcher knows, or -1.
@@ -248,7 +248,7 @@ pub struct FetchMetadata {
 
 /// The response to a fetch of the metadata log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct FetchedMetadata {
+pub struct FetchMetadataResponse {
     pub(crate) error: ErrorCode,
     pub(crate) quorum: QuorumLeader,
     /// The leader's high watermark, or -1 on an error.
@@ -274,15 +274,16 @@ pub struct BrokerRegistrationRequest {
 /// A request from one node to another. Large, rare payloads are boxed, since an enum is as large as its largest variant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {
-    /// Asks for brokers and topics; with no topics, for the brokers alone.
+    /// Asks for the brokers and the given topics. If `topics` is empty, asks only for the brokers.
     Metadata { topics: Vec<Topic>, allow_auto_topic_creation: bool },
     /// A read-only request from a stock client. When the response arrives, the server for stock clients reads the data from the broker's
     /// state.
-    Inquiry(Inquiry),
+    Inquiry(ReadOnlyApi),
     /// Writes batches. `acks` is -1 (all), 0 or 1. `transactional_id` is set only in a transaction.
     Produce {
         transactional_id: Option<Rc<str>>,
-        /// Whether leaders add the partitions to the transaction. Before version 12, the producer has done so (KIP-890).
+        /// Whether the partition leaders add their partitions to the transaction. Before version 12, the producer does this itself
+        /// (KIP-890).
         adds_partitions: bool,
         acks: i16,
         timeout: Micros,
@@ -321,9 +322,9 @@ pub enum Request {
     AlterPartition { broker: BrokerEpoch, changes: Vec<AlterPartitionItem> },
     /// Reports which log directory holds each replica (KIP-858).
     AssignReplicasToDirs { broker: BrokerEpoch, replicas: Vec<(TopicPartition, TopicId, DirectoryId)> },
-    /// Fetches `__cluster_metadata`, for a voter or for an observing broker.
-    FetchMetadata(FetchMetadata),
-    /// Asks for a vote; with `pre_vote`, whether the candidate would win, without starting a new epoch (KIP-996).
+    /// Fetches `__cluster_metadata`. Both voters and brokers send this request.
+    FetchMetadata(FetchMetadataRequest),
+    /// Asks for a vote. With `pre_vote`, only asks whether the vote would be granted, without starting a new epoch (KIP-996).
     Vote { epoch: i32, candidate: i32, last_epoch: i32, end_offset: i64, pre_vote: bool },
     /// Announces the quorum's new leader.
     BeginQuorumEpoch { epoch: i32, leader: i32 },
@@ -335,13 +336,13 @@ pub enum Request {
     Zk(zk::ZkRequest),
     /// A request from the controller to a broker in ZooKeeper mode.
     Control(zk::ControlRequest),
-    /// Asks the controller of a ZooKeeper cluster to move the leaders away from a broker that wants to stop.
+    /// Asks the controller of a ZooKeeper cluster to move partition leadership away from a broker that is shutting down.
     ControlledShutdown { broker: BrokerEpoch },
 }
 
 /// Read-only APIs that stock clients use and simulated clients don't.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Inquiry {
+pub enum ReadOnlyApi {
     ApiVersions,
     DescribeCluster,
     DescribeConfigs,
@@ -358,23 +359,23 @@ pub enum Inquiry {
     Other,
 }
 
-impl Inquiry {
+impl ReadOnlyApi {
     /// The API that the request belongs to.
     pub(crate) fn api(self) -> Api {
         match self {
-            Inquiry::ApiVersions => Api::ApiVersions,
-            Inquiry::DescribeCluster => Api::DescribeCluster,
-            Inquiry::DescribeConfigs => Api::DescribeConfigs,
-            Inquiry::DescribeGroups => Api::DescribeGroups,
-            Inquiry::DescribeLogDirs => Api::DescribeLogDirs,
-            Inquiry::DescribeProducers => Api::DescribeProducers,
-            Inquiry::DescribeQuorum => Api::DescribeQuorum,
-            Inquiry::DescribeTopicPartitions => Api::DescribeTopicPartitions,
-            Inquiry::DescribeTransactions => Api::DescribeTransactions,
-            Inquiry::ListGroups => Api::ListGroups,
-            Inquiry::ListPartitionReassignments => Api::ListPartitionReassignments,
-            Inquiry::ListTransactions => Api::ListTransactions,
-            Inquiry::Other => Api::Other,
+            ReadOnlyApi::ApiVersions => Api::ApiVersions,
+            ReadOnlyApi::DescribeCluster => Api::DescribeCluster,
+            ReadOnlyApi::DescribeConfigs => Api::DescribeConfigs,
+            ReadOnlyApi::DescribeGroups => Api::DescribeGroups,
+            ReadOnlyApi::DescribeLogDirs => Api::DescribeLogDirs,
+            ReadOnlyApi::DescribeProducers => Api::DescribeProducers,
+            ReadOnlyApi::DescribeQuorum => Api::DescribeQuorum,
+            ReadOnlyApi::DescribeTopicPartitions => Api::DescribeTopicPartitions,
+            ReadOnlyApi::DescribeTransactions => Api::DescribeTransactions,
+            ReadOnlyApi::ListGroups => Api::ListGroups,
+            ReadOnlyApi::ListPartitionReassignments => Api::ListPartitionReassignments,
+            ReadOnlyApi::ListTransactions => Api::ListTransactions,
+            ReadOnlyApi::Other => Api::Other,
         }
     }
 }
@@ -445,9 +446,9 @@ impl From<(ErrorCode, String)> for AdminError {
 pub struct ProducedPartition {
     pub partition: TopicPartition,
     pub error: ErrorCode,
-    /// The offset of the batch's first record, or -1 with an error.
+    /// The offset of the batch's first record, or -1 if there is an error.
     pub base_offset: i64,
-    /// Sent with NOT_LEADER_OR_FOLLOWER if the broker knows the leader (KIP-951).
+    /// The partition's current leader. It accompanies NOT_LEADER_OR_FOLLOWER if the broker knows the leader (KIP-951).
     pub current_leader: Option<LeaderIdAndEpoch>,
 }
 
@@ -470,7 +471,7 @@ pub struct LeaderIdAndEpoch {
 pub struct ListedOffset {
     pub partition: TopicPartition,
     pub error: ErrorCode,
-    /// -1 with an error, or if no record matches.
+    /// The offset that was found, or -1 if there is an error or no record matches.
     pub offset: i64,
     /// The leader epoch of the offset, or -1 if it has none.
     pub leader_epoch: i32,
@@ -486,13 +487,14 @@ impl ListedOffset {
 /// A response from one node to another. Large, rare payloads are boxed, since responses are moved more often than read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Response {
-    /// Generated locally, not by the peer: a request that has no response (acks=0) was written to the socket.
+    /// Confirms that a request without a response (acks=0) was written to the socket. It is generated locally, not sent by the peer.
     Written,
     /// The request failed as a whole.
     Error(ErrorCode),
     /// The brokers and the requested topics.
     Metadata(Box<MetadataResponse>),
-    /// The broker is reachable, so the caller may read its state.
+    /// The response to a stock client's read-only request. It carries no data: the server for stock clients now reads the data from the
+    /// broker's state.
     Inquiry,
     /// The outcome for each partition.
     Produce(Vec<ProducedPartition>),
@@ -500,7 +502,7 @@ pub enum Response {
     Fetch(Vec<FetchedPartition>),
     /// The offset that was asked for in each partition.
     ListOffsets(Vec<ListedOffset>),
-    /// For each partition the error, the epoch, and its end offset (both -1 if undefined).
+    /// One entry per partition: (partition, error, leader epoch, end offset of that epoch). Epoch and offset are -1 if undefined.
     OffsetForLeaderEpoch(Vec<(TopicPartition, ErrorCode, i32, i64)>),
     /// A producer id and its epoch.
     InitProducerId { error: ErrorCode, producer_id: i64, epoch: i16 },
@@ -523,7 +525,7 @@ pub enum Response {
     /// The controller has recorded the directory assignments.
     AssignReplicasToDirs,
     /// Records of the metadata log, and the current quorum leader.
-    FetchMetadata(Box<FetchedMetadata>),
+    FetchMetadata(Box<FetchMetadataResponse>),
     /// Whether the vote was granted.
     Vote { error: ErrorCode, quorum: QuorumLeader, granted: bool },
     /// Acknowledges the new leader.
@@ -544,7 +546,7 @@ impl Request {
     /// Whether clients may send this request, as opposed to only cluster nodes.
     pub fn is_from_client(&self) -> bool {
         match self {
-            Request::Produce { batches, .. } => batches.iter().all(|(_, batch)| batch.is_as_sent()),
+            Request::Produce { batches, .. } => batches.iter().all(|(_, batch)| batch.is_unmodified_client_batch()),
             Request::Transaction(request) => !matches!(request, TransactionRequest::WriteMarkers(_)),
             Request::Share(request) => request.is_from_client(),
             Request::Admin(request) => request.is_from_client(),
@@ -589,12 +591,12 @@ impl Request {
 }
 
 impl Response {
-    /// Whether this response has the shape that a client expects for `request`. Requests between nodes are not checked, and give `false`.
-    pub fn answers(&self, request: &Request) -> bool {
+    /// Whether this is a valid type of response to a client's `request`. Always `false` for requests between cluster nodes.
+    pub fn is_response_to(&self, request: &Request) -> bool {
         match (request, self) {
-            (Request::Group(request), Response::Group(response)) => response.answers(request),
-            (Request::Transaction(request), Response::Transaction(response)) => response.answers(request),
-            (Request::Share(request), Response::Share(response)) => response.answers(request),
+            (Request::Group(request), Response::Group(response)) => response.is_response_to(request),
+            (Request::Transaction(request), Response::Transaction(response)) => response.is_response_to(request),
+            (Request::Share(request), Response::Share(response)) => response.is_response_to(request),
             (Request::Metadata { .. }, Response::Metadata(_))
             | (Request::Inquiry(_), Response::Inquiry)
             | (Request::Produce { .. }, Response::Produce(_))
@@ -603,7 +605,7 @@ impl Response {
             | (Request::OffsetForLeaderEpoch { .. }, Response::OffsetForLeaderEpoch(_))
             | (Request::InitProducerId, Response::InitProducerId { .. })
             | (Request::Admin(_), Response::Admin | Response::Refused(_)) => true,
-            // These can fail as a whole. The others have an error for each partition or topic.
+            // These requests can fail as a whole. Other requests get an error for each partition or topic.
             (
                 Request::Fetch(_) | Request::Group(_) | Request::Transaction(_) | Request::Share(_) | Request::Admin(_),
                 Response::Error(_),

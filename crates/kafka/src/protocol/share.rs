@@ -4,7 +4,7 @@
 use super::Api;
 use super::PartitionError;
 use crate::errors::ErrorCode;
-use crate::record::share::{IdPartition, ShareKey, ShareState, StateBatch};
+use crate::record::share::{ShareKey, ShareState, StateBatch, TopicIdPartition};
 use crate::record::{RecordBatch, Topic, TopicPartition};
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
@@ -56,19 +56,19 @@ pub struct ShareFetchRequest {
     pub max_bytes: i32,
     /// `max.poll.records`.
     pub max_records: i32,
-    /// Whether `max_records` is a limit and not a hint (KIP-1206).
+    /// Whether `max_records` is a strict limit rather than a hint (KIP-1206).
     pub record_limit: bool,
     /// Partitions to add to those already in the session.
-    pub partitions: Vec<IdPartition>,
+    pub partitions: Vec<TopicIdPartition>,
     /// Partitions of the session that are no longer fetched.
-    pub forgotten: Vec<IdPartition>,
+    pub forgotten: Vec<TopicIdPartition>,
     pub acknowledgements: Acknowledgements,
 }
 
 /// A request about a share group, from a member, an administrator or another broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareRequest {
-    /// A member's heartbeat: epoch 0 joins, -1 leaves, and the current epoch stays. `topics` is `None` if unchanged.
+    /// A member's heartbeat. `epoch` is 0 to join, -1 to leave, and otherwise the member's current epoch. `topics` is `None` if unchanged.
     Heartbeat { group: Rc<str>, member_id: Rc<str>, client_id: Rc<str>, epoch: i32, topics: Option<Vec<Topic>> },
     /// Acquires records, and may acknowledge earlier ones.
     Fetch(Box<ShareFetchRequest>),
@@ -78,13 +78,13 @@ pub enum ShareRequest {
     AlterOffsets { group: Rc<str>, partition: TopicPartition, offset: i64 },
     /// Deletes an empty group's state for `topic`, or the whole group if `topic` is `None`.
     DeleteOffsets { group: Rc<str>, topic: Option<Topic> },
-    /// Initializes the state of a partition that a group has not read yet, or resets it.
+    /// Initializes or resets a share group's state for one partition.
     InitializeState { key: ShareKey, state_epoch: i32, start_offset: i64 },
     /// Deletes the state of a partition.
     DeleteState { key: ShareKey },
-    /// Reads the state for a new partition leader.
+    /// Reads a partition's share state. A new partition leader sends this request.
     ReadState { key: ShareKey, leader_epoch: i32 },
-    /// Changes the state of some records. `write` is the leader's own id for this write.
+    /// Changes the delivery state of some records. `write` is an id that the partition leader assigns to this write.
     WriteState { key: ShareKey, state_epoch: i32, leader_epoch: i32, start_offset: i64, batches: Vec<StateBatch>, write: u64 },
 }
 
@@ -127,7 +127,7 @@ impl ShareRequest {
 
 /// The records of one partition in a ShareFetch response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct SharedRecords {
+pub struct ShareFetchedPartition {
     pub partition: TopicPartition,
     pub error: ErrorCode,
     pub acquired: Vec<AcquiredRecords>,
@@ -146,22 +146,22 @@ pub enum ShareResponse {
     },
     /// The acquired records, and the result of each partition's acknowledgements.
     Fetch {
-        records: Vec<SharedRecords>,
+        records: Vec<ShareFetchedPartition>,
         acknowledged: Vec<PartitionError>,
     },
     /// The result of each partition's acknowledgements.
     Acknowledge(Vec<PartitionError>),
-    /// The start offset is set.
+    /// The start offset was set.
     AlterOffsets,
-    /// The offsets, or the group, are deleted.
+    /// The offsets or the whole group were deleted.
     DeleteOffsets,
-    /// The state is written.
+    /// The share coordinator has written the state.
     StateWritten,
     State(ShareState),
 }
 
 impl ShareResponse {
-    pub(super) fn answers(&self, request: &ShareRequest) -> bool {
+    pub(super) fn is_response_to(&self, request: &ShareRequest) -> bool {
         match self {
             ShareResponse::Heartbeat { .. } => matches!(request, ShareRequest::Heartbeat { .. }),
             ShareResponse::Fetch { .. } => matches!(request, ShareRequest::Fetch { .. }),

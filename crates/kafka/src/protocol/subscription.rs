@@ -45,7 +45,8 @@ impl Subscription {
         bytes.into()
     }
 
-    /// Decodes a subscription of any version, and also returns its user data. Topic names found in `known` reuse that allocation.
+    /// Decodes a subscription of any version, and also returns its user data. Topic names that are in `known` are shared instead of
+    /// allocated again.
     pub fn decode<'a>(bytes: &'a [u8], known: &[Topic]) -> Option<(Subscription, &'a [u8])> {
         let mut fields = FieldReader(bytes);
         let version = fields.int16().filter(|version| *version >= 0)?;

@@ -15,7 +15,7 @@ pub struct EndMarkers {
     pub(crate) commit: bool,
     /// The coordinator's leader epoch, used to fence earlier coordinators.
     pub(crate) coordinator_epoch: i32,
-    /// Whether ending the transaction bumps the producer epoch, which allows a late marker to be detected (KIP-1228).
+    /// Whether ending the transaction bumps the producer epoch. The bump lets a leader detect a marker that arrives late (KIP-1228).
     pub bumps_epoch: bool,
     pub partitions: Vec<TopicPartition>,
 }
@@ -23,13 +23,13 @@ pub struct EndMarkers {
 /// A request about a transaction, from a producer or a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionRequest {
-    /// Asks which broker coordinates the transactions of this id.
+    /// Asks which broker is the coordinator for this transactional id.
     FindCoordinator { id: Rc<str> },
     /// Requests a producer id and epoch, which fences earlier producers with this transactional id. A producer that recovers from an error
     /// sends its current id and epoch in `known` (KIP-360).
     InitProducerId { id: Rc<str>, timeout_ms: i32, known: Option<ProducerIdAndEpoch> },
-    /// Adds partitions to the transaction before anything is written to them. Leaders send it for the producer (KIP-890); older producers send
-    /// it themselves, and leaders only verify that they did.
+    /// Adds partitions to the transaction before anything is written to them. Partition leaders send this request on behalf of the producer
+    /// (KIP-890). Older producers send the request themselves; leaders then send it with `verify_only`.
     AddPartitions { id: Rc<str>, producer: ProducerIdAndEpoch, verify_only: bool, partitions: Vec<TopicPartition> },
     /// Commits or aborts the transaction. Since version 5, this also bumps the producer's epoch (KIP-890).
     EndTxn { id: Rc<str>, producer: ProducerIdAndEpoch, commit: bool, bumps_epoch: bool },
@@ -64,9 +64,9 @@ impl TransactionRequest {
 /// The response to a [`TransactionRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionResponse {
-    /// The coordinator, or -1 with an error.
+    /// The broker id of the coordinator, or -1 if there is an error.
     FindCoordinator { error: ErrorCode, broker: i32 },
-    /// The producer id and epoch for the next transaction; `None` with an error.
+    /// The producer id and epoch for the next transaction, or `None` if there is an error.
     Producer { error: ErrorCode, producer: Option<ProducerIdAndEpoch> },
     /// The result of adding or verifying partitions. When only verifying, `missing` lists the partitions that are not in the transaction.
     AddPartitions { error: ErrorCode, missing: Vec<TopicPartition> },
@@ -75,7 +75,7 @@ pub enum TransactionResponse {
 }
 
 impl TransactionResponse {
-    pub(super) fn answers(&self, request: &TransactionRequest) -> bool {
+    pub(super) fn is_response_to(&self, request: &TransactionRequest) -> bool {
         match self {
             TransactionResponse::FindCoordinator { .. } => matches!(request, TransactionRequest::FindCoordinator { .. }),
             TransactionResponse::Producer { .. } => {

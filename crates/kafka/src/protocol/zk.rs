@@ -33,11 +33,11 @@ pub enum ZkRequest {
     Register { session: u64, broker: i32, rack: Option<Rc<str>> },
     /// Creates the ephemeral node `/controller` and increments `/controller_epoch`.
     Elect { session: u64, broker: i32 },
-    /// A ping. The response comes as soon as a watched node has changed, or else after `max_wait`.
+    /// A ping. ZooKeeper responds as soon as a watched node has changed, or after `max_wait` at the latest.
     Ping { session: u64, seen: WatchedZxids, max_wait: Micros },
     /// Creates a notification in `/log_dir_event_notification`.
     LogDirFailed { session: u64, broker: i32 },
-    /// Atomic writes by the controller of this epoch: either all take effect or none does.
+    /// A set of writes from the controller with epoch `controller_epoch`. Either all of the writes take effect or none does.
     Multi { session: u64, controller_epoch: i32, writes: Rc<[ZkWrite]> },
 }
 
@@ -78,7 +78,7 @@ pub enum ZkResponse {
     Expired,
     /// The session ended as requested.
     Closed,
-    /// The broker is registered. Its epoch is the zxid of its node.
+    /// The broker is registered. Its broker epoch is the zxid of its ZooKeeper node.
     Registered { epoch: i64, image: Rc<MetadataImage> },
     /// The broker's node from a previous session still exists.
     NodeExists,
@@ -97,7 +97,7 @@ pub enum ZkResponse {
 }
 
 impl ZkResponse {
-    /// Whether this is a watch response without changes for a client that has seen the zxids in `seen`.
+    /// Whether this is a watch response that reports no changes beyond the zxids in `seen`.
     pub fn is_unchanged_since(&self, seen: &WatchedZxids) -> bool {
         matches!(self, ZkResponse::Watched { seen: now, .. } if now == seen)
     }
@@ -124,11 +124,11 @@ pub struct ControlRequest {
 /// The API-specific part of a [`ControlRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ControlRequestBody {
-    /// Lead or follow these partitions.
+    /// Tells the broker to become the leader or a follower of these partitions.
     LeaderAndIsr(Vec<PartitionState>),
     /// Replace the list of live brokers and the state of these partitions, and remove the deleted partitions.
     UpdateMetadata { brokers: Vec<(i32, BrokerRegistration)>, partitions: Vec<PartitionState>, deleted: Vec<TopicPartition> },
-    /// Stop these replicas, and delete the log where the flag is set.
+    /// Tells the broker to stop these replicas. The `bool` says whether to delete the replica's log too.
     StopReplica(Vec<(TopicPartition, bool)>),
 }
 

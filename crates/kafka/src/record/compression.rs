@@ -61,7 +61,8 @@ mod codecs {
         (read <= MAX_DECOMPRESSED_BYTES).then_some(())
     }
 
-    /// Java clients split their data into blocks after a custom header (`SnappyOutputStream`); other clients send a single block.
+    /// Decompresses Snappy data. Java clients split the data into blocks after a custom header (`SnappyOutputStream`); other clients send a
+    /// single block.
     fn snappy(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
         const MAGIC: &[u8] = b"\x82SNAPPY\0";
         const VERSION_FIELDS_BYTES: usize = 8;

@@ -10,20 +10,20 @@ use std::rc::Rc;
 /// Bytes that a coordinator passes between group members without interpreting them.
 pub type OpaqueBytes = bytes::Bytes;
 
-/// A record of a coordinator's topic; it replaces earlier ones of the same key.
+/// A record in a coordinator's internal topic. Each record replaces earlier records with the same key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CoordinatorRecord {
     /// A committed offset; `None` is a tombstone.
     Offset { group: Rc<str>, partition: TopicPartition, committed: Option<CommittedOffset> },
-    /// A classic group as of a new generation; `None` is a tombstone.
+    /// The metadata of a classic group, written for each new generation. `None` is a tombstone.
     Group { group: Rc<str>, metadata: Option<GroupMetadata> },
     /// An offset that takes effect when this producer's transaction commits.
     PendingOffset { group: Rc<str>, partition: TopicPartition, committed: CommittedOffset, producer: ProducerIdAndEpoch },
-    /// A transaction as of its last change.
+    /// The latest metadata of a transactional id.
     Transaction { id: Rc<str>, metadata: TransactionMetadata },
     /// The end of a producer's transaction in a partition (EndTransactionMarker).
     EndMarker { producer_id: i64, commit: bool, coordinator_epoch: i32 },
-    /// Part of a group with the consumer protocol.
+    /// One part of the state of a group that uses the consumer protocol (KIP-848).
     ConsumerGroup { group: Rc<str>, record: ConsumerGroupRecord },
     /// A share group; `None` is a tombstone.
     ShareGroup { group: Rc<str>, metadata: Option<ShareGroupMetadata> },
@@ -36,7 +36,7 @@ pub enum CoordinatorRecord {
 pub struct CommittedOffset {
     /// The next offset to read.
     pub offset: i64,
-    /// The epoch of the last record read, or -1.
+    /// The leader epoch of the last record that was read, or -1.
     pub leader_epoch: i32,
     /// Application-defined metadata stored with the offset.
     pub metadata: Option<Rc<str>>,
@@ -48,7 +48,7 @@ pub struct CommittedOffset {
 /// A classic group as it is stored (GroupMetadataValue).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupMetadata {
-    /// `None` if the group never had members.
+    /// The protocol type, such as `consumer`, or `None` if the group never had members.
     pub protocol_type: Option<Rc<str>>,
     pub(crate) generation: i32,
     /// The chosen assignor; `None` for an empty group.
@@ -63,7 +63,7 @@ pub struct GroupMetadata {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredMember {
     pub(crate) client_id: Rc<str>,
-    /// `group.instance.id`; set only for static members.
+    /// The `group.instance.id` of a static member, or `None` for a dynamic member.
     pub(crate) instance_id: Option<Rc<str>>,
     pub(crate) session_timeout_ms: i32,
     pub(crate) rebalance_timeout_ms: i32,
@@ -71,7 +71,7 @@ pub struct StoredMember {
     pub(crate) assignment: OpaqueBytes,
 }
 
-/// A producer id with its epoch, which distinguishes the producer from earlier ones with the same id.
+/// A producer id and epoch. The epoch distinguishes a producer from earlier producers with the same id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProducerIdAndEpoch {
     pub id: i64,
@@ -136,22 +136,23 @@ pub struct TransactionMetadata {
     /// `transaction.timeout.ms` of the producer.
     pub timeout_ms: i32,
     pub state: TransactionState,
-    /// The partitions that have records of the transaction, or still need their markers.
+    /// The partitions that belong to the transaction. While the transaction ends, only those that still need a marker.
     pub partitions: BTreeSet<TopicPartition>,
-    /// When the transaction's first partition was added, or -1.
+    /// The time at which the first partition was added to the transaction, or -1.
     pub started_at_ms: i64,
     /// Whether ending the last transaction bumped the producer epoch (`clientTransactionVersion`).
     pub(crate) bumps_epoch: bool,
 }
 
-/// A record of a group with the consumer protocol (KIP-848). In each, `None` is a tombstone.
+/// A stored record of a group that uses the consumer protocol (KIP-848). In every variant, `None` is a tombstone.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConsumerGroupRecord {
-    /// A new group epoch, and how many partitions the subscribed topics had (ConsumerGroupMetadataValue).
+    /// A new group epoch, with the partition count of each subscribed topic (ConsumerGroupMetadataValue).
     Epoch(Option<(i32, SortedMap<Topic, i32>)>),
     /// A member's subscription (ConsumerGroupMemberMetadataValue).
     Member(Rc<str>, Option<Rc<MemberMetadata>>),
-    /// The epoch of the target assignment, and when it was computed, in milliseconds (ConsumerGroupTargetAssignmentMetadataValue).
+    /// The epoch of the target assignment, and the time in milliseconds at which the assignment was computed
+    /// (ConsumerGroupTargetAssignmentMetadataValue).
     TargetEpoch(Option<(i32, i64)>),
     /// A member's target assignment, in ascending order (ConsumerGroupTargetAssignmentMemberValue).
     Target(Rc<str>, Option<Vec<TopicPartition>>),
@@ -163,7 +164,7 @@ pub enum ConsumerGroupRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct MemberMetadata {
     pub client_id: Rc<str>,
-    /// `group.instance.id`; set only for static members.
+    /// The `group.instance.id` of a static member, or `None` for a dynamic member.
     pub instance_id: Option<Rc<str>>,
     pub(crate) rebalance_timeout_ms: i32,
     /// The subscribed topics, in ascending order.
@@ -172,7 +173,7 @@ pub struct MemberMetadata {
     pub regex: Option<Rc<str>>,
     /// The server-side assignor that the member requests.
     pub(crate) assignor: Option<Rc<str>>,
-    /// Set only for members that still use the classic protocol.
+    /// Extra metadata of a member that still uses the classic protocol, or `None` for other members.
     pub classic: Option<ClassicMember>,
 }
 
@@ -203,7 +204,7 @@ pub enum ReconciliationState {
 /// A member's epoch and partitions in a consumer protocol group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CurrentAssignment {
-    /// The member epoch: -2 for a static member that is away.
+    /// The member epoch, or -2 for a static member that has left temporarily.
     pub epoch: i32,
     pub previous_epoch: i32,
     pub state: ReconciliationState,

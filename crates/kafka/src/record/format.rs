@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The size of a batch's header. The batch length field excludes the first `LOG_OVERHEAD_BYTES` of it.
+/// The size of a batch's header. The batch's length field does not count the header's first `LOG_OVERHEAD_BYTES` bytes.
 pub const HEADER_BYTES: usize = 61;
 const LOG_OVERHEAD_BYTES: usize = 12;
 const MAGIC_OFFSET: usize = 16;
@@ -32,7 +32,7 @@ pub struct Header {
     pub base_offset: i64,
     /// The size of the whole batch in bytes.
     pub size: usize,
-    /// The CRC-32C of everything from the attributes on, which excludes the base offset and leader epoch.
+    /// The CRC-32C of the batch from its attributes field to its end. It does not cover the base offset or the leader epoch.
     pub(crate) crc: u32,
     pub attributes: i16,
     pub(crate) last_offset_delta: i32,
@@ -52,7 +52,7 @@ pub struct EncodedRecord<'a> {
     pub offset_delta: i32,
     pub timestamp_ms: i64,
     pub key: Option<&'a [u8]>,
-    /// `None` is a tombstone.
+    /// The record's value, or `None` for a tombstone.
     pub value: Option<&'a [u8]>,
 }
 
@@ -117,8 +117,8 @@ impl Header {
                 bytes: &before[..before.len() - fields.0.len()],
                 offset_delta: i32::try_from(record.varint()?).ok()?,
                 timestamp_ms: time,
-                key: record.counted_bytes()?,
-                value: record.counted_bytes()?,
+                key: record.varint_prefixed_bytes()?,
+                value: record.varint_prefixed_bytes()?,
             });
         }
         Some(records)
@@ -146,7 +146,7 @@ impl Header {
         batch
     }
 
-    /// Appends a record without headers to the records of a batch.
+    /// Encodes one record, without record headers, and appends it to `records`.
     pub(crate) fn put_record(&self, offset_delta: i32, timestamp_ms: i64, key: Option<&[u8]>, value: Option<&[u8]>, records: &mut Vec<u8>) {
         let mut record = vec![0];
         put_varint(timestamp_ms.wrapping_sub(self.base_timestamp_ms), &mut record);
@@ -229,7 +229,7 @@ impl<'a> FieldReader<'a> {
 
     /// Reads nullable bytes with a varint length prefix, such as a record's key or value.
     #[allow(clippy::option_option)] // The outer `None` is truncated input, the inner one a null value.
-    pub(crate) fn counted_bytes(&mut self) -> Option<Option<&'a [u8]>> {
+    pub(crate) fn varint_prefixed_bytes(&mut self) -> Option<Option<&'a [u8]>> {
         match usize::try_from(self.varint()?) {
             Ok(length) => self.take(length).map(Some),
             Err(_) => Some(None),
@@ -264,7 +264,7 @@ impl<'a> FieldReader<'a> {
     }
 
     /// Reads the tagged fields at the end of a message, calling `read` with each tag and its data. `read` may ignore unknown tags.
-    pub fn tagged(&mut self, mut read: impl FnMut(u64, &mut FieldReader<'a>) -> Option<()>) -> Option<()> {
+    pub fn tagged_fields(&mut self, mut read: impl FnMut(u64, &mut FieldReader<'a>) -> Option<()>) -> Option<()> {
         for _ in 0..self.unsigned_varint()? {
             let tag = self.unsigned_varint()?;
             let length = usize::try_from(self.unsigned_varint()?).ok()?;

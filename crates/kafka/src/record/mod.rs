@@ -19,7 +19,7 @@ use std::rc::Rc;
 /// A topic's name.
 pub type Topic = Rc<str>;
 
-/// Whether this is one of Kafka's own topics (Topic.isInternal). The page doesn't show these as columns.
+/// Whether this is one of Kafka's internal topics (Topic.isInternal). The page shows no columns for internal topics.
 pub fn is_internal(topic: &str) -> bool {
     matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
@@ -39,7 +39,7 @@ pub struct TopicId(pub u32);
 pub struct DirectoryId(pub u64);
 
 impl DirectoryId {
-    /// Not known yet: the broker has several directories and hasn't reported which one it chose.
+    /// The placeholder id used while a broker with several log directories has not reported which directory holds a replica.
     pub(crate) const UNASSIGNED: DirectoryId = DirectoryId(0);
 }
 
@@ -97,7 +97,7 @@ impl fmt::Display for TopicPartition {
 pub struct RecordId {
     /// The producer's node id.
     pub producer: i32,
-    /// The number of sends before this one.
+    /// How many records the producer sent before this record.
     pub number: u32,
 }
 
@@ -107,11 +107,12 @@ pub struct Record {
     /// The id given when the record was sent. `None` for records that Kafka writes itself, such as coordinator records and markers.
     pub id: Option<RecordId>,
     pub key: Option<Rc<str>>,
-    /// `None` is a tombstone.
+    /// The record's value, or `None` for a tombstone.
     pub value: Option<Rc<str>>,
     /// The CreateTime, in milliseconds.
     pub timestamp_ms: i64,
-    /// The typed contents of a coordinator's record or marker. `key` and `value` hold at most a short text summary.
+    /// The typed contents of a coordinator record or transaction marker. For such records, `key` and `value` hold at most a short text
+    /// summary.
     pub coordinator: Option<Rc<coordinator::CoordinatorRecord>>,
 }
 
@@ -154,13 +155,13 @@ pub enum BatchKind {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RecordBatch {
     pub base_offset: i64,
-    /// The last offset of the batch. Compaction may have removed records up to this offset.
+    /// The last offset of the batch. It stays the same even if compaction removes the record at this offset.
     pub last_offset: i64,
     /// The epoch of the leader that appended the batch.
     pub leader_epoch: i32,
-    /// [`NO_PRODUCER_ID`] if the batch isn't idempotent.
+    /// The producer id, or [`NO_PRODUCER_ID`] if the batch isn't idempotent.
     pub producer_id: i64,
-    /// -1 if the batch isn't idempotent.
+    /// The producer epoch, or -1 if the batch isn't idempotent.
     pub producer_epoch: i16,
     /// The sequence number of the first record, or -1.
     pub base_sequence: i32,
@@ -249,8 +250,8 @@ impl RecordBatch {
         self.last_offset + 1
     }
 
-    /// The records with their offsets. A stock client's records are placeholders without key or value; use [`RecordBatch::decode`] to get
-    /// those.
+    /// Iterates over the records with their offsets. A stock client's records are placeholders without key or value;
+    /// [`RecordBatch::decode`] returns their contents.
     pub fn iter(&self) -> impl Iterator<Item = (i64, &Record)> {
         let sent = if let BatchRecords::Raw(sent) = &self.records { Some(sent.iter()) } else { None };
         let all = self.records.simulated().iter().map(|(delta, record)| (*delta, record)).chain(sent.into_iter().flatten());

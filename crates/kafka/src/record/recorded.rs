@@ -27,15 +27,15 @@ enum Contents {
     #[default]
     LeftOut,
     Bytes(Bytes),
-    /// A batch that no stock client sends, but that can be in flight in a stored world. The other fields of `RecordedBatch` keep their
-    /// defaults.
+    /// A complete batch of a kind that stock clients never send, but that a stored world can have in flight. With this variant, the other
+    /// fields of `RecordedBatch` keep their defaults.
     Batch(RecordBatch),
 }
 
 impl From<&RecordBatch> for RecordedBatch {
     fn from(batch: &RecordBatch) -> RecordedBatch {
         let BatchRecords::Raw(sent) = &batch.records else { return RecordedBatch::whole(batch) };
-        if !batch.is_as_sent() {
+        if !batch.is_unmodified_client_batch() {
             return RecordedBatch::whole(batch);
         }
         let Header { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
@@ -62,7 +62,7 @@ impl RecordedBatch {
         RecordedBatch { records: Contents::Batch(batch.clone()), ..RecordedBatch::default() }
     }
 
-    /// Converts back to a batch. Returns `None` if no client could have sent it.
+    /// Converts back to a `RecordBatch`. Returns `None` if the data does not describe a batch that a client could have sent.
     fn batch(self) -> Option<RecordBatch> {
         let RecordedBatch {
             size,

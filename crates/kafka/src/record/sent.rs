@@ -1,7 +1,7 @@
 //! Records sent by stock clients. They are kept as raw bytes, and decoded only for inspection and compaction.
 //!
-//! A recording omits most of these bytes, and its replay must reach the same state. Therefore the cluster's behaviour never depends on
-//! them, except in compacted topics, whose records a recording keeps.
+//! A recording omits most of these bytes, yet its replay must reach the same state. The cluster's behaviour therefore never depends on the
+//! bytes. The exception is compacted topics, for which a recording keeps the bytes.
 
 use super::compression::Compression;
 use super::format::{CONTROL_FLAG, EncodedRecord, HEADER_BYTES, Header, TRANSACTIONAL_FLAG};
@@ -15,9 +15,9 @@ use std::rc::Rc;
 
 /// The maximum number of characters shown of a key or value.
 const MAX_SHOWN_CHARS: usize = 2_000;
-/// Recordings keep the bytes of batches up to this size.
+/// The size of the largest batch whose bytes a recording always keeps.
 const MAX_RECORDED_BATCH_BYTES: i32 = 512;
-/// A batch that claims more records than this is corrupt or malicious, and would be slow to iterate over.
+/// The maximum record count of a batch. A batch that claims more is corrupt or malicious, and would be slow to iterate over.
 const MAX_RECORDS_PER_BATCH: i32 = 10_000_000;
 
 /// The records of a batch as a stock client sent them. The timestamps in `header` are converted to the cluster's clock; those in `bytes`
@@ -32,7 +32,7 @@ pub struct RawRecords {
     is_kept: bool,
     /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
-    /// The record without key or value that represents each record when the batch is not decoded.
+    /// A record without key or value, returned in place of every record when the batch is not decoded.
     placeholder: Record,
 }
 
@@ -99,7 +99,7 @@ impl RawRecords {
         self.header.crc
     }
 
-    /// The timestamps of the first record and of the latest one.
+    /// The batch's base timestamp and maximum timestamp.
     pub fn timestamps_ms(&self) -> (i64, i64) {
         (self.header.base_timestamp_ms, self.header.max_timestamp_ms)
     }
@@ -141,7 +141,7 @@ impl RawRecords {
         self.decompress().ok().map(|opened| opened.header.write(&opened.data).into())
     }
 
-    /// Decompresses the records only if recordings keep them, so that compaction behaves the same in a replay.
+    /// Decompresses the records, or returns `None` if a recording would not keep them. Compaction then behaves the same in a replay.
     pub(crate) fn decompress_if_kept(&self) -> Option<DecompressedRecords> {
         self.decompress().ok().filter(|_| self.is_kept)
     }
@@ -165,7 +165,8 @@ impl RecordBatch {
     /// `ahead_ms` ahead of the cluster's.
     ///
     /// # Errors
-    /// CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong, INVALID_RECORD if its header is invalid or bytes follow it.
+    /// Returns CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong. Returns INVALID_RECORD if the header is invalid or
+    /// there are extra bytes after the batch.
     pub fn from_bytes(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
         let header = Header::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
         if header.size != bytes.len() {
@@ -193,7 +194,7 @@ impl RecordBatch {
     }
 
     /// Whether this is a stock client's batch in its original form, with no offset or leader epoch assigned.
-    pub(crate) fn is_as_sent(&self) -> bool {
+    pub(crate) fn is_unmodified_client_batch(&self) -> bool {
         let BatchRecords::Raw(sent) = &self.records else { return false };
         RecordBatch::from_header(sent.header, None).is_ok_and(|batch| batch == *self)
     }
@@ -291,7 +292,8 @@ impl RecordBatch {
         Some(self.decode().ok()?.into_iter().filter_map(|(_, record)| record.key).collect())
     }
 
-    /// Whether a record has no key, which a compacted topic rejects. Always false for a stock client's batch that is not marked as kept.
+    /// Whether any record has no key; a compacted topic rejects such records. Always false for a stock client's batch unless
+    /// `marked_as_kept` was called.
     pub(crate) fn lacks_key(&self) -> bool {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
@@ -309,7 +311,7 @@ impl RecordBatch {
         RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { bytes, ..(**sent).clone() })), ..self.clone() }
     }
 
-    /// Marks the batch as belonging to a compacted topic, so that every replay has its records.
+    /// Returns a copy whose bytes a recording will keep. Used for compacted topics, where a replay needs the records.
     pub fn marked_as_kept(&self) -> RecordBatch {
         match &self.records {
             BatchRecords::Raw(sent) => {

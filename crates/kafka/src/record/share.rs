@@ -50,7 +50,7 @@ pub struct StateBatch {
 pub struct ShareState {
     /// The share partition's start offset, or -1 until it has been written.
     pub start_offset: i64,
-    /// Changes whenever an administrator sets the start offset.
+    /// An epoch that changes whenever an administrator sets the start offset.
     pub(crate) state_epoch: i32,
     /// The epoch of the leader that last read or wrote this state.
     pub leader_epoch: i32,
@@ -59,7 +59,7 @@ pub struct ShareState {
 }
 
 /// A partition together with its topic's id.
-pub(crate) type IdPartition = (TopicPartition, TopicId);
+pub(crate) type TopicIdPartition = (TopicPartition, TopicId);
 
 /// A share group as it is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ pub struct ShareGroupMetadata {
     /// The members by id.
     pub members: SortedMap<Rc<str>, ShareMember>,
     /// The partitions whose state a share coordinator has initialized. Only these are assigned.
-    pub(crate) initialized: BTreeSet<IdPartition>,
+    pub(crate) initialized: BTreeSet<TopicIdPartition>,
 }
 
 /// A member of a share group.

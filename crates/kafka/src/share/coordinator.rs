@@ -1,5 +1,5 @@
-//! A broker's share coordinator: the state of share partitions in those partitions of `__share_group_state` that it leads
-//! (ShareCoordinatorShard).
+//! A broker's share coordinator (ShareCoordinatorShard). It stores the state of share partitions in the `__share_group_state` partitions
+//! that the broker leads.
 //!
 //! Kafka writes deltas with periodic snapshots. Here every record is a full snapshot, which gives the same result on replay.
 
@@ -13,7 +13,8 @@ use crate::sim::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The partition of `__share_group_state` that holds this share partition, out of `partitions` (SharePartitionKey.asCoordinatorKey).
+/// Returns the `__share_group_state` partition that stores the state for `key`. `partitions` is that topic's partition count
+/// (SharePartitionKey.asCoordinatorKey).
 pub(crate) fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
     let text = format!("{}:{}:{}", key.group, key.topic_id.0, key.partition.partition);
     group::partition_for(&text, partitions as u32) as i32
@@ -32,7 +33,7 @@ impl ShareCoordinator {
         self.led_partitions.values().flatten().filter(move |(key, _)| *key.group == *group)
     }
 
-    /// Loads a partition from its records, the last one of each key.
+    /// Loads a `__share_group_state` partition from its records. The last record for each key wins.
     pub(crate) fn load<'r>(&mut self, partition: i32, records: impl Iterator<Item = &'r Record>) {
         let mut states = SortedMap::new();
         for record in records {
@@ -98,7 +99,7 @@ impl ShareCoordinator {
         }
     }
 
-    /// Stores a state that is being written, or removes it if `state` is `None`.
+    /// Stores the state for `key` while its record is being written. A `state` of `None` removes the key.
     pub(crate) fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
         if let Some(states) = self.led_partitions.get_mut(&partition) {
             match state {

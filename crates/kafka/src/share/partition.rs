@@ -28,7 +28,8 @@ pub struct ShareLimits {
 }
 
 impl ShareLimits {
-    /// The delivery count from which a batch is delivered in ever smaller portions, to isolate a poison record (KAFKA-17541).
+    /// The delivery count at which throttling starts: the batch is redelivered in ever smaller portions, to isolate a poison record
+    /// (KAFKA-17541).
     fn throttle_threshold(&self) -> i32 {
         ((self.max_deliveries + 1) / 2).max(2)
     }
@@ -50,7 +51,7 @@ pub(crate) struct AcquireRequest<'a> {
     pub(crate) member: &'a Rc<str>,
     /// `max.poll.records`.
     pub(crate) max_records: i32,
-    /// How many records the fetch may still acquire after the partitions handled before this one.
+    /// How many more records the fetch may acquire, after subtracting those acquired from earlier partitions.
     pub(crate) remaining: i64,
     /// Whether the record count is a strict limit (`share.acquire.mode=record_limit`). Otherwise whole batches are acquired.
     pub(crate) is_strict_limit: bool,
@@ -64,7 +65,7 @@ struct InFlightState {
     /// The member that has acquired the record.
     member: Option<Rc<str>>,
     locked_until: Micros,
-    /// While a new state is being written, the previous holder, for rollback.
+    /// The member that held the record before the pending state change. It is restored if writing the change fails.
     former: Option<Rc<str>>,
     is_changing: bool,
 }
@@ -90,7 +91,7 @@ pub struct ShareRecordStatus<'a> {
     pub offset: i64,
     pub state: RecordState,
     pub delivery_count: i32,
-    /// The member that has acquired the record, and when its lock expires.
+    /// The member that has acquired the record, and the time at which its lock expires.
     pub held: Option<(&'a Rc<str>, Micros)>,
 }
 
@@ -104,7 +105,7 @@ pub struct SharePartition {
     pub is_loaded: bool,
     start_offset: i64,
     end_offset: i64,
-    /// Records that were acquired together, by their first offset (InFlightBatch).
+    /// Groups of records that were acquired together, keyed by the group's first offset (InFlightBatch).
     batches: BTreeMap<i64, Vec<InFlightState>>,
     /// A lower bound on the time at which the next acquisition lock expires.
     next_lock_expiry: Option<Micros>,
@@ -136,8 +137,8 @@ impl SharePartition {
         self.next_lock_expiry
     }
 
-    /// The records that members hold, each with its member and delivery count.
-    pub(crate) fn held(&self) -> impl Iterator<Item = (i64, &Rc<str>, i32)> {
+    /// Iterates over the acquired records as (offset, member, delivery count).
+    pub(crate) fn acquired_records(&self) -> impl Iterator<Item = (i64, &Rc<str>, i32)> {
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
         records.filter_map(|(offset, record)| Some((offset, record.member.as_ref()?, record.delivery_count)))
     }
@@ -257,7 +258,7 @@ impl SharePartition {
                 return acquired;
             }
             let limit = if demand.is_strict_limit { most - count } else { i64::MAX };
-            let got = self.acquire_again(now, demand.member, at, (first, last), limit, limits, &mut acquired);
+            let got = self.acquire_for_redelivery(now, demand.member, at, (first, last), limit, limits, &mut acquired);
             if is_throttled && got {
                 return acquired;
             }
@@ -279,7 +280,7 @@ impl SharePartition {
 
     /// Acquires the available records of an in-flight batch for redelivery. Returns whether any were acquired.
     #[allow(clippy::too_many_arguments)]
-    fn acquire_again(
+    fn acquire_for_redelivery(
         &mut self,
         now: Micros,
         member: &Rc<str>,
@@ -414,7 +415,8 @@ impl SharePartition {
 
     // ---- acknowledging and releasing records
 
-    /// Applies a member's acknowledgements atomically. Returns the state changes to persist; call `complete_write` with the result.
+    /// Applies a member's acknowledgements atomically. Returns the state changes to persist. Call `complete_write` once the write has
+    /// finished.
     ///
     /// # Errors
     ///
@@ -468,7 +470,7 @@ impl SharePartition {
 
     /// Releases records whose acquisition lock has expired. Returns the state changes to persist. They take effect immediately, without
     /// `complete_write`.
-    pub(crate) fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
+    pub(crate) fn expire_locks(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
         let (mut changes, mut next) = (Vec::new(), None::<Micros>);
         if self.next_lock_expiry.is_none_or(|at| at > now) {
             return changes;
@@ -487,7 +489,8 @@ impl SharePartition {
         changes
     }
 
-    /// Completes persisted state changes, or rolls them back if `done` is false. Returns whether the start offset advanced.
+    /// Completes the pending state `changes` if their write succeeded (`done`), or else rolls them back. Returns whether the start offset
+    /// advanced.
     pub(crate) fn complete_write(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
         for batch in changes {
             for offset in batch.first..=batch.last {
@@ -541,7 +544,7 @@ impl SharePartition {
     }
 
     /// Advances the start offset to the log start offset after records were deleted (SharePartition.updateCacheAndOffsets).
-    pub(crate) fn follow_log_start(&mut self, log_start: i64) {
+    pub(crate) fn advance_to_log_start(&mut self, log_start: i64) {
         if log_start <= self.start_offset {
             return;
         }

@@ -15,7 +15,7 @@ use std::hash::{Hash, Hasher};
 /// Virtual time in microseconds: an instant or a duration.
 pub type Micros = i64;
 
-/// A short-lived, usually short list. Up to four items need no heap allocation.
+/// A vector for temporary lists that are usually short. Up to four items need no heap allocation.
 pub(crate) type ShortVec<T> = smallvec::SmallVec<[T; 4]>;
 
 pub const MILLISECOND: Micros = 1_000;
@@ -24,14 +24,15 @@ pub const SECOND: Micros = 1_000_000;
 /// The start time of every simulation: 2024-01-01T00:00:00Z. Kafka treats a timestamp of 0 as "never", so the clock must start far from it.
 pub const EPOCH: Micros = 1_704_067_200 * SECOND;
 
-/// The cause of an event, identified by its number in the run: a command, or the first of the facts that a node reported together.
+/// The cause of an event: either a command or a fact, identified by its number in the run. If a node reported several facts together, the
+/// first fact stands for all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
     Command(u64),
     Fact(u64),
 }
 
-/// An origin is history, so it does not contribute to the state hash.
+/// Hashes nothing: an origin only records why something happened, so it must not affect the state hash.
 impl Hash for Origin {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }

@@ -8,7 +8,8 @@ use std::collections::BinaryHeap;
 /// A priority queue of events by due time. Ties keep their insertion order, so that a run depends only on its inputs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Queue<E> {
-    /// Keys that pack the due time, sequence number and slot index into one integer, because a heap moves small entries faster.
+    /// The heap of event keys. Each key packs the due time, sequence number and slot index into one integer, because a heap moves small
+    /// entries faster.
     heap: BinaryHeap<Reverse<u128>>,
     events: Vec<E>,
     /// Indices of the reusable slots in `events`.
@@ -44,7 +45,7 @@ impl<E: Copy> Queue<E> {
         self.heap.push(Reverse(u128::from(at.max(0) as u64) << 64 | u128::from(order)));
     }
 
-    /// When the next event is due.
+    /// The time at which the next event is due, or `None` if the queue is empty.
     pub fn next_at(&self) -> Option<Micros> {
         self.heap.peek().map(|Reverse(key)| (key >> 64) as Micros)
     }

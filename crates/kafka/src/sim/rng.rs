@@ -16,12 +16,12 @@ impl Rng {
             state = (state ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
         }
         let mut rng = Rng { state };
-        rng.draw();
+        rng.next_u64();
         rng
     }
 
     /// Returns the next random 64-bit value.
-    pub fn draw(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.state;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -31,7 +31,7 @@ impl Rng {
 
     /// A number in `0..n`, or 0 if `n` is 0.
     pub fn below(&mut self, n: u64) -> u64 {
-        ((u128::from(self.draw()) * u128::from(n)) >> 64) as u64
+        ((u128::from(self.next_u64()) * u128::from(n)) >> 64) as u64
     }
 
     /// Returns true with probability `numerator / denominator`; always false if the denominator is 0.
@@ -45,7 +45,7 @@ impl Rng {
     }
 
     /// A random duration in `0..=span`, skewed towards short ones: the median is about `span / 14`.
-    pub fn mostly_short(&mut self, span: i64) -> i64 {
+    pub fn skewed_up_to(&mut self, span: i64) -> i64 {
         (0..3).fold(span, |span, _| self.up_to(span))
     }
 }

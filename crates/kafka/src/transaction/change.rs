@@ -22,7 +22,7 @@ impl TransactionMetadata {
         }
     }
 
-    /// The time after which the coordinator may abort the transaction for its timeout; `None` if no transaction is ongoing.
+    /// The time after which the coordinator may abort the transaction as timed out, or `None` if no transaction is ongoing.
     pub fn timeout_deadline(&self) -> Option<Micros> {
         let ends_at = (self.started_at_ms + i64::from(self.timeout_ms)) * MILLISECOND;
         (self.state == TransactionState::Ongoing).then_some(ends_at)
@@ -33,15 +33,15 @@ impl TransactionMetadata {
         self.producer.epoch >= i16::MAX - 1
     }
 
-    /// Whether the producer id in an InitProducerId request is the current one, or the request is a retry whose response was lost after an
-    /// id rotation.
+    /// Whether InitProducerId may present the producer id in `known`. It must be the current id, or the previous id if the request is a
+    /// retry after the id was rotated.
     pub(super) fn is_valid_producer_id(&self, known: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == -1 || known.id == self.producer.id || known.id == self.previous_id && known.epoch >= i16::MAX - 1
     }
 
-    /// Returns the metadata after InitProducerId, from a new producer or from one that passes its id and epoch as `known`. The producer
-    /// gets the next epoch, or `fresh_id` if its epochs are exhausted (TransactionMetadata.prepareIncrementProducerEpoch,
-    /// prepareProducerIdRotation).
+    /// Returns the metadata after an InitProducerId request. `known` is the id and epoch that an existing producer sent, or `None` for a
+    /// new producer. The producer gets the next epoch, or the id `fresh_id` if its epochs are exhausted
+    /// (TransactionMetadata.prepareIncrementProducerEpoch, prepareProducerIdRotation).
     pub(super) fn with_new_producer(
         &self,
         timeout_ms: i32,

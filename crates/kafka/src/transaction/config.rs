@@ -3,8 +3,8 @@
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use serde::{Deserialize, Serialize};
 
-/// The settings of the transaction coordinator, and of partition leaders that add partitions to transactions (TransactionLogConfig,
-/// AddPartitionsToTxnConfig).
+/// The settings for transactions (TransactionLogConfig, AddPartitionsToTxnConfig). Both the transaction coordinator and partition leaders
+/// use them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TransactionConfig {
     /// `transaction.state.log.num.partitions`.

@@ -1,4 +1,4 @@
-//! A broker's transaction coordinator: the transactions in those partitions of `__transaction_state` that the broker leads.
+//! A broker's transaction coordinator. It manages the transactions stored in the `__transaction_state` partitions that the broker leads.
 //!
 //! Like the group coordinator, it never accesses a log directly. Every change is written first and takes effect once it is committed. Until
 //! then, requests for that transactional id get CONCURRENT_TRANSACTIONS.
@@ -16,7 +16,7 @@ use crate::sim::{MILLISECOND, Micros, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The responses, writes, markers and facts that a coordinator handler returns to its broker.
+/// The responses, writes, markers and facts that the transaction coordinator returns for its broker to process.
 #[derive(Debug, Default)]
 pub struct TransactionEffects {
     pub answers: Vec<(Ticket, TransactionResponse)>,
@@ -26,7 +26,7 @@ pub struct TransactionEffects {
     pub(crate) facts: Vec<Fact>,
     /// Whether a request failed because the broker had no unused producer id.
     pub(crate) lacks_producer_id: bool,
-    /// Whether writing a transaction's completion failed. Call [`TransactionCoordinator::complete_all`] later to retry.
+    /// Whether the write that completes a transaction failed. Call [`TransactionCoordinator::retry_completions`] later to retry.
     pub(crate) retry: bool,
 }
 
@@ -61,7 +61,7 @@ enum WritePurpose {
 enum EndTrigger {
     /// The producer sent EndTxn.
     Producer(Ticket),
-    /// A new producer with the same transactional id sent InitProducerId, which it must retry after the abort.
+    /// A new producer with the same transactional id sent InitProducerId. The producer must retry that request after the abort.
     Successor(Ticket),
     /// The transaction exceeded its timeout.
     Timeout,
@@ -427,7 +427,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Discards a state change whose write failed. Only the completion of a transaction is retried.
+    /// Discards a state change whose write failed. The write is retried only if it was to complete a transaction.
     pub(crate) fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
         let Some(PendingWrite { id, purpose, .. }) = self.writes.remove(&append) else { return };
         if let Some(transaction) = self.transactions.get_mut(&id) {
@@ -465,7 +465,8 @@ impl TransactionCoordinator {
         led && self.transactions.get(&markers.id).is_some_and(is_it)
     }
 
-    /// Records that `partitions` have their markers or no longer exist, and completes the transaction if none remain.
+    /// Records that each of `partitions` has received its marker or no longer exists. Completes the transaction if no partition still needs
+    /// a marker.
     pub fn markers_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut TransactionEffects) {
         if self.needs_markers(markers)
             && let Some(transaction) = self.transactions.get_mut(&markers.id)
@@ -486,7 +487,7 @@ impl TransactionCoordinator {
     }
 
     /// Retries completing the transactions whose final write failed.
-    pub(crate) fn complete_all(&mut self, now: Micros, out: &mut TransactionEffects) {
+    pub(crate) fn retry_completions(&mut self, now: Micros, out: &mut TransactionEffects) {
         let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
         for id in prepared {
             self.complete(now, &id, out);

@@ -1,7 +1,7 @@
 //! Conformance cases for the client-side assignors, which assign partitions to the members of a group.
 
 use super::Case;
-use super::value::{array, each, steps, texts};
+use super::value::{array, cases_from_array, first_mismatch, texts};
 use kafka_sim::clients::consumer::assignor::{Assignor, Subscriber, TopicRacks};
 use kafka_sim::protocol::subscription::Subscription;
 use kafka_sim::record::{Topic, TopicPartition};
@@ -48,8 +48,8 @@ fn answer(fact: &Value, assignor: Assignor) -> (Value, Value) {
 }
 
 fn vectors(facts: &Value, assignor: Assignor) -> Vec<Case> {
-    let mut cases = each(facts, "vectors", |fact| answer(fact, assignor));
-    cases.extend(each(facts, "scenarios", |scenario| steps(array(scenario, "steps"), |step| answer(step, assignor))));
+    let mut cases = cases_from_array(facts, "vectors", |fact| answer(fact, assignor));
+    cases.extend(cases_from_array(facts, "scenarios", |scenario| first_mismatch(array(scenario, "steps"), |step| answer(step, assignor))));
     cases
 }
 

@@ -1,7 +1,7 @@
 //! Conformance cases for the controller's partition changes: elections, ISR changes and reassignments.
 
 use super::Case;
-use super::value::{array, boolean, each, int32, ints, steps, text};
+use super::value::{array, boolean, cases_from_array, first_mismatch, int32, ints, text};
 use kafka_sim::controller::partition_change::{self, Election, ElectionRules, PartitionChangeBuilder};
 use kafka_sim::controller::reassignment as moving;
 use kafka_sim::metadata::registration::{LeaderRecoveryState, PartitionChange, PartitionRegistration};
@@ -83,7 +83,7 @@ fn version(name: &str) -> Vec<u32> {
 }
 
 pub(crate) fn leader_election(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let partition = registration(&fact["partition"], "leaderRecoveryState");
         let acceptable = ints(&fact["acceptableLeaders"]);
         let acceptable = |r: i32| acceptable.contains(&r);
@@ -115,7 +115,7 @@ pub(crate) fn leader_election(facts: &Value) -> Vec<Case> {
 }
 
 pub(crate) fn traces(facts: &Value) -> Vec<Case> {
-    each(facts, "traces", |fact| {
+    cases_from_array(facts, "traces", |fact| {
         let rules = ElectionRules {
             elr_enabled: boolean(fact, "elrEnabled"),
             bump_leader_epoch_on_isr_shrink: false,
@@ -125,7 +125,7 @@ pub(crate) fn traces(facts: &Value) -> Vec<Case> {
         };
         let mut partition = registration(&fact["initial"], "recovery");
         let mut active = ints(&fact["initial"]["active"]);
-        steps(array(fact, "steps"), |step| {
+        first_mismatch(array(fact, "steps"), |step| {
             let event = &step["event"];
             let broker = event["broker"].as_i64().unwrap_or(-1) as i32;
             let before = active.clone();
@@ -147,7 +147,7 @@ pub(crate) fn traces(facts: &Value) -> Vec<Case> {
                 }
                 "alterPartition" => {
                     let isr = ints(&event["newIsr"]);
-                    // A leader that proposes an ISR says it has recovered.
+                    // A leader that proposes an ISR also reports its recovery state as recovered.
                     let state = LeaderRecoveryState::Recovered;
                     partition_change::alter_partition(&partition, &isr, state, &rules, &is_active)
                 }
@@ -166,7 +166,7 @@ pub(crate) fn traces(facts: &Value) -> Vec<Case> {
 }
 
 pub(crate) fn reassignment(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let list = |key: &str| ints(&fact[key]);
         let done = moving::complete(&list("removing"), &list("adding"), &list("replicas"), &list("targetIsr"), true);
         let found = done.map_or(Value::Null, |done| json!({ "replicas": done.replicas, "isr": done.isr }));

@@ -2,7 +2,7 @@
 //! assignment.
 
 use super::Case;
-use super::value::{boolean, each, texts};
+use super::value::{boolean, cases_from_array, texts};
 use kafka_sim::group::assignor::{GroupSpec, MemberSpec, ServerAssignor, SubscribedTopic};
 use kafka_sim::group::reconciliation::Reconciliation;
 use kafka_sim::java;
@@ -79,8 +79,8 @@ fn assign(fact: &Value, assignor: ServerAssignor) -> (Value, Value) {
 }
 
 pub(crate) fn assignors(facts: &Value) -> Vec<Case> {
-    let mut cases = each(facts, "uniform", |fact| assign(fact, ServerAssignor::Uniform));
-    cases.extend(each(facts, "range", |fact| assign(fact, ServerAssignor::Range)));
+    let mut cases = cases_from_array(facts, "uniform", |fact| assign(fact, ServerAssignor::Uniform));
+    cases.extend(cases_from_array(facts, "range", |fact| assign(fact, ServerAssignor::Range)));
     cases
 }
 
@@ -112,7 +112,7 @@ fn step(fact: &Value) -> (Value, Value) {
         owned: reported.as_deref(),
         is_owned: &|partition| !taken[partition.to_string()].is_null(),
     };
-    match reconciliation.step(&current) {
+    match reconciliation.next_assignment(&current) {
         Ok(next) => {
             let found = json!({
                 "state": STATES.iter().find(|(_, state)| *state == next.state).map(|(name, _)| name),
@@ -128,5 +128,5 @@ fn step(fact: &Value) -> (Value, Value) {
 }
 
 pub(crate) fn reconciliation(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", step)
+    cases_from_array(facts, "vectors", step)
 }

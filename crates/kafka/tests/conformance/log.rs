@@ -1,16 +1,16 @@
 //! Conformance cases for a log's leader epoch cache and its idempotent producer state.
 
 use super::Case;
-use super::value::{array, each, int, int32, steps, text};
+use super::value::{array, cases_from_array, first_mismatch, int, int32, text};
 use kafka_sim::log::epoch_cache::LeaderEpochCache;
 use kafka_sim::log::producer_state::{AppendCheck, ProducerStates};
 use kafka_sim::record::{BatchKind, RecordBatch};
 use serde_json::{Value, json};
 
 pub(crate) fn leader_epoch_cache(facts: &Value) -> Vec<Case> {
-    each(facts, "sequences", |sequence| {
+    cases_from_array(facts, "sequences", |sequence| {
         let mut cache = LeaderEpochCache::default();
-        steps(array(sequence, "steps"), |step| {
+        first_mismatch(array(sequence, "steps"), |step| {
             match text(step, "op") {
                 "assign" => {
                     cache.assign(int32(step, "epoch"), int(step, "startOffset"));
@@ -33,11 +33,11 @@ pub(crate) fn leader_epoch_cache(facts: &Value) -> Vec<Case> {
 const PRODUCER_ID: i64 = 1;
 
 pub(crate) fn producer_state(facts: &Value) -> Vec<Case> {
-    each(facts, "sequences", |sequence| {
+    cases_from_array(facts, "sequences", |sequence| {
         let mut states = ProducerStates::default();
         let mut end_offset = 0;
         let mut in_log = Vec::new();
-        steps(array(sequence, "steps"), |step| {
+        first_mismatch(array(sequence, "steps"), |step| {
             let (first, last) = (int(step, "firstSeq"), int(step, "lastSeq"));
             let wrapped = if last < first { i64::from(i32::MAX) + 1 } else { 0 };
             let batch = RecordBatch {

@@ -1,7 +1,7 @@
 //! Conformance cases for the placement of new replicas.
 
 use super::Case;
-use super::value::{array, each, int, int32, ints, steps};
+use super::value::{array, cases_from_array, first_mismatch, int, int32, ints};
 use kafka_sim::controller::placement::{LegacyStart, RandomSource, StripedReplicaPlacer, UsableBroker, place_legacy};
 use kafka_sim::errors::ErrorCode;
 use serde_json::{Value, json};
@@ -34,7 +34,8 @@ impl RandomSource for MockRandom {
     }
 }
 
-/// A random source that returns the recorded offsets first. It then continues with [`MockRandom`], which has advanced by as many draws.
+/// A random source that returns the recorded offsets first, and values from [`MockRandom`] afterwards. Every draw advances `MockRandom`,
+/// even while recorded offsets remain.
 struct ReplayedRandom {
     offsets: VecDeque<u32>,
     then: MockRandom,
@@ -48,7 +49,7 @@ impl RandomSource for ReplayedRandom {
 }
 
 pub(crate) fn striped(facts: &Value) -> Vec<Case> {
-    let mut cases = each(facts, "vectors", |fact| {
+    let mut cases = cases_from_array(facts, "vectors", |fact| {
         // The example in Kafka's javadoc names brokers by letters; they get ids in the same order.
         let mut names: Vec<&str> = Vec::new();
         for list in array(fact, "racks").iter().flat_map(|rack| [array(rack, "unfenced"), array(rack, "fenced")]) {
@@ -73,12 +74,12 @@ pub(crate) fn striped(facts: &Value) -> Vec<Case> {
                 }
             }
         }
-        let order = StripedReplicaPlacer::draw_order(offsets_of.keys().cloned());
+        let order = StripedReplicaPlacer::racks_in_draw_order(offsets_of.keys().cloned());
         let mut offsets: VecDeque<u32> = order.iter().flat_map(|name| offsets_of[name].clone()).collect();
         offsets.push_back(int(fact, "rackOffset") as u32);
         let mut chance = ReplayedRandom { offsets, then: MockRandom(17) };
         let mut placer = StripedReplicaPlacer::new(&brokers, &mut chance);
-        steps(array(fact, "placements"), |placement| {
+        first_mismatch(array(fact, "placements"), |placement| {
             let found = match placer.place(int32(placement, "rf"), &mut chance) {
                 Ok(replicas) => json!(replicas.into_iter().map(shown).collect::<Vec<_>>()),
                 Err((ErrorCode::InvalidReplicationFactor, _)) => json!("InvalidReplicationFactorException"),
@@ -112,7 +113,7 @@ fn even_distribution(fact: &Value) -> Case {
 }
 
 pub(crate) fn admin_utils(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let rack = |id: i32| fact["racks"][id.to_string()].as_str().map(Rc::from);
         let brokers: Vec<(i32, Option<Rc<str>>)> = ints(&fact["brokers"]).into_iter().map(|id| (id, rack(id))).collect();
         let fixed = int(fact, "fixedStartIndex") as u32;

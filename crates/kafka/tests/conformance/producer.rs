@@ -1,13 +1,13 @@
 //! Conformance cases for hash functions and for the producers' partitioners.
 
 use super::Case;
-use super::value::{array, boolean, each, int, int32, ints, steps, text, texts};
+use super::value::{array, boolean, cases_from_array, first_mismatch, int, int32, ints, text, texts};
 use kafka_sim::clients::producer::partitioner::{KeyHash, PartitionQueue, RoundRobinPartitioner, StickyPartitioner, murmur2 as hash};
 use kafka_sim::{group, java};
 use serde_json::{Value, json};
 
 pub(crate) fn murmur2(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let hex = text(fact, "keyHex");
         let key: Vec<u8> = (0..hex.len()).step_by(2).map(|i| u8::from_str_radix(&hex[i..i + 2], 16).expect("hex")).collect();
         let counts = fact["partitions"].as_object().expect("partitions by count");
@@ -20,7 +20,7 @@ pub(crate) fn murmur2(facts: &Value) -> Vec<Case> {
 
 pub(crate) fn client_partitioners(facts: &Value) -> Vec<Case> {
     let counts = ints(&facts["partitionCounts"]);
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let key = text(fact, "key").as_bytes();
         let of = |by: KeyHash| -> Vec<u32> { counts.iter().map(|count| by.partition(key, *count as u32)).collect() };
         let found: serde_json::Map<String, Value> =
@@ -30,7 +30,7 @@ pub(crate) fn client_partitioners(facts: &Value) -> Vec<Case> {
 }
 
 pub(crate) fn group_coordinator_partition(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let id = text(fact, "groupId");
         let hash = java::string_hash(id);
         let mut found = json!({ "groupId": id, "javaHashCode": hash, "utilsAbs": java::abs(hash) });
@@ -46,7 +46,7 @@ pub(crate) fn group_coordinator_partition(facts: &Value) -> Vec<Case> {
 }
 
 pub(crate) fn java_hashmap_order(facts: &Value) -> Vec<Case> {
-    each(facts, "vectors", |fact| {
+    cases_from_array(facts, "vectors", |fact| {
         let keys = texts(&fact["insertionOrder"]);
         let reversed = keys.iter().rev().copied();
         let roomy = java::hash_map_order(keys.iter().map(|key| (java::string_hash(key), *key)), 64);
@@ -57,10 +57,10 @@ pub(crate) fn java_hashmap_order(facts: &Value) -> Vec<Case> {
 }
 
 pub(crate) fn builtin_partitioner(facts: &Value) -> Vec<Case> {
-    let mut cases = each(facts, "adaptive", adaptive);
-    cases.extend(each(facts, "switching", switching));
-    cases.extend(each(facts, "availability", availability));
-    cases.extend(each(facts, "roundRobin", round_robin));
+    let mut cases = cases_from_array(facts, "adaptive", adaptive);
+    cases.extend(cases_from_array(facts, "switching", switching));
+    cases.extend(cases_from_array(facts, "availability", availability));
+    cases.extend(cases_from_array(facts, "roundRobin", round_robin));
     cases
 }
 
@@ -95,7 +95,7 @@ fn switching(fact: &Value) -> (Value, Value) {
         count += 1;
         count - 1
     };
-    steps(array(fact, "appends"), |append| {
+    first_mismatch(array(fact, "appends"), |append| {
         let partition = partitioner.partition(&available, partitions, &mut draw);
         let switched = partitioner.update(int(append, "bytes") as u32, boolean(append, "enableSwitch"), &available, partitions, &mut draw);
         (json!([partition, switched]), json!([append["partition"], append["switchedAfter"]]))

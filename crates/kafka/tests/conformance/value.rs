@@ -35,7 +35,7 @@ pub(crate) fn texts(of: &Value) -> Vec<&str> {
 }
 
 /// Builds a case from each entry of the array `key`. `answer` returns the actual and the expected value.
-pub(crate) fn each(facts: &Value, key: &str, mut answer: impl FnMut(&Value) -> (Value, Value)) -> Vec<Case> {
+pub(crate) fn cases_from_array(facts: &Value, key: &str, mut answer: impl FnMut(&Value) -> (Value, Value)) -> Vec<Case> {
     let cases = array(facts, key).iter().enumerate();
     cases
         .map(|(i, fact)| {
@@ -47,7 +47,10 @@ pub(crate) fn each(facts: &Value, key: &str, mut answer: impl FnMut(&Value) -> (
 }
 
 /// Compares a sequence of steps and returns the first mismatch, or two nulls. `answer` returns the actual and the expected value of a step.
-pub(crate) fn steps<'a>(steps: impl IntoIterator<Item = &'a Value>, mut answer: impl FnMut(&'a Value) -> (Value, Value)) -> (Value, Value) {
+pub(crate) fn first_mismatch<'a>(
+    steps: impl IntoIterator<Item = &'a Value>,
+    mut answer: impl FnMut(&'a Value) -> (Value, Value),
+) -> (Value, Value) {
     for (i, step) in steps.into_iter().enumerate() {
         let (found, expected) = answer(step);
         if found != expected {

@@ -1,7 +1,7 @@
 //! Parses the output of `kafka-dump-log.sh --cluster-metadata-decoder`: one line per batch, and one line per record with its fields as
 //! JSON.
 
-use super::record::{BrokerChange, DecodedRecord, Resource, Uuid, directory_id, fencing, leader, recovery};
+use super::record::{BrokerChange, DecodedRecord, Resource, Uuid, decode_fencing, decode_leader, decode_recovery_state, directory_id};
 use super::source::{DamageKind, MetadataEntry};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{PartitionChange, PartitionRegistration};
@@ -13,8 +13,8 @@ use std::rc::Rc;
 
 const BATCH_PREFIX: &str = "baseOffset: ";
 const PAYLOAD_PREFIX: &str = "payload: {";
-/// Limits the placeholder entries for a batch whose records are not printed, so that a corrupt offset cannot exhaust memory. Real batches
-/// are smaller.
+/// The maximum number of placeholder entries for a batch whose records the dump omits. The limit keeps a corrupt offset from exhausting
+/// memory. Real batches are smaller.
 const MAX_UNPRINTED_RECORDS: i64 = 100_000;
 
 /// Parses the batch at the start of `text` into `entries`. Returns its size in bytes, or `None` if no batch is left.
@@ -117,7 +117,7 @@ fn parse_payload(record: &Value) -> Option<DecodedRecord> {
         }
         "BROKER_REGISTRATION_CHANGE_RECORD" => DecodedRecord::BrokerChange(BrokerChange {
             broker: int(data, "brokerId")?,
-            fenced: data["fenced"].as_i64().and_then(fencing),
+            fenced: data["fenced"].as_i64().and_then(decode_fencing),
             in_controlled_shutdown: data["inControlledShutdown"].as_i64().is_some_and(|value| value > 0),
             directories: uuids(&data["logDirs"]).map(Rc::from),
         }),
@@ -137,7 +137,7 @@ fn parse_payload(record: &Value) -> Option<DecodedRecord> {
                 leader: int(data, "leader")?,
                 leader_epoch: int(data, "leaderEpoch")?,
                 partition_epoch: int(data, "partitionEpoch")?,
-                leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(recovery).unwrap_or_default(),
+                leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(decode_recovery_state).unwrap_or_default(),
             }),
         },
         "PARTITION_CHANGE_RECORD" => DecodedRecord::PartitionChange {
@@ -151,8 +151,8 @@ fn parse_payload(record: &Value) -> Option<DecodedRecord> {
                 last_known_elr: ids(data, "lastKnownElr"),
                 adding_replicas: ids(data, "addingReplicas"),
                 removing_replicas: ids(data, "removingReplicas"),
-                leader: data["leader"].as_i64().and_then(leader),
-                leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(recovery),
+                leader: data["leader"].as_i64().and_then(decode_leader),
+                leader_recovery_state: data["leaderRecoveryState"].as_i64().and_then(decode_recovery_state),
             }),
         },
         "CONFIG_RECORD" => DecodedRecord::Config {

@@ -5,7 +5,7 @@ use super::past::{ChangeSubject, Incident, StateHistory, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::NO_LEADER;
 
-/// Changes that are less than this far apart belong to the same event.
+/// Changes that are closer together than this interval belong to the same event.
 const EVENT_GAP_MS: i64 = 1_000;
 
 /// A change in a broker's registration state.
@@ -39,19 +39,19 @@ pub struct ChangeCounts {
 /// A group of metadata changes that happened in quick succession.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IncidentEvent {
-    /// The event covers the moments `from..to`, starting with its first notable change.
+    /// The index of the event's first notable change. The event covers the changes `from..to` of `Incident::moments`.
     pub from: usize,
     pub to: usize,
     /// The start and end time, in milliseconds since the Unix epoch.
     pub times: (i64, i64),
-    /// Each broker's id, last state change and the moment of that change, in chronological order.
+    /// The brokers whose state changed, in chronological order, as (broker id, last state change, index of that change).
     pub brokers: Vec<(i32, BrokerEvent, usize)>,
     pub controller: Option<i32>,
     /// The indices of the topics that were created.
     pub created: Vec<u32>,
     pub deleted: Vec<u32>,
     pub counts: ChangeCounts,
-    /// The first moment with a notable change to something other than a broker.
+    /// The index of the first notable change that does not concern a broker.
     began: Option<usize>,
 }
 
@@ -72,7 +72,8 @@ pub fn events(incident: &Incident) -> Vec<IncidentEvent> {
     events.retain_mut(|event| {
         let first = event.brokers.iter().map(|(.., moment)| *moment).chain(event.began).min();
         if let Some(first) = first {
-            // Start the event at its first notable change: a broker registers shortly before it is unfenced, and only the latter is shown.
+            // Start the event at its first notable change. For example, a broker registers shortly before it is unfenced, but only the
+            // unfencing is shown.
             (event.from, event.times.0) = (first, incident.moments[first].time);
         }
         first.is_some()

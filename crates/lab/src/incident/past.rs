@@ -9,8 +9,7 @@ use crate::world::describe::{broker_lines, topic_lines};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The successive states of one object, each with the index of the moment that produced it. "After n moments" means the state after the
-/// first n changes.
+/// The successive states of one object. Each state is stored with the index of the metadata change ("moment") that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateHistory<T>(Vec<(u32, T)>);
 
@@ -21,6 +20,7 @@ impl<T> Default for StateHistory<T> {
 }
 
 impl<T> StateHistory<T> {
+    /// Returns the state after the first `moments` metadata changes, or `None` if the object had no state yet.
     pub fn after(&self, moments: usize) -> Option<&T> {
         let known = self.0.partition_point(|(moment, _)| (*moment as usize) < moments);
         self.0.get(known.checked_sub(1)?).map(|(_, state)| state)
@@ -30,7 +30,7 @@ impl<T> StateHistory<T> {
         self.0.last().map(|(_, state)| state)
     }
 
-    /// Iterates over the states in order, each with the index of its moment.
+    /// Iterates over the states in order, each with the index of the metadata change that produced it.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (usize, &T)> + Clone {
         self.0.iter().map(|(moment, state)| (*moment as usize, state))
     }
@@ -70,7 +70,7 @@ pub struct MetadataChange {
 pub struct TopicHistory {
     pub name: Rc<str>,
     pub partitions: BTreeMap<i32, StateHistory<Rc<PartitionRegistration>>>,
-    /// The index of the moment that created the topic.
+    /// The index of the metadata change that created the topic.
     pub(crate) created: usize,
     pub(crate) removed: Option<usize>,
 }
@@ -93,7 +93,8 @@ pub struct ConfigHistory {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectedController {
     pub id: i32,
-    /// When the previous controller wrote its last record. `None` if the gap may have been ordinary idle time rather than an outage.
+    /// The time at which the previous controller wrote its last record. `None` if the pause before this election may have been ordinary
+    /// idle time rather than an outage.
     pub(crate) silent_since: Option<i64>,
 }
 
@@ -102,14 +103,14 @@ pub struct ElectedController {
 struct NoOpTiming {
     /// An upper bound on the time between two NoOpRecords.
     interval_ms: i64,
-    /// When the current controller wrote its last NoOpRecord, or when it was elected if it has written none.
+    /// The time of the current controller's last NoOpRecord, or of its election if it has written none.
     last: i64,
 }
 
 /// The default of `metadata.max.idle.interval.ms`.
 const DEFAULT_MAX_IDLE_INTERVAL_MS: i64 = 500;
 
-/// A range of offsets that none of the files contains. Their effect is known only from a later snapshot, if there is one.
+/// A range of offsets that none of the files contains. The effect of the missing records is known only if there is a later snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MissingRange {
     pub from: i64,
@@ -120,7 +121,7 @@ pub struct MissingRange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Incident {
     pub moments: Vec<MetadataChange>,
-    /// The number of leading moments that make up the initial state, which comes from a snapshot.
+    /// How many of the first metadata changes come from a snapshot and make up the initial state.
     pub initial_moments: usize,
     pub brokers: BTreeMap<i32, StateHistory<Option<BrokerRegistration>>>,
     pub topics: Vec<TopicHistory>,
@@ -144,21 +145,22 @@ pub struct Incident {
 }
 
 impl Incident {
-    /// Returns the number of moments up to and including the record at `offset`.
-    pub fn after_offset(&self, offset: i64) -> usize {
+    /// Returns the number of metadata changes up to and including the record at `offset`.
+    pub fn change_count_at_offset(&self, offset: i64) -> usize {
         self.moments.partition_point(|moment| moment.offset <= offset)
     }
 
-    /// Returns the range of moments in the same batch as `moment`. The controller batches the decisions of a few milliseconds.
-    pub fn batch(&self, moment: usize) -> std::ops::Range<usize> {
+    /// Returns the indices of all changes in the same record batch as the change at index `moment`. The controller batches the decisions
+    /// that it makes within a few milliseconds.
+    pub fn changes_in_same_batch(&self, moment: usize) -> std::ops::Range<usize> {
         let Some(batch) = self.moments.get(moment).map(|moment| moment.batch) else { return moment..moment };
         let from = self.moments[..moment].iter().rposition(|other| other.batch != batch).map_or(0, |before| before + 1);
         let to = self.moments[moment..].iter().position(|other| other.batch != batch).map_or(self.moments.len(), |behind| moment + behind);
         from..to
     }
 
-    /// Returns the number of moments up to and including `time`.
-    pub fn at_time(&self, time: i64) -> usize {
+    /// Returns the number of metadata changes up to and including `time`.
+    pub fn change_count_at_time(&self, time: i64) -> usize {
         self.moments.partition_point(|moment| moment.time <= time)
     }
 
@@ -316,8 +318,8 @@ impl Incident {
         brokers.chain(topics).chain(configs)
     }
 
-    /// Returns the object that a snapshot record declares, or `None` for a topic or configuration not seen before and for other record
-    /// types.
+    /// Returns the object that a snapshot record declares. Returns `None` if the record declares a new topic or configuration, or declares
+    /// no object.
     fn subject(&self, record: &DecodedRecord) -> Option<ChangeSubject> {
         match record {
             DecodedRecord::RegisterBroker { broker, .. } => Some(ChangeSubject::Broker(*broker)),

@@ -72,7 +72,7 @@ impl MetadataLogReader {
     }
 
     /// Returns the history that has been read so far.
-    pub fn so_far(&self) -> &Incident {
+    pub fn history_so_far(&self) -> &Incident {
         &self.incident
     }
 
@@ -136,8 +136,8 @@ impl MetadataLogReader {
         true
     }
 
-    /// Loads the first snapshot that covers all offsets before `to`. If there is none, loads the last snapshot, provided that it is ahead
-    /// of the log.
+    /// Loads the first snapshot that covers all offsets before `to`. If there is no such snapshot, loads the last snapshot, but only if it
+    /// is newer than the records read so far.
     fn fill_gap_from_snapshot(&mut self, to: i64) {
         while !self.snapshots.is_empty() {
             let behind = self.snapshots.iter().position(|part| part.snapshot_end.is_some_and(|end| end >= to));

@@ -1,7 +1,7 @@
 //! Decodes the metadata records about brokers, topics and partitions, using the schemas of Kafka 3.0 to 4.4.
 //!
-//! A newer version of a known record is decoded with the latest known schema, and counts as unknown if bytes remain. Kafka has nearly
-//! always added new fields as tagged fields, which can be skipped.
+//! A newer version of a known record is decoded with the latest known schema. The record counts as unknown if bytes are left over. That is
+//! rare, because Kafka has nearly always added new fields as tagged fields, which can be skipped.
 
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{LeaderRecoveryState, PartitionChange, PartitionRegistration};
@@ -92,7 +92,7 @@ pub(crate) struct BrokerChange {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Resource {
     Topic(Rc<str>),
-    /// One broker, or the default for all.
+    /// The broker with this id, or the cluster-wide broker default if `None`.
     Broker(Option<i32>),
     Other,
 }
@@ -170,7 +170,7 @@ pub(super) fn decode(value: &[u8]) -> Option<DecodedRecord> {
         10 | 11 | 14 | 15 | 18 | 19 | 21 | 22 | 26 | 27 | 29 => return Some(DecodedRecord::Other),
         _ => return None,
     };
-    fields.tagged(|_, _| Some(()))?;
+    fields.tagged_fields(|_, _| Some(()))?;
     if_fully_consumed(fields, record)
 }
 
@@ -188,18 +188,18 @@ fn register_broker(fields: &mut FieldReader, version: u64) -> Option<DecodedReco
         endpoint.string()?;
         endpoint.string()?;
         endpoint.take(4)?;
-        endpoint.tagged(|_, _| Some(()))
+        endpoint.tagged_fields(|_, _| Some(()))
     })?;
     fields.list(|feature| {
         feature.string()?;
         feature.take(4)?;
-        feature.tagged(|_, _| Some(()))
+        feature.tagged_fields(|_, _| Some(()))
     })?;
     let rack = fields.nullable_string()?.map(Rc::from);
     let fenced = fields.boolean()?;
     let in_controlled_shutdown = version >= 1 && fields.boolean()?;
     let mut directories = Vec::new();
-    fields.tagged(|tag, field| {
+    fields.tagged_fields(|tag, field| {
         if tag == 0 {
             directories = uuids(field)?;
         }
@@ -219,9 +219,9 @@ fn register_broker(fields: &mut FieldReader, version: u64) -> Option<DecodedReco
 fn broker_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
     let mut change = BrokerChange { broker: fields.int32()?, ..BrokerChange::default() };
     fields.int64()?;
-    fields.tagged(|tag, field| {
+    fields.tagged_fields(|tag, field| {
         match tag {
-            0 => change.fenced = fencing(field.int8()?.into()),
+            0 => change.fenced = decode_fencing(field.int8()?.into()),
             1 => change.in_controlled_shutdown = field.int8()? > 0,
             2 => change.directories = Some(uuids(field)?.into()),
             _ => {}
@@ -232,7 +232,7 @@ fn broker_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
 }
 
 /// Decodes a BrokerRegistrationFencingChange. `None` means no change.
-pub(super) fn fencing(value: i64) -> Option<bool> {
+pub(super) fn decode_fencing(value: i64) -> Option<bool> {
     (value != 0).then_some(value > 0)
 }
 
@@ -251,9 +251,9 @@ fn partition(fields: &mut FieldReader, version: u64) -> Option<DecodedRecord> {
     if version >= 1 {
         registration.directories = uuids(fields)?;
     }
-    fields.tagged(|tag, field| {
+    fields.tagged_fields(|tag, field| {
         match tag {
-            0 => registration.leader_recovery_state = recovery(field.int8()?.into()).unwrap_or_default(),
+            0 => registration.leader_recovery_state = decode_recovery_state(field.int8()?.into()).unwrap_or_default(),
             1 => registration.elr = ids(field)?,
             2 => registration.last_known_elr = ids(field)?,
             _ => {}
@@ -266,14 +266,14 @@ fn partition(fields: &mut FieldReader, version: u64) -> Option<DecodedRecord> {
 fn partition_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
     let (partition, topic) = (fields.int32()?, fields.uuid()?);
     let mut change = PartitionChange::default();
-    fields.tagged(|tag, field| {
+    fields.tagged_fields(|tag, field| {
         match tag {
             0 => change.isr = Some(ids(field)?),
-            1 => change.leader = leader(field.int32()?.into()),
+            1 => change.leader = decode_leader(field.int32()?.into()),
             2 => change.replicas = Some(ids(field)?),
             3 => change.removing_replicas = Some(ids(field)?),
             4 => change.adding_replicas = Some(ids(field)?),
-            5 => change.leader_recovery_state = recovery(field.int8()?.into()),
+            5 => change.leader_recovery_state = decode_recovery_state(field.int8()?.into()),
             6 => change.elr = Some(ids(field)?),
             7 => change.last_known_elr = Some(ids(field)?),
             8 => change.directories = Some(uuids(field)?),
@@ -285,12 +285,12 @@ fn partition_change(fields: &mut FieldReader) -> Option<DecodedRecord> {
 }
 
 /// Decodes the leader of a partition change. -2 means no change (PartitionRegistration.NO_LEADER_CHANGE).
-pub(super) fn leader(value: i64) -> Option<i32> {
+pub(super) fn decode_leader(value: i64) -> Option<i32> {
     i32::try_from(value).ok().filter(|leader| *leader != -2)
 }
 
 /// Decodes a LeaderRecoveryState. -1 means no change.
-pub(super) fn recovery(value: i64) -> Option<LeaderRecoveryState> {
+pub(super) fn decode_recovery_state(value: i64) -> Option<LeaderRecoveryState> {
     match value {
         0 => Some(LeaderRecoveryState::Recovered),
         1 => Some(LeaderRecoveryState::Recovering),

@@ -1,4 +1,4 @@
-//! Derives replica roles and cluster health over time, for drawing a history that has metadata but no topic records.
+//! Derives replica roles and cluster health over time. The page draws these for an incident, which has metadata but no topic records.
 
 use super::past::{ChangeSubject, Incident, TopicHistory};
 use super::record::Resource;
@@ -32,7 +32,7 @@ pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Opti
 }
 
 /// Returns a replica's roles over time, each with its start time. The role is `None` while the replica does not exist.
-pub fn roles(incident: &Incident, id: IndexedPartition, broker: i32) -> Vec<(i64, Option<IncidentReplicaRole>)> {
+pub fn role_history(incident: &Incident, id: IndexedPartition, broker: i32) -> Vec<(i64, Option<IncidentReplicaRole>)> {
     let Some(partition) = incident.partition(id.0, id.1) else { return Vec::new() };
     let registrations = incident.brokers.get(&broker).into_iter().flat_map(|past| past.iter().map(|(moment, _)| moment));
     let removed = incident.topics.get(id.0 as usize).and_then(|topic| topic.removed);
@@ -53,7 +53,7 @@ pub fn roles(incident: &Incident, id: IndexedPartition, broker: i32) -> Vec<(i64
     roles
 }
 
-/// Counts of all partitions, of unhealthy partitions and of active brokers at one point in time.
+/// The numbers of partitions, unhealthy partitions and active brokers at one point in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClusterHealth {
     pub partitions: usize,
@@ -77,13 +77,13 @@ impl ClusterHealth {
     }
 }
 
-/// Returns the cluster's health after each batch, paired with the number of moments up to that point.
+/// Returns the cluster's health after each record batch, paired with the number of metadata changes up to that point.
 pub fn health_history(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
     let least: Vec<MinIsr> = incident.topics.iter().map(|topic| MinIsr::new(incident, topic.name.clone())).collect();
     let (mut standings, mut now) = (Vec::new(), ClusterHealth::default());
     for (moment, change) in incident.moments.iter().enumerate() {
         let after = moment + 1;
-        // Adds a topic's partitions, in their state after `moments` changes, to the counts, or removes them.
+        // Adds a topic's partitions to the counts, or removes them. Uses each partition's state after `moments` changes.
         let mut count = |topic: usize, moments: usize, is_added: bool| {
             for state in incident.topics[topic].partitions.values().filter_map(|past| past.after(moments)) {
                 now.count(state, least[topic].is_met(state, moments), is_added);

@@ -15,14 +15,14 @@ pub type IndexedPartition = (u32, i32);
 pub struct Period {
     pub from: i64,
     pub to: i64,
-    /// The moment that started the period; `None` if the condition already held at the start of the log.
+    /// The index of the metadata change that started the period, or `None` if the condition already held at the start of the log.
     pub began: Option<usize>,
-    /// The moment that ended the period; `None` if the condition still held at the end of the log.
+    /// The index of the metadata change that ended the period, or `None` if the condition still held at the end of the log.
     pub ended: Option<usize>,
 }
 
 impl Period {
-    pub fn length(&self) -> i64 {
+    pub fn duration_ms(&self) -> i64 {
         self.to - self.from
     }
 }
@@ -37,8 +37,8 @@ pub struct Outage {
 /// How an election may have lost acknowledged records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Risk {
-    /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if that includes
-    /// `acks=all` records, which are accepted only while `min.insync.replicas` is met.
+    /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
+    /// be among them. Such records are accepted only while `min.insync.replicas` is met.
     Unclean { from: i64, to: i64, all: bool },
     /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
     Crashed,
@@ -59,8 +59,8 @@ pub struct RiskyElection {
 pub enum AbsenceReason {
     /// The controller got no heartbeats for `broker.session.timeout.ms`.
     Silent,
-    /// The controller fenced the broker while it led no partition. This may be a crash or a shutdown, because the controller grants such a
-    /// shutdown immediately.
+    /// The controller fenced the broker while the broker led no partition. The cause may be a crash or a shutdown, because a broker that
+    /// leads nothing may shut down immediately.
     Fenced,
     /// The broker requested a controlled shutdown.
     Stopped,
@@ -77,7 +77,8 @@ pub struct Absence {
     pub broker: i32,
     pub span: Period,
     pub reason: AbsenceReason,
-    /// Whether the same process returned, which means that it was paused or disconnected. `None` if the broker did not return.
+    /// Whether the broker came back without restarting, which means that it was only paused or disconnected. `None` if the broker did not
+    /// come back.
     pub same_process: Option<bool>,
 }
 
@@ -88,7 +89,8 @@ pub struct ControllerFailover {
     pub to: i32,
     pub moment: usize,
     pub time: i64,
-    /// When the previous controller wrote its last record, if the gap is longer than an idle controller would leave.
+    /// The time at which the previous controller wrote its last record. `None` if the pause before the failover may have been ordinary idle
+    /// time.
     pub silent_since: Option<i64>,
 }
 
@@ -101,17 +103,18 @@ pub struct IncidentReport {
     pub under_min_isr: Vec<Outage>,
     /// Replicated partitions with a single in-sync replica, which was enough because `min.insync.replicas` was 1.
     pub single_in_sync: Vec<Outage>,
-    /// Whether some of `single_in_sync` may have been below min ISR, because the log does not record their `min.insync.replicas`.
+    /// Whether some partitions in `single_in_sync` may have been below min ISR, because the log does not record their
+    /// `min.insync.replicas`.
     pub may_be_under_min_isr: bool,
     pub absences: Vec<Absence>,
     /// Racks whose brokers were all down at once while some other broker was up.
     pub racks: Vec<(Rc<str>, Vec<i32>)>,
-    /// Topics whose `min.insync.replicas` required every replica, so that losing one blocked `acks=all` writes.
+    /// Topics whose `min.insync.replicas` required every replica, so that losing any replica blocked `acks=all` writes.
     pub topics_needing_all_replicas: Vec<Rc<str>>,
     /// Periods during which no broker was active.
     pub total_outages: Vec<Period>,
     pub controller_failovers: Vec<ControllerFailover>,
-    /// `min.insync.replicas` is not in the log for some topic, so Kafka's default is assumed.
+    /// Whether Kafka's default `min.insync.replicas` is assumed for some topic, because the log does not record the value.
     pub assumes_min_isr: bool,
 }
 
@@ -192,23 +195,23 @@ impl IncidentReport {
             find_absences(incident, *id, past, &mut report.absences);
         }
         report.racks = failed_racks(incident, &report.absences);
-        report.absences.sort_by_cached_key(|absence| (-absence.span.length(), absence.broker));
+        report.absences.sort_by_cached_key(|absence| (-absence.span.duration_ms(), absence.broker));
         report.total_outages = total_outages(incident);
         report.controller_failovers = controller_failovers(incident);
         report
     }
 
     /// Returns the worst affected partition and the time of its problem, or `None` if no partition had one.
-    pub fn worst(&self) -> Option<(IndexedPartition, i64)> {
+    pub fn worst_partition(&self) -> Option<(IndexedPartition, i64)> {
         let lost = self.elections.iter().filter(|election| election.risk != Risk::Crashed);
         let lost = lost.map(|election| (election.partitions[0], election.time));
         let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync].into_iter().flatten();
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
     }
 
-    /// Returns the broker absences that led up to `until`, in order, going back to the last time that all brokers were up. With `None`,
-    /// `until` is the start of the first absence.
-    pub fn failures(&self, until: Option<i64>) -> Vec<&Absence> {
+    /// Returns, in order, the broker absences that began between the last time all brokers were up and the time `until`. `until` defaults
+    /// to the start of the first absence.
+    pub fn absences_leading_up_to(&self, until: Option<i64>) -> Vec<&Absence> {
         let mut failures: Vec<&Absence> = self.absences.iter().filter(|absence| absence.span.began.is_some()).collect();
         // Sort by log position, not by time: several brokers can fail in one millisecond, and their order matters.
         failures.sort_by_cached_key(|absence| absence.span.began);
@@ -223,7 +226,8 @@ impl IncidentReport {
     }
 }
 
-/// Returns the periods during which a condition held, given its value after each moment. Periods of zero length are dropped.
+/// Returns the periods during which a condition held, given the condition's value after each metadata change. Periods of zero length are
+/// dropped.
 fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<Period> {
     let time = |moment: usize| incident.moments.get(moment).map_or(incident.times.1, |moment| moment.time);
     let (mut spans, mut open): (Vec<Period>, Option<usize>) = (Vec::new(), None);
@@ -235,14 +239,15 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
             began,
             ended,
         };
-        if span.length() > 0 {
+        if span.duration_ms() > 0 {
             spans.push(span);
         }
     };
     for (moment, is_so) in states {
         match open {
             None if is_so => open = Some(moment),
-            // A state from the initial snapshot can be overridden by the snapshot's next record, so only later moments end a period.
+            // A snapshot's next record can override a state from the same snapshot, so only changes after the initial snapshot end a
+            // period.
             Some(from) if !is_so && moment >= incident.initial_moments => {
                 close(from, Some(moment));
                 open = None;
@@ -257,7 +262,8 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
     spans
 }
 
-/// Groups partitions whose periods start together and end in the same tenth of a second. The longest outage comes first.
+/// Groups partitions into outages: their periods must start at the same time and end within the same tenth of a second. The longest outage
+/// comes first.
 fn group_outages(mut found: Vec<(Period, IndexedPartition)>) -> Vec<Outage> {
     let times = |span: &Period| (span.from, span.to / 100);
     found.sort_by_cached_key(|(span, id)| (times(span), *id));
@@ -268,7 +274,7 @@ fn group_outages(mut found: Vec<(Period, IndexedPartition)>) -> Vec<Outage> {
             _ => outages.push(Outage { partitions: vec![id], span }),
         }
     }
-    outages.sort_by_cached_key(|outage| (-outage.span.length(), outage.span.from));
+    outages.sort_by_cached_key(|outage| (-outage.span.duration_ms(), outage.span.from));
     outages
 }
 
@@ -376,10 +382,10 @@ fn find_absences(incident: &Incident, broker: i32, past: &StateHistory<Option<Br
     }
 }
 
-/// Classifies a fencing at `moment`. It may have been a shutdown only if the broker led no partition, because a leader enters controlled
-/// shutdown first.
+/// Classifies why a broker was fenced in the change at index `moment`. A shutdown is possible only if the broker led no partition, because
+/// a leader would have entered controlled shutdown first.
 pub(super) fn classify_fencing(incident: &Incident, broker: i32, moment: usize, same_process: Option<bool>) -> AbsenceReason {
-    let before = incident.batch(moment).start;
+    let before = incident.changes_in_same_batch(moment).start;
     let topics = incident.topics.iter().filter(|topic| topic.exists_after(before));
     let leads = |past: &StateHistory<Rc<PartitionRegistration>>| past.after(before).is_some_and(|state| state.leader == broker);
     let may_have_stopped = same_process != Some(true) && !topics.flat_map(|topic| topic.partitions.values()).any(leads);

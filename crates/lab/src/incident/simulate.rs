@@ -11,7 +11,7 @@ use crate::world::paste::{self, Paste};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// More partitions would make the simulation slow.
+/// The maximum number of partitions to simulate. More would make the simulation slow.
 pub(crate) const MAX_SIMULATED_PARTITIONS: usize = 100;
 
 /// Scenario lines that let the setup and its captions finish before the user sees the cluster.
@@ -25,13 +25,13 @@ pub struct Simulation {
     pub omitted_topics: usize,
     /// The real time at which the simulation starts, in milliseconds since the Unix epoch.
     pub time: i64,
-    /// When replaying an outage, the brokers that failed after `time`, in order, with the ids that the scenario uses.
+    /// The brokers that failed after `time`, in order of failure, with the ids that the scenario uses. Only used when replaying an outage.
     pub failing: Vec<i32>,
 }
 
 /// Builds a simulation of the cluster after the first `moments` changes. The topic `first` has priority if not all topics fit. Returns
 /// `None` if no broker is known.
-pub fn simulation(incident: &Incident, moments: usize, first: Option<u32>) -> Option<Simulation> {
+pub fn simulation_after_changes(incident: &Incident, moments: usize, first: Option<u32>) -> Option<Simulation> {
     let (mut paste, left_out) = cluster(incident, moments, first);
     paste.renumber_brokers();
     let time = moments.checked_sub(1).and_then(|last| incident.moments.get(last)).map_or(incident.times.0, |moment| moment.time);
@@ -40,11 +40,11 @@ pub fn simulation(incident: &Incident, moments: usize, first: Option<u32>) -> Op
 
 /// Builds a simulation of the cluster just before its worst outage, with a producer for the affected partition. Returns `None` if no broker
 /// failed or there was no topic.
-pub fn outage(incident: &Incident, report: &IncidentReport) -> Option<Simulation> {
-    let worst = report.worst();
-    let failures = report.failures(worst.map(|(_, time)| time));
+pub fn simulation_before_outage(incident: &Incident, report: &IncidentReport) -> Option<Simulation> {
+    let worst = report.worst_partition();
+    let failures = report.absences_leading_up_to(worst.map(|(_, time)| time));
     let began = failures.first()?.span;
-    let (mut paste, left_out) = cluster(incident, incident.batch(began.began?).start, worst.map(|((topic, _), _)| topic));
+    let (mut paste, left_out) = cluster(incident, incident.changes_in_same_batch(began.began?).start, worst.map(|((topic, _), _)| topic));
     let mut failing: Vec<usize> = Vec::new();
     for failure in failures {
         let broker = paste.brokers.iter().position(|broker| broker.id == failure.broker);
@@ -61,7 +61,8 @@ pub fn outage(incident: &Incident, report: &IncidentReport) -> Option<Simulation
     Some(Simulation { scenario: paste.scenario()? + &producer + SETTLE_COMMANDS, omitted_topics: left_out, time: began.from, failing })
 }
 
-/// Returns the cluster after the first `moments` changes, with its original ids and topic order, and the number of omitted topics.
+/// Returns the cluster after the first `moments` changes, and the number of omitted topics. The cluster keeps its original ids and topic
+/// order.
 fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, usize) {
     let brokers = incident.brokers.iter().filter_map(|(id, past)| Some((*id, past.after(moments)?.as_ref()?)));
     let mut paste = Paste { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..Paste::default() };
@@ -86,7 +87,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
     chosen.sort_by_cached_key(|(index, _)| *index);
     paste.topics = chosen.into_iter().map(|(_, topic)| topic).collect();
     // An unregistered broker can still be listed as a replica.
-    for id in paste.states().flat_map(|state| state.replicas.clone()).collect::<BTreeSet<i32>>() {
+    for id in paste.partition_states().flat_map(|state| state.replicas.clone()).collect::<BTreeSet<i32>>() {
         if !paste.brokers.iter().any(|broker| broker.id == id) {
             paste.brokers.push(paste::PastedBroker { id, rack: None });
         }

@@ -92,7 +92,7 @@ pub(super) struct LogFile {
     pub(super) name: Rc<str>,
     /// The exclusive end offset if this is a snapshot; `None` for a segment.
     pub(super) snapshot_end: Option<i64>,
-    /// The offset of its first batch.
+    /// The offset of the file's first batch.
     pub(super) base_offset: i64,
     data: Data,
     pub(super) at: usize,
@@ -126,7 +126,7 @@ impl LogFile {
         FileDamage { file: self.name.clone(), byte: self.at, fault, after: None }
     }
 
-    /// Returns `None` if the data contains no batch.
+    /// Creates a log file from `data`, or returns `None` if the data contains no batch.
     fn new(name: &str, snapshot: Option<i64>, data: Data) -> Option<LogFile> {
         let base_offset = match &data {
             Data::Wire(data) => i64::from_be_bytes(data.get(..8)?.try_into().ok()?),
@@ -157,8 +157,8 @@ pub(super) fn log_files(files: Vec<File>) -> Vec<LogFile> {
     parts
 }
 
-/// Returns the data as text if it can be a dump, or else returns the bytes. A binary log never passes as text, because its offsets and
-/// lengths contain zero bytes.
+/// Converts the data to text if it could be a dump, or else returns the bytes unchanged. A binary log is never mistaken for text, because
+/// its offsets and lengths contain zero bytes.
 fn into_text(data: Vec<u8>) -> Result<String, Vec<u8>> {
     if data.iter().take(64).any(|byte| *byte == 0) {
         return Err(data);

@@ -1,4 +1,5 @@
-//! Explains a partition's state: lists the changes since it was last fully in sync, each with the cause that can be inferred from the log.
+//! Explains a partition's state by listing the changes since the partition was last fully in sync. Each change comes with its cause, as far
+//! as the log reveals it.
 
 use super::past::{ChangeSubject, Incident, is_active};
 use super::record::Resource;
@@ -51,7 +52,7 @@ pub struct ExplainedChange {
 }
 
 /// Explains a partition's state after the first `moments` changes by listing every change since all of its replicas were last in sync.
-pub fn why(incident: &Incident, id: IndexedPartition, moments: usize) -> Vec<ExplainedChange> {
+pub fn explain_partition_state(incident: &Incident, id: IndexedPartition, moments: usize) -> Vec<ExplainedChange> {
     let Some(past) = incident.partition(id.0, id.1) else { return Vec::new() };
     let is_whole = |state: &PartitionRegistration| state.leader != NO_LEADER && state.isr.len() == state.replicas.len();
     let mut changes: Vec<usize> = Vec::new();
@@ -64,11 +65,13 @@ pub fn why(incident: &Incident, id: IndexedPartition, moments: usize) -> Vec<Exp
     }
     let mut steps: Vec<ExplainedChange> = changes.into_iter().rev().filter_map(|moment| explain_change(incident, id, moment)).collect();
     let Some(first) = steps.first().map(|step| step.moment) else { return steps };
-    // Also list replicas that came back without being elected, although the partition itself did not change.
+    // Also list replicas whose broker came back but was not elected, even though the partition's state did not change.
     for broker in steps[steps.len() - 1].after.replicas.clone() {
         let Some(registrations) = incident.brokers.get(&broker) else { continue };
         for (moment, state) in registrations.iter().filter(|(moment, _)| (first..moments).contains(moment)) {
-            let told = |step: &ExplainedChange| step.cause == ChangeCause::Back(broker) && incident.batch(moment).contains(&step.moment);
+            let told = |step: &ExplainedChange| {
+                step.cause == ChangeCause::Back(broker) && incident.changes_in_same_batch(moment).contains(&step.moment)
+            };
             if is_active(state)
                 && !incident.is_active(broker, moment)
                 && !steps.iter().any(told)
@@ -89,7 +92,7 @@ pub fn why(incident: &Incident, id: IndexedPartition, moments: usize) -> Vec<Exp
     steps
 }
 
-/// Returns the partition's change at `moment`, with its cause.
+/// Returns the partition's change at index `moment` of the history, with its cause.
 pub fn explain_change(incident: &Incident, id: IndexedPartition, moment: usize) -> Option<ExplainedChange> {
     let past = incident.partition(id.0, id.1)?;
     let (before, after) = (past.after(moment), past.after(moment + 1)?);
@@ -110,7 +113,7 @@ fn cause(
         (before.isr.contains(broker) && !after.isr.contains(broker)) || (before.elr.contains(broker) && !after.elr.contains(broker))
     };
     // A partition change that results from a broker change is in the same batch.
-    for other in &incident.moments[incident.batch(moment)] {
+    for other in &incident.moments[incident.changes_in_same_batch(moment)] {
         let ChangeSubject::Broker(broker) = other.subject else { continue };
         if let Some(cause) = broker_change(incident, broker, moment)
             && (if let ChangeCause::Back(_) = cause {
@@ -151,9 +154,9 @@ fn cause(
     }
 }
 
-/// Returns how the broker's registration changed in the batch that contains `moment`.
+/// Returns how the broker's registration changed in the record batch that contains the change at index `moment`.
 fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<ChangeCause> {
-    let (past, batch) = (incident.brokers.get(&broker)?, incident.batch(moment));
+    let (past, batch) = (incident.brokers.get(&broker)?, incident.changes_in_same_batch(moment));
     let (before, after) = (past.after(batch.start)?, past.after(batch.end)?);
     let Some(before) = before else { return None };
     let Some(after) = after else { return Some(ChangeCause::Unregistered(broker)) };
@@ -180,11 +183,11 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Chan
     }
 }
 
-/// Whether another partition stayed offline although an active replica was available for an unclean election, while neither topic overrides
-/// `unclean.leader.election.enable`. If so, that setting cannot have caused this election.
+/// Whether another partition stayed offline even though it had an active replica for an unclean election. Only topics that do not override
+/// `unclean.leader.election.enable` are compared. If true, that setting cannot have caused this election.
 fn similar_partition_stayed_offline(incident: &Incident, id: IndexedPartition, moment: usize) -> bool {
     const UNCLEAN: &str = "unclean.leader.election.enable";
-    let moments = incident.batch(moment).end;
+    let moments = incident.changes_in_same_batch(moment).end;
     let is_set = |topic: u32| {
         let name = incident.topics[topic as usize].name.clone();
         let value = |resource| incident.config(resource, UNCLEAN).and_then(|past| past.after(moments)).is_some_and(Option::is_some);

@@ -9,7 +9,7 @@ use crate::world::command::{Command, NodeName};
 use crate::world::grammar::{PROFILES, TRUNCATIONS};
 use std::rc::Rc;
 
-/// How many of the user's most recent actions are each omitted in an alternative.
+/// How many of the user's most recent actions get an alternative run that omits the action.
 const MAX_OMITTED_ACTIONS: usize = 8;
 /// How many other seeds are tried.
 const ALTERNATIVE_SEED_COUNT: u64 = 8;
@@ -28,7 +28,7 @@ pub enum ChangeKind {
 pub struct Alternative {
     pub sort: ChangeKind,
     pub change: Change,
-    /// The comparison with the original run, or the reason why the twin stopped. `None` until the change has been simulated.
+    /// The comparison with the original run, or the reason why the changed run stopped early. `None` until the change has been simulated.
     pub result: Option<Result<Rc<Comparison>, TwinStopReason>>,
 }
 
@@ -39,7 +39,7 @@ pub struct Alternatives {
     /// The original run, truncated at its playhead.
     run: Lab,
     digest: RunDigest,
-    /// The simulation in progress, which belongs to the first row without a result.
+    /// The simulation in progress. It is for the first alternative that has no result yet.
     in_progress: Option<(Twin, RunDigest)>,
 }
 
@@ -74,7 +74,7 @@ impl Alternatives {
             return true;
         };
         let (twin, heard) = self.in_progress.insert((twin, heard));
-        if twin.follow(&self.run, steps) || (twin.stopped.is_none() && heard.update(&twin.lab, steps)) {
+        if twin.catch_up(&self.run, steps) || (twin.stopped.is_none() && heard.update(&twin.lab, steps)) {
             return true;
         }
         let compared = || Rc::new(Comparison::new([&self.digest, &*heard], &twin.changed));
@@ -144,11 +144,11 @@ pub(crate) fn replication_factor(command: &Command) -> Option<usize> {
 fn action_changes(run: &Lab) -> Vec<Change> {
     use Command::{Broker, Close, Cluster, Config, Consumer, Kill, Produce, Producer, Rate, Send, Share, Stop, Topic, World};
     let commands = run.commands();
-    // A scenario without timestamps consists only of setup, but omitting its faults is still useful.
+    // A scenario without timestamps consists only of setup commands. Offer to omit the faults among them anyway.
     let first = if run.setup_len() < commands.len() { run.setup_len() } else { 0 };
     let at = |index: Option<usize>| Some(&*commands.get(index?)?.command);
     let is_client = |command: Option<&Command>| matches!(command, Some(Producer { .. } | Consumer { .. } | Share { .. }));
-    // Changing a client's setting closes the client, opens it and restarts its stream.
+    // Changing a client's setting takes three commands: close the client, reopen it, and restart its stream of records.
     let reopens = |index: Option<usize>| matches!(at(index), Some(Close { .. })) && is_client(at(index.map(|index| index + 1)));
     let is_set_up = |index: usize, command: &Command| match command {
         Cluster(_) | World(_) | Broker { .. } | Topic { .. } | Config { .. } => true,

@@ -1,4 +1,4 @@
-//! A single change to a run, written as a line: `acks=all`, `p1 acks=0`, `without stop 1`, `kill 1 instead of stop 1`.
+//! A single change to a run, in text form such as `acks=all`, `p1 acks=0`, `without stop 1` or `kill 1 instead of stop 1`.
 
 use super::RecordedCommand;
 use super::group_protocol::GroupProtocol;
@@ -18,11 +18,11 @@ const INSTEAD_OF: &str = " instead of ";
 /// The one difference between a run and its twin.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// Overrides a setting, such as `acks=all`. If `of` is set, only for that client or topic.
+    /// Overrides a setting, such as `acks=all`. If `of` names a client or topic, the override applies only there.
     Setting { of: Option<Rc<str>>, setting: Rc<str> },
     /// Makes the members of a group use another protocol.
     Protocol { group: Rc<str>, protocol: GroupProtocol },
-    /// Omits the latest command that equals this one.
+    /// Omits the latest occurrence of this command.
     Without(Rc<Command>),
     /// Replaces the latest command that equals `of` with `command`.
     Instead { of: Rc<Command>, command: Rc<Command> },
@@ -33,7 +33,7 @@ impl Change {
         Change::Setting { of: None, setting: setting.into() }
     }
 
-    /// Parses a change to a run with these commands.
+    /// Parses `line` as a change to the run whose commands are `run`.
     ///
     /// # Errors
     /// Fails if the line is malformed, if the change applies to no command of the run, or if it produces an invalid configuration.
@@ -75,7 +75,7 @@ impl Change {
         }
     }
 
-    /// The changed setting as `name=value` in the original run, if the run sets it explicitly.
+    /// The value that the original run gives the changed setting, as `name=value`. `None` if the run does not set it explicitly.
     pub fn original_setting(&self, run: &[RecordedCommand]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
         let (name, _) = setting.split_once('=')?;
@@ -84,7 +84,7 @@ impl Change {
     }
 
     /// Whether the change affects one command rather than all matching commands.
-    pub(super) fn is_single(&self) -> bool {
+    pub(super) fn affects_one_command(&self) -> bool {
         matches!(self, Change::Without(_) | Change::Instead { .. })
     }
 

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-/// A fact this close to the end of the other run is not a difference yet, because it may still occur there.
+/// Facts within this duration of the end of the comparison are not reported as differences, because the other run may still produce them.
 const GRACE_DURATION: Micros = SECOND;
 
 /// One of two compared runs: `A` is the main run, and `B` is its twin or another recording.
@@ -44,16 +44,16 @@ pub struct RunMetrics {
     pub read_twice: u64,
     /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
-    /// The longest time that a record waited for its ack.
+    /// The longest time that a record waited for its acknowledgement.
     pub slowest_ack: Micros,
 }
 
 impl RunMetrics {
-    pub fn of(report: &AccountReport) -> RunMetrics {
+    pub fn from_report(report: &AccountReport) -> RunMetrics {
         let groups = report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_)));
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
-            lost: report.lost(),
+            lost: report.lost_count(),
             stored_twice: report.total(|tally| tally.stored_twice),
             read_twice: groups.map(|client| client.tally.read_twice).sum(),
             leaderless: report.leaderless,
@@ -67,7 +67,7 @@ impl RunMetrics {
         }
     }
 
-    /// Whether both have equal counts and no significantly different duration.
+    /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
         let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
         counts(self) == counts(other)
@@ -87,11 +87,11 @@ pub fn differ_significantly(one: Micros, other: Micros) -> bool {
 pub enum DifferenceKind {
     /// The other run has no such fact.
     OnlyHere,
-    /// Both runs have this ack, but in this run the record was not committed yet.
+    /// Both runs acknowledge this record, but this run did so before the record was committed.
     EarlyAck,
-    /// Only in this run does an external client produce with these `acks`.
+    /// An external client produces with this `acks` setting in this run only.
     Acks(i16),
-    /// Both runs have this producer's records, but in a different order from this offset on.
+    /// Both runs have this producer's records, but their order differs from the given offset on.
     Order {
         producer: NodeId,
         offset: i64,
@@ -106,7 +106,7 @@ pub enum DifferenceKind {
 #[derive(Clone, Debug, PartialEq)]
 pub struct RunDifference {
     pub side: Side,
-    /// The number of the fact in the run of `side`.
+    /// The fact's number within the run that `side` names.
     pub number: u64,
     pub entry: Rc<TraceEntry>,
     pub kind: DifferenceKind,
@@ -119,10 +119,11 @@ pub struct RunDifference {
 pub struct Comparison {
     /// The metrics of run A and run B.
     pub metrics: [RunMetrics; 2],
-    /// In chronological order. For facts about records, only the first of each kind is listed, because the others follow from it.
+    /// The differences in chronological order. Of the facts about records, only the first of each kind is listed, because the later ones
+    /// are its consequences.
     pub differences: Vec<RunDifference>,
-    /// Whether the change has only just taken effect. Its consequences are not differences yet, because the other run may still do the
-    /// same.
+    /// Whether the change took effect so recently that its consequences are not reported as differences yet. The other run may still
+    /// produce the same facts.
     pub is_change_recent: bool,
 }
 
@@ -134,7 +135,7 @@ impl Comparison {
     /// Checks that two recordings share a topic, or that neither has any.
     ///
     /// # Errors
-    /// Otherwise returns the topics of both recordings.
+    /// Returns the topics of both recordings if they have no topic in common.
     pub fn check_comparable(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
         let topics = runs.map(|run| {
             let topics = run.world().metadata().into_iter().flat_map(|image| image.topics.keys());
@@ -164,7 +165,7 @@ impl Comparison {
 struct Occurrence {
     number: u64,
     entry: Rc<TraceEntry>,
-    /// The offsets of the fact's records, for facts that the other run may split into different ranges.
+    /// The offsets of the fact's records. They are needed because the other run may split the same records into different ranges.
     offsets: Range<i64>,
     /// The kind of difference to report if the other run lacks this occurrence.
     kind: DifferenceKind,
@@ -175,13 +176,13 @@ struct Occurrence {
 pub struct RunDigest {
     metrics: RunMetrics,
     account: Account,
-    /// Keyed by the fact's text without times and counters.
+    /// The occurrences of each fact, keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
     records: RecordIndex,
-    /// The acks of each partition since its high watermark last advanced.
+    /// For each partition, the acknowledgements that arrived since its high watermark last advanced, as (offset, fact number, fact).
     acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<TraceEntry>)>>,
-    /// The maximum high watermark of each partition so far. A new leader's high watermark starts lower and passes committed records a
-    /// second time.
+    /// The highest high watermark that each partition has had. The maximum is needed because a new leader's high watermark starts lower and
+    /// advances over committed records again.
     committed: BTreeMap<TopicPartition, i64>,
     /// The number of the next fact.
     next: u64,
@@ -190,7 +191,7 @@ pub struct RunDigest {
 
 impl RunDigest {
     /// Digests all facts of a run up to its playhead.
-    pub fn of(run: &Lab) -> RunDigest {
+    pub fn from_run(run: &Lab) -> RunDigest {
         let mut heard = RunDigest::default();
         while heard.update(run, usize::MAX) {}
         heard
@@ -203,17 +204,17 @@ impl RunDigest {
     /// Processes at most `limit` further facts of a run, up to its playhead. Returns true if more facts remain.
     pub(crate) fn update(&mut self, run: &Lab, limit: usize) -> bool {
         let (facts, world) = (run.facts(), run.world());
-        if self.next < facts.first() {
+        if self.next < facts.first_number() {
             run.replay_dropped_facts(|number, entry| self.on_fact(world, number, entry));
-            self.next = facts.first();
+            self.next = facts.first_number();
         }
         let new = facts.range(self.next..self.next.saturating_add(limit as u64));
         new.for_each(|(number, entry)| self.on_fact(world, number, entry));
-        if self.next < facts.end() {
+        if self.next < facts.next_number() {
             return true;
         }
         if self.until != world.now {
-            (self.until, self.metrics) = (world.now, RunMetrics::of(&self.account.report(world)));
+            (self.until, self.metrics) = (world.now, RunMetrics::from_report(&self.account.report(world)));
             self.records.update_lost(world);
         }
         false
@@ -241,11 +242,11 @@ impl RunDigest {
                     self.add(format!("early {}", world.name(ack.node)), early, true);
                 }
             }
-            // Retries can end up in other batches.
+            // Compare appends record by record, because a retried record can end up in a different batch.
             Fact::Appended { partition, records, client: None, .. } => {
                 for record in records.iter() {
                     let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, kind: DifferenceKind::OnlyHere };
-                    self.add(format!("Appended {partition} {}", self.records.name(&canon::record(world, record))), one, false);
+                    self.add(format!("Appended {partition} {}", self.records.name(&canon::format_record_id(world, record))), one, false);
                 }
                 return;
             }
@@ -279,7 +280,8 @@ fn is_recurring(fact: &Fact) -> bool {
     is_retry || (fact.kind() == FactKind::Cluster && !is_range)
 }
 
-/// A fact's text without times and counters, and the offsets that it covers. `None` for a fact that only follows from other facts.
+/// Returns a fact's text without times and counters, and the offsets that the fact covers. Returns `None` for a fact that is only a
+/// consequence of other facts.
 fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) -> Option<(String, Range<i64>)> {
     let fact = &entry.fact;
     let follows = fact.kind() == FactKind::Detail
@@ -310,11 +312,11 @@ fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) 
     }
     let record = match fact {
         Fact::RecordSent { record, .. } | Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } => {
-            records.name(&canon::record(cluster, record))
+            records.name(&canon::format_record_id(cluster, record))
         }
         _ => Rc::default(),
     };
-    let words = format!("{node} {} {record}", canon::fact(cluster, &identity));
+    let words = format!("{node} {} {record}", canon::format_fact(cluster, &identity));
     Some((words, offsets.unwrap_or(0..1)))
 }
 
@@ -358,7 +360,7 @@ fn differences(runs: [&RunDigest; 2], changed: &[Vec<u64>; 2]) -> Vec<RunDiffere
     }
     let records = runs.map(|run| &run.records);
     for found in [records::find_reordered(records), records::find_resent(records)].into_iter().flatten() {
-        // This difference is more specific than an existing one for the same fact.
+        // Replace any existing difference for the same fact, because the new difference is more specific.
         told.retain(|known| (known.side, known.number) != (found.side, found.number));
         let place = told.partition_point(|known| known.entry.at <= found.entry.at);
         told.insert(place, found);
@@ -372,7 +374,7 @@ fn unpaired(runs: [&[Occurrence]; 2]) -> [BTreeSet<usize>; 2] {
     let mut borders: Vec<i64> = runs.iter().flat_map(|run| run.iter()).flat_map(|one| [one.offsets.start, one.offsets.end]).collect();
     borders.sort_unstable();
     borders.dedup();
-    // All offsets between two adjacent borders are covered by the same occurrences.
+    // Between two adjacent range boundaries, every offset is covered by the same occurrences.
     let mut pieces = vec![[Vec::new(), Vec::new()]; borders.len()];
     for (side, run) in runs.iter().enumerate() {
         for (index, one) in run.iter().enumerate() {

@@ -12,7 +12,7 @@ const KEYS: &str = "apple,lime,lemon,cherry,plum,fig,mango";
 /// A topic in the form for a new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DraftTopic {
-    /// A topic with an empty name is skipped.
+    /// The topic's name. If it is empty, the topic is not created.
     pub name: Rc<str>,
     pub partitions: i32,
     pub replication: i32,
@@ -54,7 +54,7 @@ impl ClusterDraft {
         for topic in &topics {
             let replicas = topic.replication.clamp(1, brokers);
             let placement = Placement::Automatic { partitions: topic.partitions.max(1), replication_factor: replicas as i16 };
-            // One replica may be missing, and every acknowledged record still has two copies.
+            // With `min.insync.replicas=2`, writes survive a missing replica, and every acknowledged record has two copies.
             let min_isr = (replicas > 2).then(|| ("min.insync.replicas".into(), "2".into()));
             commands.push(Command::Topic { topic: topic.name.clone(), placement, configs: min_isr.into_iter().collect() });
         }

@@ -19,8 +19,8 @@ pub fn json_line(world: &World, entry: &TraceEntry) -> String {
 
 /// The run up to the playhead in the Trace Event Format: every node is a thread, a message is an arrow between two slices, and facts and
 /// commands are instants.
-pub fn trace(lab: &Lab) -> String {
-    let commands = &lab.commands()[..lab.applied()];
+pub fn chrome_trace(lab: &Lab) -> String {
+    let commands = &lab.commands()[..lab.applied_count()];
     let mut trace = Trace::default();
     for recorded in commands {
         let (name, at) = (recorded.command.to_string(), recorded.when.at - EPOCH);
@@ -46,9 +46,9 @@ pub fn trace(lab: &Lab) -> String {
     format!("{{\"traceEvents\":[\n{{{}}}\n]}}\n", trace.events.join("},\n{"))
 }
 
-/// A fact's name, and the rest of its canonical line.
+/// Splits a fact's canonical text into the fact's name and the remaining text.
 fn name_and_text(world: &World, entry: &TraceEntry) -> (String, String) {
-    let fact = canon::fact(world, &entry.fact);
+    let fact = canon::format_fact(world, &entry.fact);
     fact.split_once(' ').map_or((fact.clone(), String::new()), |(name, text)| (name.to_owned(), text.to_owned()))
 }
 

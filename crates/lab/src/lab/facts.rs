@@ -22,12 +22,12 @@ impl<'a> Facts<'a> {
     }
 
     /// The number of the oldest retained fact.
-    pub fn first(self) -> u64 {
+    pub fn first_number(self) -> u64 {
         self.first
     }
 
     /// The number that the next fact will have.
-    pub fn end(self) -> u64 {
+    pub fn next_number(self) -> u64 {
         self.end
     }
 
@@ -49,7 +49,7 @@ impl<'a> Facts<'a> {
     }
 
     /// The facts emitted in one simulation step.
-    pub fn of_step(self, step: u64) -> impl Iterator<Item = (u64, &'a Rc<TraceEntry>)> {
+    pub fn in_step(self, step: u64) -> impl Iterator<Item = (u64, &'a Rc<TraceEntry>)> {
         let before = self.retained.partition_point(|entry| entry.step < step);
         self.since(self.first + before as u64).take_while(move |(_, entry)| entry.step == step)
     }

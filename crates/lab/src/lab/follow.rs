@@ -1,4 +1,4 @@
-//! Follows a run that another process records, by replaying its commands locally regardless of where the playhead is.
+//! Mirrors a run that another process records. The remote commands are replayed locally, regardless of where the playhead is.
 
 use super::player::Player;
 use super::runner::DEFAULT_STEP_BUDGET;
@@ -18,7 +18,7 @@ use std::rc::Rc;
 enum RemoteUpdate {
     /// The remote run applied a command.
     Command(Command),
-    /// The remote run reached the instant of this update.
+    /// The remote run's clock reached the time that accompanies this update.
     Reached,
     /// The [`state_hash`](crate::world::Cluster::state_hash) of the remote cluster.
     State(u64),
@@ -35,7 +35,7 @@ pub(super) struct RemoteRun {
     differs_since: Option<Micros>,
 }
 
-/// Converts script steps into updates, followed by an update for the instant `end`.
+/// Converts script steps into updates. If `end` is given, appends a `Reached` update for that time.
 fn remote_updates(steps: Vec<ScriptStep>, end: Option<When>) -> impl Iterator<Item = (When, RemoteUpdate)> {
     // Every command after the setup has a timestamp.
     let commands = steps.into_iter().filter_map(|step| Some((step.when?, RemoteUpdate::Command(step.command))));
@@ -47,11 +47,12 @@ fn parse_instant(text: &str) -> Option<When> {
 }
 
 impl Player {
-    /// Starts following a remote run, given its scenario so far. The setup is simulated immediately, and the rest by [`Lab::catch_up`].
+    /// Creates a player that mirrors a remote run, given the run's scenario so far. The setup is simulated immediately, and the rest by
+    /// [`Lab::catch_up`].
     ///
     /// # Errors
     /// Returns the line number and the error if a line cannot be parsed or a setup command fails.
-    pub fn follow(scenario: &str) -> Result<Player, ScenarioError> {
+    pub fn from_remote_run(scenario: &str) -> Result<Player, ScenarioError> {
         let mut set_up = Script::parse(scenario)?;
         let news = remote_updates(set_up.steps.split_off(set_up.setup_len()), set_up.end.take()).collect();
         let (mut player, ran) = Player::run(&set_up, DEFAULT_STEP_BUDGET);
@@ -62,28 +63,28 @@ impl Player {
 
     /// Whether the playhead is tracking the end of a remote run.
     pub fn is_live(&self) -> bool {
-        self.playing && self.lab.is_followed() && !self.lab.is_in_past()
+        self.playing && self.lab.is_remote() && !self.lab.is_in_past()
     }
 
     /// Moves the playhead to the end of the remote run and keeps it there.
     pub fn go_live(&mut self) {
-        self.playing |= self.lab.go_to_followed_end();
+        self.playing |= self.lab.go_to_remote_end();
     }
 
-    /// Simulates at most `limit` steps of the remote run's pending updates. A playhead at the end of the run moves along unless it is
-    /// paused.
+    /// Simulates at most `limit` steps of the remote run's pending updates. If the playhead is at the end of the run and playback is not
+    /// paused, the playhead advances too.
     pub fn catch_up(&mut self, limit: usize) {
         let is_live = self.is_live();
         self.lab.catch_up(limit);
         if is_live && self.lab.is_in_past() {
-            self.lab.go_to_followed_end();
+            self.lab.go_to_remote_end();
         }
     }
 }
 
 impl Lab {
-    /// Whether another process records the run.
-    pub fn is_followed(&self) -> bool {
+    /// Whether this lab mirrors a run that another process records.
+    pub fn is_remote(&self) -> bool {
         self.followed.is_some()
     }
 
@@ -96,8 +97,8 @@ impl Lab {
         }
     }
 
-    /// Queues an instant and the remote `state_hash` at that instant, such as `@12.5 0123456789abcdef`, for comparison with the local
-    /// state.
+    /// Queues a remote `state_hash` for comparison with the local state. `line` holds the time and the hash, such as `@12.5
+    /// 0123456789abcdef`.
     pub fn on_remote_state_hash(&mut self, line: &str) {
         let Some(followed) = &mut self.followed else { return };
         let (instant, hash) = line.trim().split_once(' ').unwrap_or_default();
@@ -114,7 +115,8 @@ impl Lab {
         }
     }
 
-    /// Drops the history before `at`, but nothing after the playhead. Like the remote recording, the run then begins with a stored world.
+    /// Drops the history before `at` or before the playhead, whichever is earlier. The run then begins with a stored world, as the remote
+    /// recording does.
     fn drop_history_before(&mut self, at: Micros) {
         let (at, run) = (at.min(self.playhead.world.now), &mut self.run);
         let Some(first) = run.snapshots.iter().rposition(|snapshot| snapshot.world.now <= at) else { return };
@@ -140,7 +142,7 @@ impl Lab {
     }
 
     /// The first instant at which the remote state was found to differ from the local state. This should never happen.
-    pub fn differs_since(&self) -> Option<Micros> {
+    pub fn diverged_at(&self) -> Option<Micros> {
         self.followed.as_ref()?.differs_since
     }
 
@@ -168,15 +170,15 @@ impl Lab {
         self.run.end_at = self.run.end_at.max(end.world.now);
     }
 
-    /// Moves the playhead to the end of the remote run. Returns false if no remote run is followed.
-    pub(super) fn go_to_followed_end(&mut self) -> bool {
+    /// Moves the playhead to the end of the remote run. Returns false if this lab does not mirror a remote run.
+    pub(super) fn go_to_remote_end(&mut self) -> bool {
         let Some(followed) = &self.followed else { return false };
         self.playhead = followed.end.clone();
         true
     }
 
     /// Whether the playhead is at the end of a remote run, so that only the remote process can extend the run.
-    pub(super) fn is_at_followed_end(&self) -> bool {
+    pub(super) fn is_at_remote_end(&self) -> bool {
         self.followed.as_ref().is_some_and(|followed| self.playhead.position() == followed.end.position())
     }
 }

@@ -22,7 +22,7 @@ impl GroupProtocol {
     pub fn of(world: &World, group: &str) -> Option<GroupProtocol> {
         let member = members(world, group).last()?;
         let config = member.client.config();
-        if config.consumer_protocol {
+        if config.uses_consumer_protocol {
             let assignor = config.remote_assignor.as_deref().and_then(ServerAssignor::from_name);
             return Some(GroupProtocol::Consumer(assignor.unwrap_or(ServerAssignor::Uniform)));
         }
@@ -48,7 +48,7 @@ impl GroupProtocol {
         match self {
             GroupProtocol::Classic(assignor) => [
                 ("group.protocol", "classic".to_owned()),
-                ("partition.assignment.strategy", format!("org.apache.kafka.clients.consumer.{}", assignor.class())),
+                ("partition.assignment.strategy", format!("org.apache.kafka.clients.consumer.{}", assignor.class_name())),
             ],
             GroupProtocol::Consumer(assignor) => {
                 [("group.protocol", "consumer".to_owned()), ("group.remote.assignor", assignor.name().to_owned())]
@@ -56,8 +56,8 @@ impl GroupProtocol {
         }
     }
 
-    /// Whether a consumer configuration must be removed, because Kafka rejects it with this protocol or it would select another protocol or
-    /// assignor.
+    /// Whether the consumer setting `config` must be removed to use this protocol. Either Kafka would reject the setting, or it would
+    /// select another protocol or assignor.
     fn conflicts_with(self, config: &str) -> bool {
         let classic = ["session.timeout.ms", "heartbeat.interval.ms"];
         matches!(config, "group.protocol" | "partition.assignment.strategy" | "group.remote.assignor")
@@ -76,8 +76,8 @@ impl GroupProtocol {
 }
 
 /// The index of the command that opened the group's first member.
-pub fn first_member(lab: &Lab, group: &str) -> Option<usize> {
-    lab.commands().iter().take(lab.applied()).position(|recorded| opens_member(&recorded.command, group))
+pub fn first_member_command_index(lab: &Lab, group: &str) -> Option<usize> {
+    lab.commands().iter().take(lab.applied_count()).position(|recorded| opens_member(&recorded.command, group))
 }
 
 fn opens_member(command: &Command, of: &str) -> bool {

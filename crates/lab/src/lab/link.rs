@@ -1,9 +1,13 @@
 //! Encodes a whole run in the fragment of a URL, as `1.PLAYHEAD.DATA` or `1.PLAYHEAD~VIEW.DATA`.
 //!
-//! `1` is the version. PLAYHEAD is an instant in microseconds since the start; a suffix `-2` means that only two of that instant's steps
-//! and commands have been executed. DATA is URL-safe base64 of a checksum of the scenario, a checksum of the final world, and the deflated
-//! scenario. VIEW, also base64, describes which parts of the page are open. A lesson link, `1.q.DATA`, holds the texts of its questions
-//! instead of a scenario. Old links must keep working, so the deflate dictionary `link-1.txt` must never change.
+//! - `1` is the format version.
+//! - PLAYHEAD is the time in microseconds since the start. A suffix such as `-2` means that only two of the steps and commands due at that
+//!   time have been executed.
+//! - VIEW is base64 and describes which parts of the page are open.
+//! - DATA is URL-safe base64. It holds a checksum of the scenario, a checksum of the final world, and the deflated scenario.
+//!
+//! A lesson's URL, `1.q.DATA`, holds the texts of its questions instead of a scenario. Old URLs must keep working, so the deflate
+//! dictionary `link-1.txt` must never change.
 
 use super::Lab;
 use super::player::Player;
@@ -20,21 +24,22 @@ use miniz_oxide::inflate::core::{DecompressorOxide, decompress, inflate_flags::T
 use std::fmt;
 
 const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
-/// The maximum size of an inflated scenario, so that a short link cannot exhaust memory.
+/// The maximum size of a decompressed scenario, so that a short URL cannot exhaust memory.
 const MAX_SCENARIO_BYTES: usize = 1 << 20;
-/// The maximum length of a linked run: about six hours of the default scenario. Links are untrusted and must not block the page for long.
+/// The maximum number of simulation steps for a run opened from a URL: about six hours of the default scenario. URLs are untrusted and must
+/// not block the page for long.
 const MAX_LINK_STEPS: u64 = 2_000_000;
-/// Allows trailing bits, because a truncated link may end in the middle of a byte.
+/// The base64 codec for URLs. It allows trailing bits, because a truncated URL may end in the middle of a byte.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
-/// Why a link cannot be opened. Character positions start at 1.
+/// The reason why a shared URL cannot be opened. Character positions start at 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkError {
     /// The link does not begin with a known version.
     Version { found: String },
     /// The link has invalid data at this position.
     Damaged { at: usize },
-    /// The link is truncated within user action number `act` (from 1), or within the setup (0).
+    /// The URL is truncated. `act` is the number of the user action that was cut off, counting from 1, or 0 if the setup was cut off.
     CutShort { at: usize, act: usize },
     /// The link can be decoded, but its text is not UTF-8 or fails the checksum.
     Changed,
@@ -60,7 +65,7 @@ impl fmt::Display for LinkError {
 
 impl std::error::Error for LinkError {}
 
-/// The decoded contents of a link.
+/// The decoded contents of a shared URL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DecodedLink {
     pub scenario: String,
@@ -70,20 +75,21 @@ pub struct DecodedLink {
     end_state_checksum: u16,
 }
 
-/// A run that was opened from a link, paused at the linked playhead.
+/// A run that was opened from a shared URL, paused at the playhead position that the URL specifies.
 #[derive(Clone, Debug)]
 pub struct OpenedLink {
     pub player: Player,
     /// The run's title, or empty if it has none.
     pub title: String,
-    /// Whether the run ends in the same state as when the link was created. Later changes to the simulation may change the result.
+    /// Whether the run ends in the same state as it did when the URL was created. A newer version of the simulation may give another
+    /// result.
     pub ends_as_linked: bool,
     /// Which parts of the page were open, in a format that the page defines.
     pub view: String,
 }
 
-/// Encodes a run, its optional title and the page's view state as a link.
-pub fn link(lab: &Lab, title: &str, view: &str) -> String {
+/// Encodes a run, its optional title and the page's view state as a URL fragment.
+pub fn encode_link(lab: &Lab, title: &str, view: &str) -> String {
     let scenario = with_title(title, lab.scenario());
     let (at, done) = lab.playhead_position();
     let done = done.map_or(String::new(), |done| format!("-{done}"));
@@ -91,7 +97,7 @@ pub fn link(lab: &Lab, title: &str, view: &str) -> String {
     format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, end_state_checksum(&lab.world_at_end())))
 }
 
-/// Encodes a text and an accompanying number as the DATA part of a link.
+/// Encodes `text` and a 16-bit `number` as the DATA part of a URL fragment.
 pub fn pack(text: &str, number: u16) -> String {
     let mut data = checksum(text).to_be_bytes().to_vec();
     data.extend(number.to_be_bytes());
@@ -99,7 +105,7 @@ pub fn pack(text: &str, number: u16) -> String {
     BASE64.encode(data)
 }
 
-/// Decodes a link and simulates its run.
+/// Decodes a URL fragment and simulates its run.
 ///
 /// # Errors
 /// Fails if the link cannot be decoded or its scenario cannot be run. A command that is rejected after the cluster was created only ends
@@ -120,7 +126,7 @@ pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
     Ok(OpenedLink { player, title: script.title().to_owned(), ends_as_linked, view })
 }
 
-/// Decodes a link without running it.
+/// Decodes a URL fragment without simulating its run.
 ///
 /// # Errors
 /// Fails if the version is unknown, or if the link is damaged, truncated or too long.
@@ -139,7 +145,7 @@ pub fn read(link: &str) -> Result<DecodedLink, LinkError> {
 
 /// Decodes the DATA part of a link, which starts at byte `data_at`. The inverse of [`pack`].
 pub fn unpack(link: &str, data_at: usize) -> Result<(String, u16), LinkError> {
-    // Chat programs include trailing punctuation in a link.
+    // Chat programs treat trailing punctuation as part of a URL.
     let data = link[data_at..].trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c));
     // A single leftover base64 character does not encode a byte.
     let whole = if data.len() % 4 == 1 { &data.as_bytes()[..data.len() - 1] } else { data.as_bytes() };
@@ -178,12 +184,12 @@ fn checksum(text: &str) -> u16 {
 
 /// A checksum of the observable state in which a run ends.
 fn end_state_checksum(world: &World) -> u16 {
-    checksum(&canon::state(world))
+    checksum(&canon::format_state(world))
 }
 
 fn deflate(text: &[u8], data: &mut Vec<u8>) {
     let mut deflater = CompressorOxide::new(create_comp_flags_from_zip_params(10, 0, 0));
-    // The dictionary is deflated first and its output dropped, so that the text can refer to it.
+    // Compress the dictionary first and discard that output, so that the compressed text can refer back to the dictionary.
     compress_to_output(&mut deflater, DICTIONARY, TDEFLFlush::Sync, |_| true);
     compress_to_output(&mut deflater, text, TDEFLFlush::Finish, |bytes| {
         data.extend_from_slice(bytes);

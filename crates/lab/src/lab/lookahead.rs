@@ -5,15 +5,15 @@ use crate::sim::{Micros, SECOND};
 use crate::world::World;
 use crate::world::trace::TraceEntry;
 
-/// Anything later than this is treated as never happening. Kafka's longest relevant timers are five minutes.
+/// How far ahead to search in simulated time. Kafka's longest relevant timers are five minutes.
 const MAX_LOOKAHEAD_DURATION: Micros = 600 * SECOND;
 
-/// Limits for [`last_instant_before`], in steps and in simulated time. It must finish within one frame.
+/// The step limit and simulated-time limit of [`last_instant_before`], which must finish within one animation frame.
 const MAX_STEPS_AT_ONCE: usize = 2_000;
 const MAX_DURATION_AT_ONCE: Micros = 10 * SECOND;
 
-/// The last instant before the first step that matches `is_wanted`, which receives the world after the step and the step's facts. If no
-/// step within the limits matches, returns the last instant examined.
+/// Returns the last instant before the next simulation step that matches `is_wanted`. The predicate receives the world after a step and
+/// that step's facts. If no step within the limits matches, returns the last instant examined.
 pub fn last_instant_before(lab: &Lab, is_wanted: &dyn Fn(&World, &[TraceEntry]) -> bool) -> Micros {
     let mut at = lab.playhead.clone();
     for _ in 0..MAX_STEPS_AT_ONCE {
@@ -52,7 +52,7 @@ impl Lookahead {
     }
 
     /// The time of the next matching step after the playhead, once it has been found.
-    pub fn found(&self) -> Option<Micros> {
+    pub fn next_match_time(&self) -> Option<Micros> {
         self.fork.as_ref().filter(|scout| scout.is_found).map(|scout| scout.at.world.now)
     }
 

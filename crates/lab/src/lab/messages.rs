@@ -27,12 +27,12 @@ pub struct TrackedMessage<T> {
     pub from: NodeId,
     pub to: NodeId,
     pub sent_at: Micros,
-    /// When the message arrives, or would have arrived.
+    /// The time at which the message arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// When the message was last seen in flight, or when it arrived or was lost.
+    /// The time at which the message arrived or was lost, or else the time at which it was last seen in flight.
     pub seen_at: Micros,
     pub status: DeliveryStatus,
-    /// The cause for which the message was sent.
+    /// The command or fact that caused the message to be sent.
     pub origin: Origin,
     pub data: T,
     is_held: bool,
@@ -98,7 +98,7 @@ impl<T> MessageTracker<T> {
             };
             if let Some(mut message) = known.or_else(new) {
                 (message.arrives_at, message.is_held) = (flight.arrives_at, flight.held);
-                (message.seen_at, message.is_awaited) = (world.now, world.network.is_awaited(flight));
+                (message.seen_at, message.is_awaited) = (world.now, world.network.is_receiver_open(flight));
                 self.in_flight.insert(flight.id, message);
             }
         }
@@ -117,8 +117,9 @@ impl<T> MessageTracker<T> {
 }
 
 impl Lab {
-    /// Replays an interval of the run. Calls `see` with the world at the start, and then after each step with that step's facts.
-    pub fn watch(&self, from: Micros, to: Micros, mut see: impl FnMut(&World, &[TraceEntry])) {
+    /// Replays the run from `from` to `to`. Calls `see` once with the initial world, and then after each step with the world and that
+    /// step's facts.
+    pub fn replay_interval(&self, from: Micros, to: Micros, mut see: impl FnMut(&World, &[TraceEntry])) {
         let snapshot = self.latest_snapshot(|snapshot| snapshot.world.now <= from);
         let mut at = if self.now() <= from && self.playhead.position() > snapshot.position() { self.playhead.clone() } else { snapshot };
         let RunHistory { commands, end_step, end_at, .. } = &self.run;

@@ -25,7 +25,7 @@ pub mod what_if;
 pub mod why;
 
 pub use prefix::CommandPrefix;
-pub use scenario::{is_complete_scenario, scenario_of, with_title};
+pub use scenario::{format_scenario, is_complete_scenario, with_title};
 
 use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
@@ -39,7 +39,7 @@ use std::rc::Rc;
 
 /// The number of simulation steps between two snapshots.
 const SNAPSHOT_STEPS: u64 = 2_048;
-/// The maximum number of snapshots. Beyond it, every second snapshot in the older half is dropped.
+/// The maximum number of snapshots. When there are more, every second snapshot in the older half is dropped.
 const MAX_SNAPSHOTS: usize = 512;
 /// The maximum number of retained facts, which bounds the memory of a page that is left open overnight.
 const MAX_FACTS: usize = 200_000;
@@ -68,7 +68,7 @@ struct RunHistory {
     commands: Vec<RecordedCommand>,
     /// How many leading commands are the setup.
     setup_len: usize,
-    /// How many leading commands were each applied as soon as the previous one completed.
+    /// How many of the first commands ran back to back, each as soon as the previous command had completed.
     sequential_len: usize,
     /// The indexes of the commands that are user actions; see [`is_user_action`].
     user_actions: Vec<usize>,
@@ -78,7 +78,7 @@ struct RunHistory {
     facts: VecDeque<Rc<TraceEntry>>,
     /// How many of the oldest facts have been dropped from `facts`.
     dropped_facts: u64,
-    /// The furthest step and instant that the run has reached.
+    /// The furthest simulation step that the run has reached. `end_at` is the furthest time.
     end_step: u64,
     end_at: Micros,
 }
@@ -89,7 +89,7 @@ pub struct Lab {
     /// The world at the playhead.
     playhead: Replay,
     run: RunHistory,
-    /// Set while another process records the run and this lab only replays it.
+    /// The state of the remote run that this lab mirrors, or `None` if the lab records its own run.
     followed: Option<RemoteRun>,
 }
 
@@ -157,17 +157,19 @@ impl Lab {
     }
 
     /// How many of [`Lab::commands`] have been applied at the playhead.
-    pub fn applied(&self) -> usize {
+    pub fn applied_count(&self) -> usize {
         self.playhead.applied
     }
 
-    /// The user actions from command index `first` on, each with its index, including those after the playhead.
+    /// Iterates over the user actions whose command index is at least `first`, including actions after the playhead. Yields each with its
+    /// index.
     pub fn user_actions(&self, first: usize) -> impl DoubleEndedIterator<Item = (usize, &RecordedCommand)> {
         let before = self.run.user_actions.partition_point(|index| *index < first);
         self.run.user_actions[before..].iter().map(|index| (*index, &self.run.commands[*index]))
     }
 
-    /// The consumers of a group, each with the time since which it has been a member. A reopened consumer may change its group.
+    /// The consumers that are in `group` at the playhead, each with the time at which it was opened in that group. A consumer that is
+    /// reopened in another group no longer counts.
     pub(crate) fn members_since(&self, group: &str) -> BTreeMap<NodeId, Micros> {
         let mut since = BTreeMap::new();
         for recorded in &self.commands()[..self.playhead.applied] {
@@ -189,8 +191,7 @@ impl Lab {
         self.run.setup_len
     }
 
-    /// Marks the first `opening` commands as a setup in which each command was applied as soon as the previous one completed. Later
-    /// commands are the user's.
+    /// Marks the first `opening` commands as the setup, and records that they ran back to back. Later commands count as user actions.
     pub fn mark_sequential_setup(&mut self, opening: usize) {
         self.run.sequential_len = opening.min(self.run.commands.len());
         self.run.setup_len = self.run.sequential_len;
@@ -201,7 +202,8 @@ impl Lab {
         self.run.setup_len = opening.min(self.run.commands.len());
     }
 
-    /// How many leading commands were each applied as soon as the previous one completed. These need no timestamp in a scenario.
+    /// How many of the first commands ran back to back, each as soon as the previous command had completed. These commands need no
+    /// timestamp in a scenario.
     pub fn sequential_len(&self) -> usize {
         self.run.sequential_len
     }
@@ -234,7 +236,7 @@ impl Lab {
     /// # Errors
     /// Returns the [`Refusal`] if the world rejects the command. The recording is then unchanged.
     pub fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal> {
-        if self.is_in_past() || self.is_followed() {
+        if self.is_in_past() || self.is_remote() {
             // Try the command on a clone first, so that a rejected command does not truncate the run.
             self.playhead.world.clone().apply(command)?;
             self.truncate_at_playhead();
@@ -301,7 +303,7 @@ impl Lab {
 
     /// Executes one new or replayed step. Returns false if nothing is due.
     pub fn step(&mut self) -> bool {
-        if self.is_at_followed_end() {
+        if self.is_at_remote_end() {
             return false;
         }
         let more = self.playhead.step(&self.run.commands);
@@ -323,20 +325,21 @@ impl Lab {
 
     /// Advances the clock to `at`. No step may be due before that time.
     pub fn idle_to(&mut self, at: Micros) {
-        let at = if self.is_followed() { at.min(self.run.end_at) } else { at };
+        let at = if self.is_remote() { at.min(self.run.end_at) } else { at };
         self.playhead.world.idle_to(at);
         self.run.end_at = self.run.end_at.max(at);
     }
 
     /// The instant of the next command or step.
     pub fn next_at(&self) -> Option<Micros> {
-        if self.is_at_followed_end() {
+        if self.is_at_remote_end() {
             return None;
         }
         self.playhead.next_at(&self.run.commands)
     }
 
-    /// The time at the playhead and, if more steps or commands are due at that time, how many have already been executed at it.
+    /// Returns the time at the playhead, and how many steps and commands have already been executed at that time. The count is `None` if
+    /// nothing more is due at that time.
     pub fn playhead_position(&self) -> (Micros, Option<u64>) {
         let now = self.now();
         let commands =
@@ -361,7 +364,7 @@ impl Lab {
 
     /// Moves the playhead to an instant, in either direction.
     pub fn seek(&mut self, at: Micros) {
-        if at >= self.run.end_at && self.go_to_followed_end() {
+        if at >= self.run.end_at && self.go_to_remote_end() {
             return;
         }
         let is_behind = at < self.playhead.world.now;
@@ -428,7 +431,7 @@ impl Lab {
 
     /// The latest snapshot for which `fits` is true, or a blank world if there is none.
     fn latest_snapshot(&self, fits: impl Fn(&Replay) -> bool) -> Replay {
-        let beginning = || Replay { world: self.playhead.world.blank(), applied: 0 };
+        let beginning = || Replay { world: self.playhead.world.new_with_same_loader(), applied: 0 };
         self.run.snapshots.iter().rfind(|s| fits(s)).map_or_else(beginning, |snapshot| (**snapshot).clone())
     }
 }

@@ -1,4 +1,4 @@
-//! A run and its twin side by side: both follow the run's playhead and are compared as far as they have been played.
+//! A run and its twin, side by side. Both are kept at the run's playhead and are compared up to that point.
 
 use super::Lab;
 use super::change::Change;
@@ -12,26 +12,26 @@ use std::rc::Rc;
 pub struct TwinPair {
     pub twin: Twin,
     digests: [RunDigest; 2],
-    /// `None` until the facts of both runs have been processed for the first time.
+    /// The latest comparison, or `None` until the facts of both runs have been processed once.
     pub comparison: Option<Rc<Comparison>>,
     /// The instant up to which the runs have been compared.
     until: Micros,
 }
 
 impl TwinPair {
-    /// Returns `None` if the change applies to no command of the run yet.
+    /// Creates a twin of `run` with `change`. Returns `None` if the change applies to no command of the run yet.
     pub fn new(run: &Lab, change: Change) -> Option<TwinPair> {
         Some(TwinPair { twin: Twin::new(run, change)?, digests: Default::default(), comparison: None, until: EPOCH })
     }
 
     /// Advances the twin by at most `steps` steps. Returns false once it has caught up with the run. Starts over if the run has changed.
-    pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
+    pub fn catch_up(&mut self, run: &Lab, steps: usize) -> bool {
         if !self.twin.matches_run(run)
             && let Some(anew) = TwinPair::new(run, self.twin.change.clone())
         {
             *self = anew;
         }
-        self.twin.follow(run, steps)
+        self.twin.catch_up(run, steps)
     }
 
     /// Processes at most `facts` new facts per run and updates the comparison. Returns false if there was nothing to do.

@@ -54,10 +54,10 @@ pub struct Player {
     pub lab: Lab,
     /// Whether simulated time advances.
     pub playing: bool,
-    /// The instant at which [`Player::frame`] stops, to give the user time to read the current caption. Events at this instant still
-    /// happen.
+    /// The time at which [`Player::advance_frame`] stops advancing, so that the user can read the current caption. Events at exactly this
+    /// time still happen.
     pub limit: Option<Micros>,
-    /// The remainder that has not been converted to simulated time yet, in millionths of a microsecond.
+    /// The rounding remainder from converting real time to simulated time, in millionths of a microsecond.
     carry: u64,
 }
 
@@ -79,7 +79,7 @@ impl Player {
         let mut lab = runner.target;
         lab.mark_sequential_setup(script.setup_len());
         let is_empty = lab.world().created.is_none();
-        let ran = if is_empty { ran.and(Err(LineError::Refused(Refusal::ClusterFirst).at(1))) } else { ran };
+        let ran = if is_empty { ran.and(Err(LineError::Refused(Refusal::ClusterFirst).at_line(1))) } else { ran };
         (Player { lab, playing: true, limit: None, carry: 0 }, ran)
     }
 
@@ -94,14 +94,15 @@ impl Player {
     }
 
     /// Advances by `real` microseconds of real time at `rate`. Returns true if anything may have changed.
-    pub fn frame(&mut self, real: Micros, rate: PlaybackRate) -> bool {
+    pub fn advance_frame(&mut self, real: Micros, rate: PlaybackRate) -> bool {
         if !self.playing || real <= 0 {
             return false;
         }
         let real = real.min(MAX_FRAME_DURATION) as u64;
         let total = real * rate + self.carry;
         let (now, passed) = (self.lab.now(), (total / REAL_TIME) as Micros);
-        // Round to whole milliseconds except in slow motion: links store the time of each user action, and round times are shorter.
+        // Round to whole milliseconds, except in slow motion. Shared URLs store the time of each user action, and round times keep the URLs
+        // short.
         let grain = if passed > 10 * MILLISECOND { MILLISECOND } else { 1 };
         let until = (now + passed) / grain * grain;
         self.carry = total - (until - now) as u64 * REAL_TIME;
@@ -109,7 +110,7 @@ impl Player {
         true
     }
 
-    /// Parses a command line or a complete scenario, which is also run.
+    /// Parses a single command or a complete scenario. A scenario is also simulated.
     ///
     /// # Errors
     /// Fails if the text is malformed, has an invalid configuration, or is a scenario that cannot be run.
@@ -140,8 +141,8 @@ impl Player {
 
     /// Undoes the last user action.
     pub fn undo(&mut self) -> Option<Rc<Command>> {
-        // A followed run involves real clients, so it cannot be undone.
-        if self.lab.is_followed() {
+        // A remote run involves real clients, so its actions cannot be undone.
+        if self.lab.is_remote() {
             return None;
         }
         self.lab.undo(self.setup_len())
@@ -149,7 +150,7 @@ impl Player {
 
     /// Whether there is a user action to undo.
     pub fn can_undo(&self) -> bool {
-        !self.lab.is_followed() && self.lab.user_actions(self.setup_len()).next().is_some_and(|(first, _)| first < self.lab.applied())
+        !self.lab.is_remote() && self.lab.user_actions(self.setup_len()).next().is_some_and(|(first, _)| first < self.lab.applied_count())
     }
 
     /// How many leading commands are the setup.

@@ -4,11 +4,12 @@ use super::RecordedCommand;
 use crate::world::command::Command;
 use std::rc::Rc;
 
-/// The first commands of a run, compared by identity: the commands of another branch differ even if their text is the same.
+/// Identifies the first commands of a run. Commands are compared by pointer, so commands from another branch of the run differ even if
+/// their text is the same.
 #[derive(Clone, Debug)]
 pub struct CommandPrefix {
     count: usize,
-    /// Each command is recorded once, after its predecessors, so the last command identifies the whole prefix.
+    /// The last command of the prefix. It identifies the whole prefix, because each command is recorded only once.
     last: Option<Rc<Command>>,
 }
 

@@ -13,19 +13,19 @@ use std::rc::Rc;
 /// The verdicts on a run's promises, and the report on its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Review {
-    /// Broken promises first.
+    /// The verdict on each promise, with broken promises first.
     pub verdicts: Vec<PromiseVerdict>,
     pub report: AccountReport,
-    /// The `on` commands that never fired, so that their faults were not tested.
+    /// The `on` commands that never fired. The faults that they would inject remain untested.
     pub never_fired: Vec<Rc<Command>>,
 }
 
 impl Review {
-    /// If `promises` is empty, checks the default promises, which apply to every application.
+    /// Checks `promises` against the run. If `promises` is empty, checks the default promises, which apply to every application.
     pub fn new(promises: &[Promise], account: &Account, world: &World) -> Review {
         let promises = if promises.is_empty() { &Promise::DEFAULTS } else { promises };
         let report = account.report(world);
-        let mut verdicts: Vec<PromiseVerdict> = promises.iter().map(|promise| promise.judge(&report, world)).collect();
+        let mut verdicts: Vec<PromiseVerdict> = promises.iter().map(|promise| promise.evaluate(&report, world)).collect();
         verdicts.sort_by_cached_key(|verdict| verdict.is_kept);
         Review { verdicts, report, never_fired: world.never_fired().cloned().collect() }
     }
@@ -35,21 +35,22 @@ impl Review {
         self.verdicts.iter().all(|verdict| verdict.is_kept) && self.never_fired.is_empty()
     }
 
-    /// The "Why?" target that explains a promise broken between the worlds `before` and `end`.
+    /// Returns the record or fact that the "Why?" panel should explain for a broken promise. The promise was broken between the worlds
+    /// `before` and `end`.
     pub fn why_target(&self, promise: &Promise, [before, end]: [&World; 2]) -> Option<WhyTarget> {
         let new = |(partition, position): (&TopicPartition, _)| {
             (!before.ledger.fate(partition, position).lost).then(|| WhyTarget::Record(partition.clone(), position))
         };
         match promise {
-            Promise::NothingLost => end.ledger.lost().find_map(new),
+            Promise::NothingLost => end.ledger.lost_after_ack().find_map(new),
             Promise::NothingReadLost => end.ledger.lost_after_read().find_map(new),
-            _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.fact().map(WhyTarget::Fact),
+            _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.worst_case_fact().map(WhyTarget::Fact),
         }
     }
 
-    /// The first broken promise that has an instant to show.
-    pub fn worst(&self) -> Option<&PromiseVerdict> {
-        self.verdicts.iter().filter(|verdict| !verdict.is_kept).find(|verdict| verdict.at().is_some())
+    /// The verdict of the first broken promise for which the time of the violation is known.
+    pub fn first_timed_violation(&self) -> Option<&PromiseVerdict> {
+        self.verdicts.iter().filter(|verdict| !verdict.is_kept).find(|verdict| verdict.worst_case_time().is_some())
     }
 }
 
@@ -83,7 +84,7 @@ impl Lab {
         account
     }
 
-    /// Replays the beginning of the run and passes the facts that a long recording has dropped to the callback.
+    /// Replays the beginning of the run to recover the facts that a long recording has dropped, and passes each fact to the callback.
     pub(super) fn replay_dropped_facts(&self, mut hear: impl FnMut(u64, &Rc<TraceEntry>)) {
         let mut at = Replay::default();
         while at.world.fact_count < self.run.dropped_facts && at.step(&self.run.commands) {

@@ -1,4 +1,5 @@
-//! Operations of several commands, such as a rolling restart or a rack outage. Each command is applied once the previous one has completed.
+//! Operations that consist of several commands, such as a rolling restart or a rack outage. Each command is applied once the previous one
+//! has completed.
 
 use crate::kafka::config::{ConfigError, Configs};
 use crate::sim::{Micros, NodeId, SECOND};
@@ -33,8 +34,8 @@ impl Routine {
         [Command::Stop { node: node.clone() }, Command::Start { node, configs: configs.clone() }].into()
     }
 
-    /// Restarts all running brokers one by one, each after every replica is back in its ISR. Controllers are restarted only if `configs` is
-    /// not empty.
+    /// Restarts all running brokers one by one, waiting before each restart until every replica is back in its ISR. Controllers are
+    /// restarted only if `configs` is not empty.
     pub fn rolling_restart(world: &World, configs: &Configs) -> Routine {
         let controllers = world.controllers.keys().filter(|_| !configs.is_empty());
         let running = controllers.chain(world.brokers.keys()).filter(|id| world.is_up(NodeId(**id)));
@@ -68,7 +69,7 @@ impl Routine {
     }
 
     /// The next command to apply. Skips starting or stopping a node that is already in that state.
-    pub fn next(&mut self, world: &World) -> Option<Command> {
+    pub fn next_command(&mut self, world: &World) -> Option<Command> {
         loop {
             match self.steps.pop_front()? {
                 RoutineStep::AwaitInSync if is_under_replicated(world) => {

@@ -10,10 +10,11 @@ use crate::world::script::Script;
 use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 
-/// The default step budget of a run. It takes seconds of real time, also in a browser.
+/// The default step budget of a run. Using it up takes seconds of real time, even in a browser.
 pub const DEFAULT_STEP_BUDGET: u64 = 10_000_000;
 
-/// The steps charged for each record that a command sends, because a short line can send many records.
+/// How many steps of the budget are charged for each record that a command sends. Without this charge, one short command could send any
+/// number of records.
 const STEPS_PER_RECORD: u64 = 100;
 
 /// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.
@@ -94,11 +95,11 @@ impl<T: ScenarioTarget> Runner<T> {
     pub fn run(&mut self, script: &Script) -> Result<(), ScenarioError> {
         let mut line = 1;
         for step in &script.steps {
-            self.run_until(step.when).map_err(|why| why.at(line))?;
+            self.run_until(step.when).map_err(|why| why.at_line(line))?;
             line = step.line_no;
-            self.apply(&step.command).map_err(|why| why.at(line))?;
+            self.apply(&step.command).map_err(|why| why.at_line(line))?;
         }
-        self.run_until(script.end).map_err(|why| why.at(line))?;
+        self.run_until(script.end).map_err(|why| why.at_line(line))?;
         // Commands can still be pending here only if the scenario ends with a timestamp.
         self.answers.extend(self.waiting.drain(..).map(|id| self.target.take_answer(id).unwrap_or_default()));
         Ok(())
@@ -115,7 +116,8 @@ impl<T: ScenarioTarget> Runner<T> {
         Ok(())
     }
 
-    /// Simulates up to `when` or, if it is `None`, until every command has completed. Does not advance if `when` has already passed.
+    /// Simulates up to the time `when`, or until every command has completed if `when` is `None`. Does nothing if `when` has already
+    /// passed.
     pub fn run_until(&mut self, when: Option<When>) -> Result<(), LineError> {
         self.take_answers();
         if let Some(when) = when {
@@ -169,11 +171,11 @@ pub struct ScenarioResult {
 
 /// Runs the scenario `text` in a new world. An unparsable line stops the run only when it is reached, so earlier answers are kept.
 pub fn run(text: &str) -> ScenarioResult {
-    run_within(DEFAULT_STEP_BUDGET, text)
+    run_with_budget(DEFAULT_STEP_BUDGET, text)
 }
 
 /// Like [`run`], but with a budget of `steps` instead of [`DEFAULT_STEP_BUDGET`].
-pub fn run_within(steps: u64, text: &str) -> ScenarioResult {
+pub fn run_with_budget(steps: u64, text: &str) -> ScenarioResult {
     let mut unreadable = None;
     let script = Script::parse(text).or_else(|error| {
         let before: String = text.split_inclusive('\n').take(error.line.saturating_sub(1)).collect();
@@ -191,12 +193,12 @@ impl World {
     /// Runs a scenario, and returns the world at its end. The facts reported until then are dropped.
     ///
     /// # Errors
-    /// The first line that cannot be parsed, is refused or does not finish. A scenario without `cluster` fails at line 1.
+    /// Returns the first line that cannot be parsed, is refused or does not finish. A scenario without `cluster` fails at line 1.
     pub fn from_scenario(scenario: &str) -> Result<World, ScenarioError> {
         let ScenarioResult { world, stopped, .. } = run(scenario);
         match stopped {
             Some(error) => Err(error),
-            None if world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at(1)),
+            None if world.created.is_none() => Err(LineError::Refused(Refusal::ClusterFirst).at_line(1)),
             None => Ok(world),
         }
     }

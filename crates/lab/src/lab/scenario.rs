@@ -5,7 +5,7 @@ use crate::world::command::Command;
 use std::fmt::Write;
 
 /// Prints recorded commands as a scenario. The first `in_turn` commands get no timestamp; see [`Lab::sequential_len`].
-pub fn scenario_of(commands: &[RecordedCommand], in_turn: usize) -> String {
+pub fn format_scenario(commands: &[RecordedCommand], in_turn: usize) -> String {
     let mut text = String::new();
     for (index, RecordedCommand { when, command, .. }) in commands.iter().enumerate() {
         // Writing into a String cannot fail.
@@ -28,11 +28,11 @@ pub fn is_complete_scenario(text: &str) -> bool {
 impl Lab {
     /// The scenario of the whole run, up to its end.
     pub fn scenario(&self) -> String {
-        format!("{}{}\n", scenario_of(self.commands(), self.sequential_len()), self.world_at_end().when())
+        format!("{}{}\n", format_scenario(self.commands(), self.sequential_len()), self.world_at_end().when())
     }
 
     /// The scenario of the run up to the playhead.
     pub fn scenario_so_far(&self) -> String {
-        format!("{}{}\n", scenario_of(&self.commands()[..self.applied()], self.sequential_len()), self.world().when())
+        format!("{}{}\n", format_scenario(&self.commands()[..self.applied_count()], self.sequential_len()), self.world().when())
     }
 }

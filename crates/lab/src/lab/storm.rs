@@ -90,7 +90,7 @@ impl Storm {
             "rate one u 8/s".into(),
             "rate zero t 2/s".into(),
         ] {
-            storm.command(&line)?;
+            storm.run_command(&line)?;
         }
         Ok(storm)
     }
@@ -99,7 +99,7 @@ impl Storm {
     ///
     /// # Errors
     /// Fails if the line cannot be parsed, an invariant is violated, or the command does not complete.
-    pub fn command(&mut self, line: &str) -> Result<(), String> {
+    pub fn run_command(&mut self, line: &str) -> Result<(), String> {
         let command = Command::parse_line(line).map_err(|e| format!("{line}: {e}"))?.ok_or("no command")?;
         let Ok(id) = self.world.apply(&command) else { return Ok(()) };
         self.script += line;
@@ -149,7 +149,7 @@ impl Storm {
     }
 
     /// A random fault or other user command. The world may reject it.
-    pub fn fault(&mut self) -> String {
+    pub fn random_command(&mut self) -> String {
         let (a, b) = (self.node(), self.node());
         match self.below(27) {
             0 | 1 => format!("kill {a}"),
@@ -175,7 +175,8 @@ impl Storm {
                 let unclean = self.allows_data_loss && self.rng.ratio(1, 3);
                 format!("elect {} t-{p}", if unclean { "unclean" } else { "preferred" })
             }
-            // Changing `min.insync.replicas` clears the ELR. If the ISR then emptied, no clean election would be possible.
+            // Changing `min.insync.replicas` clears the ELR, so do it only in a healthy cluster. If the ISR then became empty, no clean
+            // election would be possible.
             20 if self.is_healthy() => {
                 let n = if self.allows_data_loss { 1 + self.below(3) } else { 2 + self.below(2) };
                 format!("config t min.insync.replicas={n}")
@@ -217,12 +218,13 @@ impl Storm {
         }
     }
 
-    /// A random `on` command that injects `fault` when a request or fact occurs, or that fails, drops or delays a request.
+    /// Generates a random `on` command. The command either injects `fault` when a request or fact occurs, or makes a request fail, get
+    /// dropped or be delayed.
     fn random_trigger(&mut self, fault: &str) -> Option<String> {
         let rng = &mut self.trigger_rng;
         let all: Vec<&str> = trigger_names().collect();
         let name = all[rng.below(all.len() as u64) as usize];
-        let errors = Api::awaitable_named(name).map(injectable_errors).unwrap_or_default();
+        let errors = Api::find_awaitable(name).map(injectable_errors).unwrap_or_default();
         let then = match rng.below(5) {
             0 if !errors.is_empty() => format!("error {}", errors[rng.below(errors.len() as u64) as usize]),
             1 => "lose request".to_owned(),
@@ -244,18 +246,18 @@ impl Storm {
     /// Fails if an invariant is violated.
     pub fn inject_faults(&mut self, steps: u64) -> Result<(), String> {
         while self.world.step < steps {
-            let fault = self.fault();
+            let fault = self.random_command();
             if let Some(line) = self.random_trigger(&fault) {
-                self.command(&line)?;
+                self.run_command(&line)?;
             }
-            self.command(&fault)?;
+            self.run_command(&fault)?;
             let pause = match self.below(4) {
                 0 => 1 + self.below(20),
                 1 => self.below(500),
                 2 => self.below(3_000),
                 _ => self.below(8_000),
             };
-            self.command(&format!("wait {pause}ms"))?;
+            self.run_command(&format!("wait {pause}ms"))?;
         }
         Ok(())
     }
@@ -265,49 +267,49 @@ impl Storm {
     /// # Errors
     /// Describes the part of the cluster that has not recovered.
     pub(crate) fn settle(&mut self) -> Result<(), String> {
-        self.command("on off")?;
-        self.command("heal")?;
+        self.run_command("on off")?;
+        self.run_command("heal")?;
         let mut nodes = self.controller_nodes();
         nodes.extend((1..=self.brokers).map(|id| id.to_string()));
         for node in &nodes {
-            self.command(&format!("resume {node}"))?;
-            self.command(&format!("start {node}"))?;
+            self.run_command(&format!("resume {node}"))?;
+            self.run_command(&format!("start {node}"))?;
             if self.zookeeper {
                 // A broker can't register again until its old session has expired.
-                self.command("wait 6s")?;
+                self.run_command("wait 6s")?;
             }
         }
         for (at, node) in nodes.iter().enumerate() {
             for other in &nodes[..at] {
-                self.command(&format!("slow {node} {other} latency=2ms jitter=1ms"))?;
+                self.run_command(&format!("slow {node} {other} latency=2ms jitter=1ms"))?;
             }
         }
         for node in 1..=self.brokers {
             // A failed log directory comes back, empty, when its broker restarts.
             let failed = self.world.brokers.get(&node).is_some_and(|b| b.disk.directories.iter().any(|d| !d.online));
             if failed {
-                self.command(&format!("stop {node}"))?;
-                self.command(&format!("start {node}"))?;
+                self.run_command(&format!("stop {node}"))?;
+                self.run_command(&format!("start {node}"))?;
             }
-            self.command(&format!("disk {node} latency=0ms"))?;
+            self.run_command(&format!("disk {node} latency=0ms"))?;
         }
         for line in ["rate all off", "rate one off", "rate zero off", "thaw c2", "wait 60s"] {
-            self.command(line)?;
+            self.run_command(line)?;
         }
         // A broker that could not register within a minute has shut down in the meantime.
         for node in &nodes {
-            self.command(&format!("start {node}"))?;
+            self.run_command(&format!("start {node}"))?;
         }
-        // A last ISR member that came back with an empty disk is not elected until another broker is unfenced.
+        // If the last ISR member came back with an empty disk, it is not elected until another broker is unfenced.
         for line in ["stop 1", "start 1", "wait 60s"] {
-            self.command(line)?;
+            self.run_command(line)?;
         }
-        // A consumer that commits offsets could always have a record in flight.
+        // Kill the consumers first: as long as they commit offsets, a record may be in flight at any time.
         let consumers: Vec<_> = self.world.consumers().map(|(_, c)| c.name.clone()).collect();
         for name in consumers {
-            self.command(&format!("kill {name}"))?;
+            self.run_command(&format!("kill {name}"))?;
         }
-        self.command("wait 20s")?;
+        self.run_command("wait 20s")?;
         self.checker.check_settled(&self.world).map_err(|v| v.to_string())
     }
 }

@@ -1,4 +1,4 @@
-//! Repeats a run with one change. The twin has its own recording and follows the playhead of the original run.
+//! Repeats a run with one change. The repeated run, or "twin", has its own recording and keeps up with the playhead of the original run.
 
 use super::change::Change;
 use super::comparison::{Comparison, RunDigest};
@@ -48,7 +48,7 @@ pub struct Twin {
 impl Twin {
     /// Starts a twin just before the first changed command. Returns `None` if the run has not applied such a command yet.
     pub fn new(run: &Lab, change: Change) -> Option<Twin> {
-        let first = change.first_affected(&run.commands()[..run.applied()])?;
+        let first = change.first_affected(&run.commands()[..run.applied_count()])?;
         let knows = run.world().created.as_ref().is_some_and(|cluster| cluster.profile.has_consumer_protocol());
         let is_unknown = matches!(change, Change::Protocol { protocol: GroupProtocol::Consumer(_), .. }) && !knows;
         let given = CommandPrefix::of(&run.commands()[..first]);
@@ -62,18 +62,18 @@ impl Twin {
     /// Creates a twin and simulates it all the way to the run's playhead.
     pub fn simulate_to_playhead(run: &Lab, change: Change) -> Option<Twin> {
         let mut twin = Twin::new(run, change)?;
-        while twin.follow(run, usize::MAX) {}
+        while twin.catch_up(run, usize::MAX) {}
         Some(twin)
     }
 
     /// Compares the twin with the run, each up to its playhead.
     pub fn compare(&self, run: &Lab) -> Comparison {
-        Comparison::new([&RunDigest::of(run), &RunDigest::of(&self.lab)], &self.changed)
+        Comparison::new([&RunDigest::from_run(run), &RunDigest::from_run(&self.lab)], &self.changed)
     }
 
     /// Whether the twin has processed every command that the run has applied.
     pub fn has_all_commands(&self, run: &Lab) -> bool {
-        self.matches_run(run) && self.replayed.count() >= run.applied()
+        self.matches_run(run) && self.replayed.count() >= run.applied_count()
     }
 
     /// Whether the twin has reached `now` without stopping.
@@ -83,7 +83,7 @@ impl Twin {
 
     /// Advances towards the run's playhead by at most `steps` steps, starting over if the run has changed. Returns false if there was
     /// nothing to do.
-    pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
+    pub fn catch_up(&mut self, run: &Lab, steps: usize) -> bool {
         if !self.matches_run(run) {
             match Twin::new(run, self.change.clone()) {
                 Some(anew) => *self = anew,
@@ -104,10 +104,10 @@ impl Twin {
             }
             self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none() && !self.has_just_started());
             let next =
-                run.commands().get(self.replayed.count()).filter(|_| self.replayed.count() < run.applied() && self.awaited.is_none());
+                run.commands().get(self.replayed.count()).filter(|_| self.replayed.count() < run.applied_count() && self.awaited.is_none());
             match next {
                 Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.apply_next(run, recorded),
-                // An event due exactly at the playhead may still have to come after a command.
+                // Do not run an event that is due exactly at the playhead: a command at the same time may have to be applied first.
                 None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
                     break;
@@ -123,8 +123,8 @@ impl Twin {
         is_changed
     }
 
-    /// Whether all brokers of a new ZooKeeper cluster know each other. `cluster` completes only seconds later, and waiting for it would
-    /// delay the run's commands.
+    /// Whether a newly created ZooKeeper cluster is ready, meaning that all brokers know each other. The `cluster` command completes only
+    /// seconds later, and waiting for that would delay the run's next commands.
     fn has_just_started(&self) -> bool {
         let world = self.lab.world();
         self.replayed.count() == 1
@@ -144,7 +144,7 @@ impl Twin {
         let sets_up = index < run.setup_len();
         self.lab.idle_to(recorded.when.at);
         self.is_late = self.lab.now() > recorded.when.at;
-        let is_concerned = index == self.first || !self.change.is_single();
+        let is_concerned = index == self.first || !self.change.affects_one_command();
         let other = if is_concerned { self.change.apply_to(command) } else { Ok(Some(command.clone())) };
         if let Command::Outside(_) = **command {
             self.stopped = Some(TwinStopReason::Outside);
@@ -172,7 +172,7 @@ impl Twin {
         self.replayed = CommandPrefix::of(&run.commands()[..=index]);
         self.awaited = self.awaited.filter(|_| makes_cluster && self.replayed.count() < run.setup_len());
         if sets_up {
-            // The command is setup in the run, so it must not count as a user action in the twin.
+            // The command belongs to the original run's setup, so it must not count as a user action in the twin.
             self.lab.mark_setup(self.lab.commands().len());
         }
     }

@@ -1,5 +1,5 @@
-//! "What if": the effect of a broker failure on each client. A fork of the run continues with its traffic until the cluster has recovered,
-//! and an [`Account`] measures the impact.
+//! "What if": the effect of a broker failure on each client. The failure is injected into a fork of the run, which keeps running until the
+//! cluster has recovered. An [`Account`] measures the impact.
 
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
@@ -7,13 +7,14 @@ use crate::world::account::{Account, AccountReport};
 use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
-/// With this many brokers or more, only pairs that share a partition are examined.
+/// The broker count from which a cluster is considered large. In a large cluster, a pair of brokers is examined only if they share a
+/// partition.
 pub(crate) const LARGE_CLUSTER_BROKERS: usize = 13;
 /// The maximum time that a fork runs after the brokers have come back.
 const RECOVERY_TIMEOUT: Micros = 90 * SECOND;
 /// How long a fork runs if the brokers never come back. Producers give up after two minutes.
 const PERMANENT_FAILURE_DURATION: Micros = 150 * SECOND;
-/// The cluster counts as recovered only after no client has had to wait for this long.
+/// How long all clients must go without waiting before the cluster counts as recovered.
 const QUIET_DURATION: Micros = 2 * SECOND;
 
 /// How brokers fail.
@@ -50,7 +51,8 @@ impl BrokerFailure {
         self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
     }
 
-    /// The commands that inject this failure into the brokers now. When the failure ends, brokers that were already down are started too.
+    /// Returns the commands that inject this failure into `brokers` now. The commands that end the failure also start brokers that were
+    /// already down.
     pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
         let node = |broker: i32| NodeName::Node(broker);
         let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_affect(world, *broker)).collect();
@@ -90,9 +92,9 @@ pub struct FailureImpact {
 pub struct WhatIfRow {
     /// The rack, if the brokers are a whole rack.
     pub rack: Option<Rc<str>>,
-    /// In ascending order.
+    /// The ids of the failing brokers, in ascending order.
     pub brokers: Vec<i32>,
-    /// `None` until the fork has run.
+    /// The impact of the failure, or `None` until it has been simulated.
     pub outcome: Option<Rc<FailureImpact>>,
 }
 
@@ -107,7 +109,7 @@ impl WhatIfRow {
 #[derive(Clone, Debug)]
 pub struct WhatIfTable {
     pub(crate) failure: BrokerFailure,
-    /// Single brokers, then racks of several brokers, then pairs.
+    /// The rows, in this order: single brokers, racks with several brokers, pairs of brokers.
     pub rows: Vec<WhatIfRow>,
     base: Rc<World>,
     /// The fork being simulated, with the index of its row.
@@ -119,7 +121,7 @@ pub struct WhatIfTable {
 pub struct Fork {
     pub(crate) world: World,
     account: Account,
-    /// When the failure ends, or `None` if it is permanent.
+    /// The time at which the failure ends, or `None` if it is permanent.
     back_at: Option<Micros>,
     ends_at: Micros,
     checked_at: Micros,
@@ -164,9 +166,9 @@ impl Fork {
     /// Whether all brokers are back, every replica is in sync, and no client has had to wait recently.
     fn is_settled(&self) -> bool {
         let world = &self.world;
-        // The table only fails brokers, so a controller that is down was down before.
+        // Only broker failures are injected, so any controller that is down was already down before the fork.
         self.back_at.is_some_and(|at| at < world.now)
-            && world.has_healed(world.unavailable_controllers())
+            && world.has_healed(world.unavailable_controller_count())
             && !self.account.has_waited_since(world.now - QUIET_DURATION)
     }
 }
@@ -207,7 +209,7 @@ impl WhatIfTable {
     }
 
     /// The instant at which the failures begin.
-    pub fn at(&self) -> Micros {
+    pub fn start_time(&self) -> Micros {
         self.base.now
     }
 

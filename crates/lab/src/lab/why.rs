@@ -33,9 +33,10 @@ const MAX_FACTS: usize = 200;
 pub struct CauseStep {
     pub at: Micros,
     pub what: CauseKind,
-    /// The producer's `acks` setting, if this step is a send or an ack.
+    /// The producer's `acks` setting, if this step of the chain is a send or an acknowledgement.
     pub acks: Option<Rc<str>>,
-    /// The other replicas that were unfenced when an unclean election chose the last known leader. The election ignored their logs.
+    /// The replicas that an unclean election skipped: they were unfenced, but the last known leader was elected without comparing their
+    /// logs.
     pub passed_over: Vec<i32>,
 }
 
@@ -96,29 +97,30 @@ pub enum CauseKind {
     Fact(Rc<TraceEntry>),
 }
 
-/// Orders a chain by simulation step, then by the command applied after that step, then by [`Order`].
+/// The sort key of a cause chain: the simulation step, then the command applied after that step, then [`Order`].
 type SortKey = (u64, u64, Order);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Order {
     Command,
-    /// A timer, which sorts before the fact that it caused. Holds that fact's number.
+    /// A timer, identified by the number of the fact that it caused. The timer sorts before that fact.
     Timer(u64),
-    /// The controller emits a decision about a broker after its effects on partitions, but the chain shows the decision first.
+    /// A controller decision about a broker. The controller reports the decision after the resulting partition changes, but the chain shows
+    /// the decision first.
     Decision(u64),
     Fact(u64),
 }
 
-/// The cause chain of a target, oldest step first.
-pub fn why(lab: &Lab, question: &WhyTarget) -> Vec<CauseStep> {
-    why_all(lab, std::slice::from_ref(question))
+/// Returns the chain of causes that explains `question`, oldest cause first.
+pub fn cause_chain(lab: &Lab, question: &WhyTarget) -> Vec<CauseStep> {
+    combined_cause_chain(lab, std::slice::from_ref(question))
 }
 
 /// A single cause chain that explains several targets.
-pub fn why_all(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep> {
+pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep> {
     let search = CauseSearch { lab, facts: lab.facts() };
     let asked: Vec<NumberedFact> =
-        questions.iter().flat_map(|question| search.direct_causes(&question.clone().resolved(lab.world()))).collect();
+        questions.iter().flat_map(|question| search.direct_causes(&question.clone().resolve_send_to_record(lab.world()))).collect();
     let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::from_command(lab, recorded)));
     let commands =
         questions.iter().filter_map(|question| if let WhyTarget::Origin(Origin::Command(id)) = question { given(*id) } else { None });
@@ -182,12 +184,13 @@ fn sort_key(entry: &TraceEntry, order: Order) -> SortKey {
     (entry.step, command, order)
 }
 
-/// Whether a command takes effect later than it is applied. The chain shows such a command at the time when it takes effect.
+/// Whether a command takes effect some time after it is applied. The chain shows such a command at the time at which it takes effect.
 fn is_deferred(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
 }
 
-/// When an acknowledged record was lost: when a leader without the record took over, or when a deposed leader appended it.
+/// The time at which an acknowledged record was lost. This is the time at which a leader without the record took over, or the time of the
+/// append if an already deposed leader appended the record.
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
     let search = CauseSearch { lab, facts: lab.facts() };
     let (number, appended) = search.appended(partition, position)?;
@@ -320,7 +323,7 @@ impl<'a> CauseSearch<'a> {
                 | Fact::LinkSlowed { .. }
                 | Fact::LinkHealed { .. }
         );
-        // An `on` command only describes the matching requests, so the fact is needed to say which request was hit.
+        // An `on` command gives only a pattern for requests, so keep the fact that says which request was affected.
         let is_named = || match entry.origin {
             Origin::Command(id) => !self.command(id).is_some_and(|given| is_deferred(&given.command)),
             Origin::Fact(_) => true,
@@ -341,10 +344,10 @@ impl<'a> CauseSearch<'a> {
             WhyTarget::Origin(origin) => self.emitted_together(*origin).collect(),
             WhyTarget::Record(partition, position) => self.record_history(partition, *position),
             WhyTarget::Partition(partition) => {
-                let elected = self.election(self.facts.end(), partition);
-                let mut changes = self.isr_removals(self.facts.end(), partition);
+                let elected = self.election(self.facts.next_number(), partition);
+                let mut changes = self.isr_removals(self.facts.next_number(), partition);
                 if changes.is_empty() {
-                    changes.extend(self.latest_of(partition, self.facts.end(), |fact| matches!(fact, Fact::IsrChanged { .. })));
+                    changes.extend(self.latest_of(partition, self.facts.next_number(), |fact| matches!(fact, Fact::IsrChanged { .. })));
                 }
                 // The election already explains ISR changes that happened with it or before it.
                 changes.retain(|(_, change)| elected.is_none_or(|(_, elected)| change.step > elected.step));
@@ -352,7 +355,7 @@ impl<'a> CauseSearch<'a> {
                 elected.into_iter().chain(copied).chain(changes).collect()
             }
             WhyTarget::Send(record) => {
-                let Some(settled) = self.latest(self.facts.end(), |e| resolves_send(&e.fact, *record)) else {
+                let Some(settled) = self.latest(self.facts.next_number(), |e| resolves_send(&e.fact, *record)) else {
                     return self.delay_causes(*record);
                 };
                 // With acks=0 there is no response, so the record may have been sent to a leader that was gone.
@@ -363,13 +366,14 @@ impl<'a> CauseSearch<'a> {
                 [settled].into_iter().chain(unasked).collect()
             }
             WhyTarget::Ack(node) => self.missing_acks(*node),
-            _ => self.latest(self.facts.end(), |entry| question.is_affected_by(entry)).into_iter().collect(),
+            _ => self.latest(self.facts.next_number(), |entry| question.is_affected_by(entry)).into_iter().collect(),
         }
     }
 
-    /// Why an external client gets no acks: for each partition, the failure and the leader's latest append.
+    /// The facts that explain why an external client gets no acknowledgements. For each partition, they are the failure and the leader's
+    /// latest append.
     fn missing_acks(&self, node: NodeId) -> Vec<NumberedFact<'a>> {
-        let (end, client) = (self.facts.end(), self.lab.world().outside_client(node));
+        let (end, client) = (self.facts.next_number(), self.lab.world().outside_client(node));
         let writes = client.into_iter().flat_map(|client| &client.writes).filter(|(_, write)| write.waits_since.is_some());
         let found: Vec<NumberedFact> = writes
             .take(MAX_EXPLAINED_PARTITIONS)
@@ -414,8 +418,8 @@ impl<'a> CauseSearch<'a> {
         self.unreachable_cause(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
     }
 
-    /// The other unfenced replicas when the last known leader was elected uncleanly. With an empty ISR and ELR, only the last known leader
-    /// is eligible.
+    /// The unfenced replicas that an unclean election skipped in favour of the last known leader. With an empty ISR and ELR, only the last
+    /// known leader is eligible.
     fn passed_over(&self, (number, entry): NumberedFact) -> Option<Vec<i32>> {
         let Fact::LeaderElected { partition, to: elected, unclean: true, .. } = &entry.fact else { return None };
         let led_last = match self.election(number, partition)?.1.fact {
@@ -429,7 +433,7 @@ impl<'a> CauseSearch<'a> {
             return None;
         }
         let is_there = |id: &i32| {
-            let state = self.before(self.facts.end()).filter(|(_, e)| e.step <= entry.step).find_map(|(_, e)| match &e.fact {
+            let state = self.before(self.facts.next_number()).filter(|(_, e)| e.step <= entry.step).find_map(|(_, e)| match &e.fact {
                 Fact::BrokerUnfenced { broker } if broker == id => Some(true),
                 Fact::BrokerFenced { broker, .. } if broker == id => Some(false),
                 _ => None,
@@ -446,9 +450,9 @@ impl<'a> CauseSearch<'a> {
 
     /// Why a sent record has not been appended yet.
     fn delay_causes(&self, id: RecordId) -> Vec<NumberedFact<'a>> {
-        let sent = self.sent(self.facts.end(), id);
+        let sent = self.sent(self.facts.next_number(), id);
         let Some(partition) = sent.and_then(|(_, e)| e.fact.partition()) else { return Vec::new() };
-        self.produce_failure_causes(self.facts.end(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
+        self.produce_failure_causes(self.facts.next_number(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
     }
 
     /// The ISR changes that removed the replicas that are currently out of the ISR.
@@ -508,11 +512,11 @@ impl<'a> CauseSearch<'a> {
     /// The fact in which a leader appended the record.
     fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
-        self.latest_of(partition, self.facts.end(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
+        self.latest_of(partition, self.facts.next_number(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
     }
 
-    /// The fact in which a leader without the record took over. It precedes the append if the old leader did not know about the election
-    /// yet.
+    /// The fact that reports the election of a leader that lacks the record. The election comes before the append if the old leader had not
+    /// learned of it yet.
     fn loss(
         &self,
         appended: u64,
@@ -538,7 +542,7 @@ impl<'a> CauseSearch<'a> {
             _ => None,
         };
         let mut asked = vec![(appended, entry)];
-        asked.extend(self.latest(self.facts.end(), |e| match (id, &e.fact) {
+        asked.extend(self.latest(self.facts.next_number(), |e| match (id, &e.fact) {
             (Some(id), fact) => is_outcome(fact, id),
             (None, Fact::BatchAcknowledged { leader_epoch, .. }) => *leader_epoch == epoch && e.fact.is_about_record(partition, offset),
             _ => false,
@@ -556,7 +560,7 @@ impl<'a> CauseSearch<'a> {
         // Why the followers did not replicate the record in time.
         let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
         asked.extend(followers.filter_map(|follower| self.unreachable_cause(lost, follower, entry.node)));
-        // A disk failure may have lost the record before the election, or a replica that still had it truncated its log later.
+        // Find where the old leader lost its copy: in a disk failure before the election, or in a later log truncation.
         let is_loss = |e: &TraceEntry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
         asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
         asked
@@ -599,7 +603,7 @@ impl<'a> CauseSearch<'a> {
         if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
     }
 
-    /// The id of the command that sent a record whose send was delayed until metadata arrived.
+    /// The id of the command that sent a record, for a send that had to wait for metadata.
     fn sending_command(&self, entry: &TraceEntry) -> Option<u64> {
         let name = self.lab.world().name(entry.node);
         let is_it = |command: &Command| sender(command) == Some(&name);
@@ -607,7 +611,8 @@ impl<'a> CauseSearch<'a> {
         Some(sent.id.0)
     }
 
-    /// Causes that no message carried: a fault that made a node unreachable, or an earlier change that the node has only now noticed.
+    /// Finds the causes of a fact that did not arrive as a message. Such a cause is a fault that made a node unreachable, or an earlier
+    /// change that the node has only now noticed.
     fn indirect_causes(&self, (number, entry): NumberedFact<'a>) -> Vec<NumberedFact<'a>> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
@@ -716,7 +721,7 @@ impl<'a> CauseSearch<'a> {
         found.into_iter().collect()
     }
 
-    /// The fact in which another producer took over the producer id of a fenced producer.
+    /// The fact that reports how a newer producer took over the fenced producer's id.
     fn fencing_cause(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
         let (Fact::RecordFailed { error, .. } | Fact::TransactionFailed { error, .. }) = &entry.fact else { return None };
         if !matches!(*error, Exception::Error(ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced)) {
@@ -743,7 +748,8 @@ impl<'a> CauseSearch<'a> {
         })
     }
 
-    /// Why a share group's record changed state: the end of the member that held it, or the record's previous state change.
+    /// The cause of a state change of a share group's record. This is the stop or disconnection of the member that held the record, or else
+    /// the record's previous state change.
     fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<NumberedFact<'a>> {
         let Fact::RecordsShared { group, partition, first_offset, member, change, .. } = fact else { return None };
         if let (ShareChange::MemberGone, Some(member)) = (change, member) {
@@ -761,7 +767,7 @@ impl<'a> CauseSearch<'a> {
         })
     }
 
-    /// The decision about a broker in the same step that made the controller change a partition.
+    /// The controller's decision about a broker that caused this partition change. Both facts are in the same simulation step.
     fn decision(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
         let is_same = |(_, e): &NumberedFact| (e.step, e.node) == (entry.step, entry.node);
         let earlier = self.before(number).take_while(is_same);
@@ -799,13 +805,14 @@ impl<'a> CauseSearch<'a> {
     fn emitted_together(&self, origin: Origin) -> impl Iterator<Item = NumberedFact<'a>> {
         let first = match origin {
             Origin::Fact(first) => first,
-            Origin::Command(_) => self.facts.end(),
+            Origin::Command(_) => self.facts.next_number(),
         };
         let act = self.facts.get(first).map(|e| (e.step, e.node));
         self.facts.since(first).take_while(move |(_, e)| Some((e.step, e.node)) == act)
     }
 
-    /// The nearest related fact in the origin chain of `entry`, or the command or timer at the root of that chain.
+    /// Traces the origins of `entry` back to the nearest related fact. If there is no such fact, returns the command or timer that started
+    /// the chain.
     fn origin(&self, (number, entry): NumberedFact<'a>) -> (Vec<NumberedFact<'a>>, Option<Root>) {
         let mut origin = entry.origin;
         loop {

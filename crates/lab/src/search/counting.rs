@@ -4,7 +4,7 @@
 use super::SearchError;
 use super::job::{JobControl, JobProgress, TimeSlice};
 use super::odds::{OddsPlan, OddsSampler, PointOfNoReturn, TrialOutcome};
-use super::remedy::{current_acks, other_acks};
+use super::remedy::{current_acks, with_opposite_acks};
 use super::report::Shard;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
@@ -15,10 +15,10 @@ const STEPS_PER_CLOCK_CHECK: usize = 2_000;
 /// The results of the runs with one setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LossCount {
-    /// Such as `acks=all`; empty if no producer runs.
+    /// The setting as text, such as `acks=all`. Empty if no producer is running.
     pub setting: String,
     pub runs: usize,
-    /// For each run that lost an acknowledged record, the time of its first loss since the start of the run, in ascending order.
+    /// The time of the first loss in each run that lost an acknowledged record. The times are relative to the start of the run, and sorted.
     pub lost_at: Vec<Micros>,
 }
 
@@ -28,11 +28,12 @@ pub struct LossCountJob {
     runs: usize,
     settings: Vec<(String, OddsSampler)>,
     is_stopped: bool,
-    /// How many runs the user has opened. Each request selects a different run.
+    /// How many runs the user has opened. The count is used to select a different run each time.
     opened_runs: usize,
     /// The run to be shown next.
     run_to_open: Option<TrialOutcome>,
-    /// While the opened run's point of no return is being located: the index of its setting, and the state of the bisection.
+    /// The index of the opened run's setting, and the bisection that locates the run's point of no return. `None` if no bisection is in
+    /// progress.
     bisection: Option<(usize, PointOfNoReturn)>,
 }
 
@@ -40,7 +41,7 @@ impl LossCountJob {
     pub(super) fn new(scenario: &str, plan: &OddsPlan, runs: usize) -> Result<LossCountJob, SearchError> {
         let own = OddsSampler::new(scenario, plan, Shard::ALL)?;
         // The scenario may not be valid with the other setting.
-        let other = other_acks(scenario, own.base())
+        let other = with_opposite_acks(scenario, own.base())
             .and_then(|other| Some((other.setting, OddsSampler::new(&other.scenario, plan, Shard::ALL).ok()?)));
         let settings = [(current_acks(own.base()), own)].into_iter().chain(other).collect();
         Ok(LossCountJob { runs, settings, is_stopped: false, opened_runs: 0, run_to_open: None, bisection: None })
@@ -55,7 +56,7 @@ impl LossCountJob {
         }
     }
 
-    /// Selects the next run to open among those of setting `of` that lose a record, or that don't, depending on `loses`.
+    /// Selects the next run to open. `of` is the index of the setting, and `loses` says whether the run must be one that lost a record.
     fn select_run(&mut self, of: usize, loses: bool) {
         let Some((_, odds)) = self.settings.get(of) else { return };
         let kind: Vec<&TrialOutcome> = odds.outcomes().iter().filter(|outcome| outcome.lost_at.is_some() == loses).collect();

@@ -8,25 +8,25 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// The number of consecutive messages after which all brokers have reacted to a controlled shutdown.
+/// The number of network hops that it takes for all brokers to react to a controlled shutdown.
 const REACTION_HOPS: Micros = 3;
 
 /// A kind of fault. The variants are ordered from mildest to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FaultKind {
-    /// Messages take longer on a link.
+    /// A network link has extra latency.
     Slow,
     /// A planned restart.
     Stop,
     /// A process is paused, as in a long garbage collection.
     Pause,
-    /// A link is cut in one direction.
+    /// A network link is cut in one direction.
     CutOneWay,
     Cut,
     /// A process is killed. No written data is lost, because its host keeps running.
     Kill,
-    /// Everything that was not flushed is lost.
+    /// A host loses power, and with it all data that was not flushed.
     PowerLoss,
     LoseDisk,
 }
@@ -65,7 +65,7 @@ pub enum NodeClass {
 impl NodeClass {
     pub const ALL: [NodeClass; 3] = [NodeClass::Brokers, NodeClass::Controllers, NodeClass::Clients];
 
-    /// The name that selects this class in a search's `nodes`.
+    /// The name of this class in `SearchSpec::nodes`.
     pub fn name(self) -> &'static str {
         match self {
             NodeClass::Brokers => "brokers",
@@ -88,7 +88,7 @@ impl NodeClass {
     }
 }
 
-/// Selects the nodes that may fail. As text it is a role such as `brokers`, or the name of one node.
+/// Selects the nodes that may fail. It is written as a node class, such as `brokers`, or as the name of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum NodeSelector {
@@ -131,7 +131,8 @@ impl fmt::Display for CandidateFault {
 }
 
 impl CandidateFault {
-    /// Returns every fault of these kinds at one of these nodes, or on a link between two of them of which at least one is a broker.
+    /// Returns every fault of the given kinds that affects one of `nodes` or a network link between two of them. At least one end of such a
+    /// link must be a broker.
     pub(crate) fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
@@ -160,7 +161,7 @@ impl CandidateFault {
         let client = world.clients.get(&id);
         let has_disk = world.brokers.contains_key(&id.0);
         let start = match client {
-            Some(client) => client.command()?,
+            Some(client) => client.to_command()?,
             None => Command::Start { node: node(), configs: Vec::new() },
         };
         let (begin, end) = match kind {
@@ -188,8 +189,9 @@ impl CandidateFault {
         CandidateFault { kind, nodes: vec![a, b], begin, end, reaction_time: reaction_time(world, kind) }
     }
 
-    /// The spacing between injection times while messages can race: one message latency. Jitter can make the window for a loss shorter than
-    /// that, so a run's first fault, which has few cases, uses half the spacing.
+    /// The interval between the injection times that are tried while messages can race with the fault. It is one message latency, or half
+    /// of that for a run's first fault: jitter can make the window for a loss shorter than one latency, and first faults are few enough to
+    /// try more often.
     pub(super) fn injection_spacing(&self, is_first: bool) -> Micros {
         (self.reaction_time / REACTION_HOPS / if is_first { 2 } else { 1 }).max(1)
     }

@@ -1,5 +1,6 @@
-//! The background jobs that the page starts. "Can this lose my data?" has a cost estimate, the search, and a check of settings that might
-//! prevent the loss. "How likely is it?" counts losses. A job runs in time slices and reports its progress after each.
+//! The background jobs that the page starts. The job for "Can this lose my data?" estimates the cost, searches for a loss, and tests
+//! settings that might prevent it. The job for "How likely is it?" counts losses. A job runs in time slices and reports its progress after
+//! each slice.
 
 use super::counting::{LossCount, LossCountJob};
 use super::odds::{OddsPlan, TrialOutcome};
@@ -41,7 +42,7 @@ pub enum JobControl {
     Stop,
     /// Resume counting.
     GoOn,
-    /// Report a run for the first-fault case with this index.
+    /// Report an example run for the `FirstFaultCase` with this index.
     Open(usize),
     /// Report one of the counted runs. `of` is the index of its setting, and `loses` selects whether it loses a record.
     OpenRun { of: usize, loses: bool },
@@ -59,13 +60,13 @@ pub struct Estimate {
 /// The result of repeating the search with a setting that might prevent the loss.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemedyResult {
-    /// Such as `acks=all`.
+    /// The changed setting, such as `acks=all`.
     pub setting: String,
     /// The number of cases tried, and whether the setting kept the promise in all of them. `None` until the first result is known.
     pub outcome: Option<(u64, bool)>,
-    /// The number of faults in the cases of `outcome`.
+    /// The number of faults per run in the cases that `outcome` counts.
     pub faults: usize,
-    /// Whether the setting kept the promise with the number of faults that breaks it in the original scenario.
+    /// Whether the setting kept the promise under as many faults as it took to break the promise without the setting.
     pub has_held: bool,
     /// Whether the setting is still being tested with more faults.
     pub goes_on: bool,
@@ -87,10 +88,10 @@ pub enum JobProgress {
         counts: Vec<LossCount>,
         goes_on: bool,
     },
-    /// One of the counted runs.
+    /// The counted run that the user asked to open.
     Opened(TrialOutcome),
-    /// The time since the start of the opened run after which its lost record could no longer be saved. `None` while that is being
-    /// computed.
+    /// The point of no return of the opened run: the time after which its lost record could no longer be saved. It is relative to the start
+    /// of the run, and `None` while it is still being computed.
     Decided(Option<Micros>),
 }
 
@@ -177,14 +178,14 @@ pub struct FaultSearchJob {
     remedy_search: Option<FaultSearch>,
     /// Whether the promise was broken by a random run rather than by the exhaustive search.
     is_random: bool,
-    /// The index of the first-fault case whose run the page has requested.
+    /// The index of the `FirstFaultCase` for which the page has requested an example run.
     case_to_open: Option<usize>,
 }
 
 impl FaultSearchJob {
     fn on_control(&mut self, wish: JobControl) {
         match wish {
-            JobControl::Stop if self.stage == JobPhase::Search => self.search.conclude(),
+            JobControl::Stop if self.stage == JobPhase::Search => self.search.finish(),
             JobControl::Stop => self.stage = JobPhase::Done,
             JobControl::Open(square) => self.case_to_open = Some(square),
             JobControl::GoOn | JobControl::OpenRun { .. } => {}
@@ -224,8 +225,8 @@ impl FaultSearchJob {
         }
     }
 
-    /// Queues the remedies to test. Each is tested against all cases of the level that broke the promise. If a random run broke it, only
-    /// that run is repeated.
+    /// Queues the remedies to test. Each remedy is tested against all cases with as many faults as it took to break the promise. If a
+    /// random run broke the promise, each remedy is tested against that run only.
     fn look_for_remedies(&mut self) {
         self.stage = JobPhase::Done;
         if let Some(found) = &self.search.report().found {
@@ -250,7 +251,7 @@ impl FaultSearchJob {
             let goes_on = again.advance(STEPS_PER_CLOCK_CHECK);
             let SearchLevel { tally, .. } = again.level();
             if tally.broken > 0 || !goes_on {
-                self.record_remedy_outcome(Some((tally.tried(), tally.broken == 0)));
+                self.record_remedy_outcome(Some((tally.tried_count(), tally.broken == 0)));
             }
         } else {
             let question =
@@ -263,8 +264,8 @@ impl FaultSearchJob {
         true
     }
 
-    /// Records the outcome of the first queued remedy; `None` means that the scenario is invalid with it. A remedy that holds is queued
-    /// again with one more fault, up to the spec's limit, so that it does not look safer than it is.
+    /// Records the outcome of the first queued remedy. `None` means that the remedy makes the scenario invalid. A remedy that keeps the
+    /// promise is queued again with one more fault, up to the spec's limit, so that it does not look safer than it is.
     fn record_remedy_outcome(&mut self, outcome: Option<(u64, bool)>) {
         self.remedy_search = None;
         let Some((remedy, faults)) = self.remedies.pop_front() else { return };

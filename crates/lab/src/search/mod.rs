@@ -39,7 +39,7 @@ use std::rc::Rc;
 /// The reason why a search cannot start.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SearchError {
-    /// The scenario failed at the line with this number.
+    /// A line of the scenario is invalid or was refused.
     Scenario(ScenarioError),
     /// One of the `meanwhile` commands is invalid or was refused.
     Meanwhile(Box<str>, Box<LineError>),
@@ -67,7 +67,8 @@ impl fmt::Display for SearchError {
 
 impl std::error::Error for SearchError {}
 
-/// Identifies equivalent cases: the number of earlier faults, and a hash of the last fault and the state in which it is injected.
+/// A key that is equal for equivalent cases. It holds the number of earlier faults, and a hash that covers both the last fault and the
+/// cluster state at its injection.
 type CaseKey = (usize, u64);
 
 /// The phases of a search, in their order.
@@ -88,7 +89,7 @@ struct ActiveRun {
     schedule: Schedule,
     key: CaseKey,
     instants: Option<InstantRecorder>,
-    /// A copy of the run at its last fault, if more faults are to be injected after that.
+    /// A snapshot of the run taken at its last fault, or `None` if no further faults will be injected.
     from: Option<SearchRun>,
 }
 
@@ -111,7 +112,7 @@ pub struct FaultSearch {
     promise: Promise,
     /// The run at the end of the scenario.
     base: SearchRun,
-    /// `base` after the `meanwhile` commands were applied.
+    /// A copy of `base` with the `meanwhile` commands applied.
     with_traffic: SearchRun,
     meanwhile: Vec<Command>,
     faults: Vec<Rc<CandidateFault>>,
@@ -153,7 +154,7 @@ impl FaultSearch {
         let all = CandidateFault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
         let faults: Vec<Rc<CandidateFault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
         let lasts = *question.lasts.get_or_insert(fault::default_duration(&base));
-        let lost = account::lost(&base);
+        let lost = account::find_lost_records(&base);
         let base = SearchRun::new(base, account);
         let mut begun = base.clone();
         begun.apply_traffic(&meanwhile).map_err(|(index, refusal)| {
@@ -168,7 +169,7 @@ impl FaultSearch {
             shares: vec![share],
             faults: faults.iter().map(ToString::to_string).collect(),
             other_roles,
-            other_topics: traffic::other_topics(&base.world, &meanwhile),
+            other_topics: traffic::idle_topics(&base.world, &meanwhile),
             levels: vec![SearchLevel { faults: 0, cases: 1, tally: CaseTally::default(), is_done: false }],
             squares: Vec::new(),
             random: CaseTally::default(),
@@ -195,8 +196,8 @@ impl FaultSearch {
         })
     }
 
-    /// Replays the scenario `run` and returns whether it keeps the promise from the start of the search on. Returns `None` if the scenario
-    /// cannot be run.
+    /// Replays the scenario text `run`, and returns whether the promise holds from the instant at which the search starts. Returns `None`
+    /// if the scenario cannot be run.
     pub(crate) fn keeps_promise(&self, run: &str) -> Option<bool> {
         let mut lab = Player::open(run).ok()?.lab;
         lab.seek(self.base.world.now);
@@ -241,8 +242,8 @@ impl FaultSearch {
         true
     }
 
-    /// Estimates the number of cases with one fault, with two, and so on up to `faults`. Also returns how many sample runs the estimate
-    /// took. The run without faults must have finished.
+    /// Estimates the number of cases for each fault count from 1 to `faults`. Also returns the number of sample runs used for the estimate.
+    /// Call this only after the fault-free run has finished.
     pub(crate) fn estimate_cases(&self, faults: usize) -> (Vec<u64>, Micros) {
         let one = self.first_faults.len() as u64;
         let (mut next, mut runs) = (0, 0);
@@ -272,13 +273,14 @@ impl FaultSearch {
     /// Runs a schedule to its end. Returns the run and the cases that add one more fault, or `None` if one of the faults cannot be
     /// injected.
     fn run_to_end(&self, schedule: &Schedule) -> Option<(SearchRun, Vec<FaultAt>)> {
-        let mut run = schedule.play(&self.base)?;
+        let mut run = schedule.run_to_last_fault(&self.base)?;
         let mut instants = InstantRecorder::new(&run.world, &self.faults, self.report.question.every_step);
         run.advance(usize::MAX, |world, facts| instants.on_facts(world, facts));
         Some((run, instants.cases(&self.faults, self.last_fault_index(schedule))))
     }
 
-    /// Returns a run for the first-fault case with this index: one that breaks the promise or, if none does, the run with only that fault.
+    /// Returns an example run that starts with the first fault at this index. It is a run that breaks the promise if there is one, and
+    /// otherwise the run with only that fault.
     pub(crate) fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
         let alone = self.schedule_of(*self.first_faults.get(square)?);
         let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
@@ -315,13 +317,13 @@ impl FaultSearch {
             }
             return true;
         };
-        branch.run.go_to(square.when);
+        branch.run.run_until(square.when);
         let fault = &self.faults[square.fault];
         let question = &self.report.question;
         let key = (branch.schedule.injections.len(), Outline::of(&branch.run).key(fault));
         let level = self.report.levels.len() - 1;
-        // An outline omits jitter and timers such as `linger.ms`, which can decide a race. Single-fault cases are few, so those that can
-        // race are all run.
+        // An `Outline` omits jitter and timers such as `linger.ms`, which can decide a race. So never skip a single-fault case in which
+        // messages can race. There are few such cases.
         let is_run_anyway = question.equal_states || (level == 1 && fault.reaction_time > 0);
         let known = self.results.get(&key).copied().filter(|_| !is_run_anyway);
         let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
@@ -359,14 +361,14 @@ impl FaultSearch {
         if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
             self.best = Some(schedule);
         }
-        // The next level expands only the first of several equivalent states, so use that one's case count.
+        // Of several equivalent states, the next level expands only the first. Reuse the case count of that first state.
         let first = self.results.get(&key).filter(|_| !self.report.question.equal_states);
         let next = first.map_or(squares.len() as u64, |first| first.next);
         let tally = CaseTally { run: 1, same: 0, broken: u64::from(is_broken), next };
         if self.phase == Phase::Random {
             self.report.random.add(tally);
             if is_broken {
-                self.conclude();
+                self.finish();
             }
         } else if self.phase == Phase::WithoutFaults {
             self.first_faults = squares;
@@ -406,7 +408,7 @@ impl FaultSearch {
         level.is_done = true;
         let (faults, next, is_broken) = (level.faults, level.tally.next, level.tally.broken > 0);
         if is_broken {
-            return self.conclude();
+            return self.finish();
         }
         if faults < self.report.question.faults {
             self.report.levels.push(SearchLevel { faults: faults + 1, cases: next, tally: CaseTally::default(), is_done: false });
@@ -422,8 +424,8 @@ impl FaultSearch {
         }
     }
 
-    /// Restores the progress of an earlier search. Only fully explored first-fault cases are kept. Those that broke the promise are tried
-    /// again, because shrinking and reporting need the schedule itself.
+    /// Restores the progress of an earlier search, keeping only the first-fault cases that were fully explored. Cases that broke the
+    /// promise are run again, because shrinking and reporting need their schedules.
     fn restore_progress(&mut self, kept: SearchReport) {
         if kept.squares.is_empty() {
             return;
@@ -457,8 +459,8 @@ impl FaultSearch {
             self.phase = Phase::Done;
             return false;
         }
-        let schedule = random::schedule(&self.base.world, &self.faults, &self.meanwhile, self.fault_duration, number as u64);
-        match schedule.play(&self.base) {
+        let schedule = random::random_schedule(&self.base.world, &self.faults, &self.meanwhile, self.fault_duration, number as u64);
+        match schedule.run_to_last_fault(&self.base) {
             Some(run) => self.running = Some(ActiveRun { run, schedule, key: CaseKey::default(), instants: None, from: None }),
             None => self.report.random.add(CaseTally { run: 1, ..CaseTally::default() }),
         }
@@ -468,22 +470,22 @@ impl FaultSearch {
     /// Whether a run has broken the promise.
     fn is_broken(&self, run: &SearchRun) -> bool {
         match &run.account {
-            Some(account) => !self.promise.judge(&account.report(&run.world), &run.world).is_kept,
-            None => account::lost(&run.world).iter().any(|record| !self.lost_before.contains(record)),
+            Some(account) => !self.promise.evaluate(&account.report(&run.world), &run.world).is_kept,
+            None => account::find_lost_records(&run.world).iter().any(|record| !self.lost_before.contains(record)),
         }
     }
 
-    /// Ends the search. If a run has broken the promise, shrinks the mildest one to the fewest steps and reports it.
-    pub fn conclude(&mut self) {
+    /// Ends the search. If any run has broken the promise, the run with the mildest faults is simplified and reported.
+    pub fn finish(&mut self) {
         (self.phase, self.running) = (Phase::Done, None);
         self.branches.clear();
         let Some(best) = self.best.take() else { return };
         let ends = |schedule: &Schedule| {
-            let mut run = schedule.play(&self.base)?;
+            let mut run = schedule.run_to_last_fault(&self.base)?;
             run.advance(usize::MAX, |_, _| {});
             self.is_broken(&run).then_some(run.world.now)
         };
-        let shrunk = best.shrunk(&self.base.world, |schedule| ends(schedule).is_some());
+        let shrunk = best.shrink(&self.base.world, |schedule| ends(schedule).is_some());
         let end = ends(&shrunk).unwrap_or(self.base.world.now);
         self.report.found = Some(shrunk.to_reported_run(&self.report.question, self.base.world.when(), end));
     }

@@ -3,12 +3,12 @@
 
 use super::SearchError;
 use super::report::Shard;
-use super::traffic::streams;
+use super::traffic::stream_commands;
 use crate::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
-use crate::world::account::lost;
+use crate::world::account::find_lost_records;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
@@ -34,7 +34,7 @@ pub enum Disruption {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OddsPlan {
     pub event: Disruption,
-    /// The records per second that each producer's stream sends (see [`streams`]). With `None`, producers keep their current rates.
+    /// How many records per second each producer sends (see [`stream_commands`]). With `None`, producers keep their current rates.
     pub rate: Option<u32>,
 }
 
@@ -48,7 +48,7 @@ impl OddsPlan {
             Disruption::RackOutage(rack) => Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)
                 .then([Command::Wait { duration: DEFAULT_OUTAGE_DURATION }].into()),
         };
-        self.rate.into_iter().flat_map(|count| streams(world, count)).collect::<Routine>().then(event)
+        self.rate.into_iter().flat_map(|count| stream_commands(world, count)).collect::<Routine>().then(event)
     }
 }
 
@@ -73,7 +73,7 @@ struct Trial {
     rng: Rng,
     applied: Vec<(When, Command)>,
     waits_for: Option<CommandId>,
-    /// When the next command is applied or, if none is left, when the run ends.
+    /// The time at which the next command is applied, or at which the run ends if no command is left.
     next_at: Micros,
     /// Whether all commands have been applied.
     is_done: bool,
@@ -99,7 +99,7 @@ impl OddsSampler {
     /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &OddsPlan, share: Shard) -> Result<OddsSampler, SearchError> {
         let base = World::from_scenario(scenario)?;
-        let (lost, plan) = (lost(&base), plan.routine(&base));
+        let (lost, plan) = (find_lost_records(&base), plan.routine(&base));
         Ok(OddsSampler { scenario: scenario.to_owned(), lost, base, plan, shard: share, trial: None, outcomes: Vec::new() })
     }
 
@@ -131,8 +131,8 @@ impl OddsSampler {
         }
     }
 
-    /// Finds the point of no return of a run's first lost record: the time from which all `FORKS_PER_INSTANT` random continuations also
-    /// lose it. The result is an estimate by sampling, and costs about ten runs.
+    /// Finds the point of no return of a run's first lost record: the time after which all `FORKS_PER_INSTANT` random continuations of the
+    /// run lose that record. The result is an estimate, and costs about as much as ten runs.
     pub fn point_of_no_return(&self, outcome: &TrialOutcome) -> Option<Micros> {
         let mut turn = self.start_bisection(outcome)?;
         while self.narrow(&mut turn) {}
@@ -147,7 +147,7 @@ impl OddsSampler {
         while run.world.now < lost_at || run.lost_at.is_none() {
             run.step(&self.lost).then(|| steps += 1)?;
         }
-        let record = lost(&run.world).into_iter().find(|record| !self.lost.contains(record))?;
+        let record = find_lost_records(&run.world).into_iter().find(|record| !self.lost.contains(record))?;
         let turn =
             PointOfNoReturn { number: outcome.number, lost_at, record, savable_step: 0, inevitable_step: steps, at: run.world.now - EPOCH };
         self.time_if_inevitable(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
@@ -167,13 +167,14 @@ impl OddsSampler {
         true
     }
 
-    /// Returns the time after `after` steps of the run if every continuation from there loses the record, or else `None`.
+    /// Replays the first `after` steps of the run. Returns the time reached if every continuation from there loses the record, and `None`
+    /// otherwise.
     fn time_if_inevitable(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
         let mut run = Trial::new(&self.base, &self.plan, turn.number);
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
-            let is_lost = |fork: &Trial| fork.lost_at.is_some() && lost(&fork.world).contains(&turn.record);
+            let is_lost = |fork: &Trial| fork.lost_at.is_some() && find_lost_records(&fork.world).contains(&turn.record);
             // Allow extra time, because a fork with longer operator delays loses the record later.
             while fork.world.now < turn.lost_at + 2 * MAX_OPERATOR_DELAY && !is_lost(&fork) && fork.step(&self.lost) {}
             is_lost(&fork)
@@ -188,9 +189,9 @@ pub(super) struct PointOfNoReturn {
     number: u64,
     lost_at: Micros,
     record: (TopicPartition, OffsetAndEpoch),
-    /// A step count at which the record could still be saved.
+    /// A number of steps into the run at which the record could still be saved.
     savable_step: usize,
-    /// A step count at which the loss was inevitable. `at` is the time of that step.
+    /// A number of steps into the run at which the loss was inevitable. The field `at` holds the corresponding time.
     inevitable_step: usize,
     pub(super) at: Micros,
 }
@@ -226,10 +227,10 @@ impl Trial {
             return self.world.step() && self.update_lost_at(lost_before);
         }
         self.world.idle_to(self.next_at);
-        match self.plan.next(&self.world) {
+        match self.plan.next_command(&self.world) {
             Some(command) => {
                 let when = self.world.when();
-                // Skip a command that is refused, for example because it has already been carried out.
+                // Skip a command that is refused, for example because the cluster is already in the requested state.
                 if let Ok(id) = self.world.apply(&command) {
                     self.applied.push((when, command));
                     self.waits_for = Some(id);
@@ -248,7 +249,8 @@ impl Trial {
     fn update_lost_at(&mut self, lost_before: &LostRecords) -> bool {
         if !self.world.facts.is_empty() {
             self.world.facts.clear();
-            let is_lost = self.world.ledger.lost().next().is_some() && lost(&self.world).iter().any(|record| !lost_before.contains(record));
+            let is_lost = self.world.ledger.lost_after_ack().next().is_some()
+                && find_lost_records(&self.world).iter().any(|record| !lost_before.contains(record));
             self.lost_at = if is_lost { self.lost_at.or(Some(self.world.now)) } else { None };
         }
         true

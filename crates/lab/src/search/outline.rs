@@ -1,6 +1,6 @@
-//! Hashes the cluster state that determines the effect of a fault. Two clusters with the same outline differ only in times, random state,
-//! counters and node names, so a fault affects both in the same way. The search therefore tries equivalent states and interchangeable
-//! brokers only once.
+//! Computes a cluster's outline: a hash of the state that determines the effect of a fault. Two clusters with the same outline differ only
+//! in times, random state, counters and node names, so a fault affects both in the same way. The search therefore tries equivalent states
+//! and interchangeable brokers only once.
 
 use super::fault::{CandidateFault, FaultKind};
 use super::run::SearchRun;
@@ -44,9 +44,9 @@ pub(super) fn node_hash(world: &World, node: NodeId) -> u64 {
             }
         }
     } else if let Some(controller) = world.controllers.get(&node.0) {
-        (controller.is_active, controller.committed().end_offset).hash(&mut state);
+        (controller.is_active, controller.committed_image().end_offset).hash(&mut state);
     } else if let Some(client) = world.clients.get(&node) {
-        for sent in world.ledger.sends(node).filter(|sent| !sent.is_complete()) {
+        for sent in world.ledger.recent_sends(node).filter(|sent| !sent.is_complete()) {
             let stage = match sent.status {
                 SendStatus::Sent { retried } => u8::from(retried),
                 _ => 2,
@@ -66,7 +66,7 @@ pub(super) fn node_hash(world: &World, node: NodeId) -> u64 {
 pub(super) struct Outline {
     nodes: Vec<(NodeId, u64)>,
     all: u64,
-    /// The time remaining until each relevant message arrives and each delayed client command runs, in ascending order.
+    /// The remaining delays of all relevant in-flight messages and delayed client commands, in ascending order.
     pending_delays: Vec<Micros>,
 }
 
@@ -120,7 +120,7 @@ impl Outline {
         colours.sort();
         let records = image.into_iter().flat_map(|image| partitions(image));
         let records: Vec<_> =
-            records.map(|(partition, _)| (world.ledger.acknowledged(&partition), world.ledger.lost_count(&partition))).collect();
+            records.map(|(partition, _)| (world.ledger.acknowledged_count(&partition), world.ledger.lost_count(&partition))).collect();
         let commands = run.command_times.iter().filter(|at| **at > world.now);
         let all = hash((colours, records, commands.clone().count()));
         let arrivals = world.messages().filter(|(flight, ..)| !flight.held && counts(flight.from) && counts(flight.to));
@@ -144,7 +144,7 @@ impl Outline {
     }
 }
 
-/// Whether a message can change relevant state, unlike the empty fetches that idle nodes keep exchanging.
+/// Whether a message can change state that matters to the search. The empty fetches between idle nodes cannot.
 fn can_change_state(request: &Request, response: Option<&Response>) -> bool {
     match (request, response) {
         (Request::Produce { .. } | Request::AlterPartition { .. }, _) => true,

@@ -1,4 +1,4 @@
-//! Generates random runs, with more faults, other durations, slower links and more traffic than the exhaustive search can try.
+//! Generates random runs. They cover what the exhaustive search cannot: more faults, varied fault durations, slower links and more traffic.
 
 use super::fault::{CandidateFault, FaultKind};
 use super::instants::sort_key;
@@ -13,7 +13,7 @@ const MAX_FAULTS_PER_RUN: u64 = 5;
 const MAX_SLOW_LINKS: u64 = 3;
 
 /// Generates the random schedule for the seed `number`. The result is the same on every machine.
-pub(super) fn schedule(world: &World, faults: &[Rc<CandidateFault>], meanwhile: &[Command], lasts: Micros, number: u64) -> Schedule {
+pub(super) fn random_schedule(world: &World, faults: &[Rc<CandidateFault>], meanwhile: &[Command], lasts: Micros, number: u64) -> Schedule {
     let mut rng = Rng::stream(number, "search");
     let begin = world.now;
     let mut meanwhile = meanwhile.to_vec();

@@ -15,13 +15,13 @@ const ACKS_ALL: &str = "acks=all";
 /// A scenario with one setting changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remedy {
-    /// Such as `acks=all`.
+    /// The changed setting, such as `acks=all`.
     pub setting: String,
     pub scenario: String,
 }
 
-/// Returns one variant of the scenario for each safer setting that it does not use yet. The setting is changed in every command that
-/// accepts it.
+/// Returns one variant of the scenario for each safer setting that the scenario does not use yet. In each variant, the setting is changed
+/// in every command that accepts it.
 pub fn remedies(scenario: &str) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
     let commands: Vec<&Command> = script.steps.iter().map(|step| &step.command).collect();
@@ -51,9 +51,9 @@ pub(crate) fn current_acks(world: &World) -> String {
     Vec::from_iter(settings).join(", ")
 }
 
-/// Returns the scenario with the opposite `acks`: `1` if all running producers in `world` use `all`, and otherwise `all`. Returns `None` if
-/// no producer is running or one cannot use that setting, such as a transactional producer.
-pub fn other_acks(scenario: &str, world: &World) -> Option<Remedy> {
+/// Returns the scenario with the opposite `acks` setting: `acks=1` if all running producers in `world` use `acks=all`, and `acks=all`
+/// otherwise. Returns `None` if no producer is running, or if a producer (such as a transactional one) cannot use the new setting.
+pub fn with_opposite_acks(scenario: &str, world: &World) -> Option<Remedy> {
     let script = Script::parse(scenario).ok()?;
     let setting = match &*current_acks(world) {
         "" => return None,

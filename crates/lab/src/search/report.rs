@@ -16,23 +16,25 @@ pub struct SearchSpec {
     pub promise: Promise,
     /// The faults to try.
     pub kinds: Vec<FaultKind>,
-    /// The nodes that may fail: node names, or `brokers`, `controllers` and `clients`. Links between them may fail too.
+    /// The nodes that may fail, each given by its name or its class (`brokers`, `controllers` or `clients`). Network links between these
+    /// nodes may fail too.
     pub nodes: Vec<NodeSelector>,
-    /// Exclusions: faults given by their command, such as `cut 1 2`, and nodes given by their name, such as `broker-2`.
+    /// The faults and nodes to exclude from the search. A fault is given by its command, such as `cut 1 2`, and a node by its name, such as
+    /// `broker-2`.
     pub spared: Vec<String>,
     /// How long each fault lasts. `None` derives the duration from the broker session timeout.
     pub lasts: Option<Micros>,
     /// Commands to apply when the search begins. If there are none, producers send two records each.
     #[serde(with = "commands_as_lines")]
     pub meanwhile: Vec<Command>,
-    /// The topic for those default records. `None` means the topic that the producer last wrote to.
+    /// The topic that producers write to if `meanwhile` is empty. `None` means the topic that each producer last wrote to.
     pub topic: Option<String>,
     /// The maximum number of faults in one run.
     pub faults: usize,
     /// The number of random runs after the exhaustive search.
     pub random: usize,
-    /// Whether to inject faults at every simulation step, and not only where a node's state changes. Like `equal_states`, this is slow and
-    /// serves to check that the skipped cases don't matter.
+    /// Whether to inject faults at every simulation step, and not only where a node's state changes. This slow mode verifies that the cases
+    /// that are normally skipped don't matter.
     pub every_step: bool,
     /// Whether to run a case even if an equivalent case has already been run.
     pub equal_states: bool,
@@ -58,7 +60,7 @@ impl SearchSpec {
     }
 }
 
-/// One of `of` equal parts of a search, so that it can run in parallel.
+/// One part of a search that is split into `of` equal parts, which can run in parallel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Shard {
     /// The zero-based index of this shard.
@@ -76,7 +78,7 @@ impl Shard {
     }
 
     /// Splits this shard into `count` smaller shards.
-    pub fn parts(self, count: u64) -> impl Iterator<Item = Shard> {
+    pub fn split(self, count: u64) -> impl Iterator<Item = Shard> {
         (0..count).map(move |part| Shard { index: self.index * count + part, of: self.of * count })
     }
 }
@@ -90,7 +92,7 @@ pub struct CaseTally {
     pub(crate) same: u64,
     /// The simulated or skipped cases that break the promise.
     pub broken: u64,
-    /// The number of cases that extend these by one more fault.
+    /// The number of cases that result from adding one more fault to the cases counted here.
     pub(crate) next: u64,
 }
 
@@ -107,7 +109,8 @@ impl CaseTally {
         CaseTally { run: 0, same: self.run + self.same, ..self }
     }
 
-    pub fn tried(self) -> u64 {
+    /// The number of cases that were either simulated or skipped as equivalent.
+    pub fn tried_count(self) -> u64 {
         self.run + self.same
     }
 }
@@ -153,10 +156,10 @@ pub struct SearchReport {
 
 impl SearchReport {
     /// Whether this report's shards cover the whole search.
-    pub fn is_whole(&self) -> bool {
+    pub fn covers_all_shards(&self) -> bool {
         // Split all shards to the finest size, so that shards of different sizes can be compared.
         let of = self.shares.iter().map(|share| share.of).max().unwrap_or(1);
-        let mut parts: Vec<u64> = self.shares.iter().flat_map(|share| share.parts(of / share.of.max(1))).map(|part| part.index).collect();
+        let mut parts: Vec<u64> = self.shares.iter().flat_map(|share| share.split(of / share.of.max(1))).map(|part| part.index).collect();
         parts.sort_unstable();
         parts.dedup();
         parts.len() as u64 == of
@@ -201,7 +204,7 @@ impl SearchReport {
     }
 }
 
-/// In JSON, a promise is its line of the scenario language.
+/// Serializes a promise as a line of the scenario language.
 mod promise_as_line {
     use super::Promise;
     use serde::{Deserialize, Deserializer, Serializer, de};
@@ -215,7 +218,7 @@ mod promise_as_line {
     }
 }
 
-/// In JSON, commands are their lines of the scenario language.
+/// Serializes commands as lines of the scenario language.
 mod commands_as_lines {
     use super::Command;
     use serde::{Deserialize, Deserializer, Serializer, de};

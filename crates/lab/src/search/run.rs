@@ -23,7 +23,7 @@ pub(super) struct SearchRun {
     pub(super) active_faults: Vec<(Rc<CandidateFault>, Micros)>,
     /// The time at which each `meanwhile` command takes effect.
     pub(super) command_times: Vec<Micros>,
-    /// When the last fault has ended and the last `meanwhile` command has taken effect.
+    /// The time by which all faults have ended and all `meanwhile` commands have taken effect.
     calm_at: Micros,
     /// The `degradation` of the cluster before the first fault.
     initial_degradation: usize,
@@ -73,7 +73,7 @@ impl SearchRun {
     }
 
     /// Runs the simulation up to `when`.
-    pub(super) fn go_to(&mut self, when: When) {
+    pub(super) fn run_until(&mut self, when: When) {
         while self.world.is_due_before(when) {
             self.world.step();
             self.collect_facts();
@@ -111,8 +111,8 @@ impl SearchRun {
         false
     }
 
-    /// Whether the run can end: the cluster is as healthy as before the first fault and all records pending at the last check have an
-    /// outcome, or the recovery timeout has passed.
+    /// Whether the run can end. It can end once the cluster is as healthy as before the first fault and every record that was pending at
+    /// the last check has an outcome. It also ends when the recovery timeout has passed.
     fn is_over(&mut self) -> bool {
         let now = self.world.now;
         if now < self.calm_at {
@@ -129,7 +129,7 @@ impl SearchRun {
 
 fn unanswered(world: &World) -> Vec<RecordId> {
     let running = world.producers().filter(|(node, _)| world.is_up(**node));
-    running.flat_map(|(node, _)| world.ledger.sends(*node)).filter(|sent| !sent.is_complete()).map(|sent| sent.record).collect()
+    running.flat_map(|(node, _)| world.ledger.recent_sends(*node)).filter(|sent| !sent.is_complete()).map(|sent| sent.record).collect()
 }
 
 /// Counts the consumers that have no position. A restarted consumer has none until it rejoins its group, and may then read records again.

@@ -23,7 +23,7 @@ pub(super) struct Injection {
 pub(super) struct Schedule {
     /// The commands that are applied when the search begins. Some of them are delayed with `after`.
     pub(super) meanwhile: Vec<Command>,
-    /// Sorted by injection time.
+    /// The faults to inject, sorted by injection time.
     pub(super) injections: Vec<Injection>,
 }
 
@@ -56,11 +56,11 @@ impl Schedule {
     }
 
     /// Runs the schedule up to its last fault. Returns `None` if a command or a fault cannot be applied.
-    pub(super) fn play(&self, base: &SearchRun) -> Option<SearchRun> {
+    pub(super) fn run_to_last_fault(&self, base: &SearchRun) -> Option<SearchRun> {
         let mut run = base.clone();
         run.apply_traffic(&self.meanwhile).ok()?;
         for strike in &self.injections {
-            run.go_to(strike.when);
+            run.run_until(strike.when);
             if !run.inject(&strike.fault, strike.lasts) {
                 return None;
             }
@@ -69,7 +69,7 @@ impl Schedule {
     }
 
     /// Simplifies the schedule greedily for as long as `breaks` still returns `true`.
-    pub(super) fn shrunk(mut self, world: &World, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
+    pub(super) fn shrink(mut self, world: &World, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
         while let Some(simpler) = self.simpler(world).into_iter().find(|simpler| breaks(simpler)) {
             self = simpler;
         }

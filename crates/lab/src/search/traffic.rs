@@ -15,14 +15,15 @@ const MAX_TOPICS_PER_PRODUCER: usize = 3;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
-/// Makes each of the [`senders`] send `count` records a second, spread over the partitions of its topic.
-pub fn streams(world: &World, count: u32) -> Vec<Command> {
+/// Returns the `rate` commands that make each of the [`writing_producers`] send `count` records per second, spread over the partitions of
+/// its topic.
+pub fn stream_commands(world: &World, count: u32) -> Vec<Command> {
     let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
         let send =
             Send { topic: partitions.into_iter().next()?.topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
         Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
     };
-    senders(world, None).into_iter().filter_map(stream).collect()
+    writing_producers(world, None).into_iter().filter_map(stream).collect()
 }
 
 /// Whether a running producer sends a steady stream.
@@ -30,7 +31,7 @@ pub fn has_stream(world: &World) -> bool {
     world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
 }
 
-/// Returns the default traffic: each sender writes two records to each of its partitions.
+/// Returns the default traffic: each of the `writing_producers` sends two records to each of its partitions.
 pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command> {
     let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
         // A compacted topic refuses records without a key.
@@ -41,19 +42,19 @@ pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command
         };
         [send("record-1"), Command::After { delay: SECOND_RECORD_DELAY, command: Rc::new(send("record-2")) }]
     };
-    let each = senders(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
+    let each = writing_producers(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
     each.flat_map(sends).collect()
 }
 
 /// Returns the producers that write during a search, each with its partitions. Only the first running producer with each `acks` value is
 /// used, because the others would lose records in the same way. Unless `topic` is given, a producer writes to the partition of its latest
 /// record or, if it has sent none, to the topics with the smallest ISRs.
-pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
+pub fn writing_producers(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
     let mut known = BTreeSet::new();
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
     let sends = |(node, producer): (&NodeId, &ProducerNode)| {
         let chosen = topic.and_then(|topic| smallest_isr_partition(world, topic)).map(|(_, partition)| partition);
-        let latest = world.ledger.sends(*node).next_back().map(|sent| sent.partition.clone());
+        let latest = world.ledger.recent_sends(*node).next_back().map(|sent| sent.partition.clone());
         (producer.name.clone(), chosen.or(latest).map_or_else(|| least_replicated_partitions(world), |partition| vec![partition]))
     };
     running.map(sends).filter(|(_, partitions)| !partitions.is_empty()).collect()
@@ -62,17 +63,17 @@ pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPar
 /// Whether a fault could lose data: acknowledged records exist, or a producer will write during the search.
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
-    !senders(world, None).is_empty()
-        || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged(&partition) > 0)
+    !writing_producers(world, None).is_empty()
+        || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged_count(&partition) > 0)
 }
 
 /// Iterates over the non-internal topics.
-pub fn topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
+pub fn user_topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
     world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
 }
 
-/// Returns the ISR size and id of the topic's partition with the smallest ISR. Leaderless partitions rank last, because they accept no
-/// records.
+/// Finds the topic's partition with the smallest ISR, and returns the ISR size and the partition. Leaderless partitions rank last, because
+/// they accept no records.
 fn smallest_isr_partition(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
     let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
     let in_sync = of.partitions.iter().map(|partition| if partition.leader == NO_LEADER { usize::MAX } else { partition.isr.len() });
@@ -81,15 +82,15 @@ fn smallest_isr_partition(world: &World, topic: &str) -> Option<(usize, TopicPar
 
 /// Returns one partition from each of the topics with the smallest ISRs.
 fn least_replicated_partitions(world: &World) -> Vec<TopicPartition> {
-    let all: BTreeSet<_> = topics(world).filter_map(|topic| smallest_isr_partition(world, topic)).collect();
+    let all: BTreeSet<_> = user_topics(world).filter_map(|topic| smallest_isr_partition(world, topic)).collect();
     all.into_iter().take(MAX_TOPICS_PER_PRODUCER).map(|(_, partition)| partition).collect()
 }
 
-/// Returns the topics that neither these commands nor a steady stream write to.
-pub(super) fn other_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
+/// Returns the topics that neither the `meanwhile` commands nor a steady stream write to.
+pub(super) fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
     let sends: Vec<&Send> = meanwhile.iter().filter_map(send_of).chain(streams).collect();
-    topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
+    user_topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
 }
 
 fn send_of(command: &Command) -> Option<&Send> {

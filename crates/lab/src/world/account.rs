@@ -1,8 +1,8 @@
-//! Accounts for the client impact of a run: how long each client waited for acks or records, and which records were rejected, failed, lost,
-//! stored twice or read twice.
+//! Measures the impact of a run on its clients: how long each client waited for acks or records, and which records were rejected, failed,
+//! lost, stored twice or read twice.
 //!
-//! An [`Account`] observes a world without changing it. It can start at any instant and receives the facts from then on. All evaluations of
-//! a run are based on it.
+//! An [`Account`] observes a world without changing it. It can start at any instant and receives all later facts. Every evaluation of a run
+//! is based on an `Account`.
 
 mod history;
 mod holes;
@@ -60,16 +60,16 @@ struct KeyedRecord {
 struct ExternalWrites {
     /// The number of batches without a response.
     open: u32,
-    /// When the client started waiting for an ack, if it is still waiting.
+    /// The time at which the client started waiting for an ack, or `None` if it is not waiting.
     waits_since: Option<Micros>,
-    /// When the client's connection to the leader broke. Cleared by its next send.
+    /// The time at which the client's connection to the leader broke. The client's next send resets this to `None`.
     cut_off_at: Option<Micros>,
 }
 
 /// The progress of a consumer or group in one partition.
 #[derive(Clone, Debug, Default)]
 struct ReaderProgress {
-    /// When this reader started reading the partition.
+    /// The time at which this reader started reading the partition.
     since: Micros,
     /// Whether the group left after reading everything, so that new records do not count as unread.
     is_done: bool,
@@ -77,11 +77,11 @@ struct ReaderProgress {
     next: Option<i64>,
     /// One past the highest offset ever read.
     read_to: i64,
-    /// Since when records have been available without any being read.
+    /// The time since which unread records have been available and none has been read. `None` if the reader is not waiting.
     waits_since: Option<Micros>,
     /// The group's committed offset.
     committed: i64,
-    /// The consumer that read most recently, and when.
+    /// The consumer that read most recently, and the time of that read.
     last: Option<(NodeId, Micros)>,
     /// The member to which the partition was most recently assigned.
     owner: Option<NodeId>,
@@ -94,7 +94,7 @@ struct PartitionAccount {
     leader_epoch: i32,
     leader: Option<NodeId>,
     readers: SortedMap<ReportedClient, ReaderProgress>,
-    /// The number and offset of each producer's latest acknowledged record.
+    /// The record number and offset of each producer's latest acknowledged record.
     latest: SortedMap<NodeId, (u32, i64)>,
     keyed: VecDeque<KeyedRecord>,
     history: History,
@@ -121,7 +121,7 @@ pub struct Account {
     writes: SortedMap<(NodeId, TopicPartition), ExternalWrites>,
     /// How often each client got each error.
     errors: SortedMap<(&'static str, NodeId), u64>,
-    /// The partitions that have no leader according to the controller, and since when.
+    /// The partitions that have no leader according to the controller, each with the time at which it went offline.
     offline: SortedMap<TopicPartition, FactAt>,
     leaders: Leaders,
     /// The group that a member has just left voluntarily.
@@ -131,13 +131,13 @@ pub struct Account {
     reads: ActivityTimeline,
     expired: Vec<i32>,
     has_silent_failure: bool,
-    /// Share groups, in which several members read a partition.
+    /// The names of the share groups. In a share group, several members read the same partition.
     shared: Vec<Rc<str>>,
     /// For each reader, the highest record number read per producer and key.
     order: SortedMap<ReportedClient, BTreeMap<(i32, Rc<str>), u32>>,
     holes: Holes,
-    /// The records that were already lost after an ack when the account began. The next two fields hold those already lost after a read or
-    /// stored twice.
+    /// The acknowledged records that were already lost when the account began. Likewise, the next two fields hold the records that had
+    /// already been lost after a read, and the records that had already been stored twice.
     lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     read_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     stored_before: Vec<(TopicPartition, OffsetAndEpoch)>,
@@ -146,17 +146,18 @@ pub struct Account {
 impl Account {
     /// Starts an account at the world's current instant, with all clients that are producing or consuming.
     pub fn begin(world: &World) -> Account {
-        let stored_before = world.ledger.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
+        let stored_before = world.ledger.extra_copies().map(|(partition, position)| (partition.clone(), position)).collect();
         let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
-        let outside = world.outside().map(|(node, _)| *node).collect();
-        let mut account = Account { since: world.now, lost_before: lost(world), read_before, stored_before, outside, ..Account::default() };
+        let outside = world.outside_clients().map(|(node, _)| *node).collect();
+        let mut account =
+            Account { since: world.now, lost_before: find_lost_records(world), read_before, stored_before, outside, ..Account::default() };
         account.leaders = Leaders::begin(world);
         for (partition, _) in offline(world) {
             account.offline.insert(partition, FactAt { at: world.now, fact: world.fact_count });
         }
         for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
             account.clients.insert(ReportedClient::Producer(*node), ClientStats::default());
-            for sent in world.ledger.sends(*node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record)) {
+            for sent in world.ledger.recent_sends(*node).filter(|sent| !sent.is_complete() && producer.client.has_sent(sent.record)) {
                 account.unacked.insert(
                     sent.record,
                     UnackedRecord { partition: sent.partition.clone(), key: None, since: world.now, is_stored: false },
@@ -170,7 +171,7 @@ impl Account {
                 account.init_reader(world, *node, partition, position.valid_offset());
             }
         }
-        for (node, client) in world.outside().filter(|(node, _)| world.is_up(**node)) {
+        for (node, client) in world.outside_clients().filter(|(node, _)| world.is_up(**node)) {
             for (partition, write) in &client.writes {
                 account.partition(world, partition);
                 account.clients.entry(ReportedClient::Producer(*node)).or_default();
@@ -246,7 +247,7 @@ impl Account {
         self.partitions.entry(partition.clone()).or_default()
     }
 
-    /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
+    /// The readers that are credited when `consumer` reads from `offset`: the consumer itself and its group, if it has one.
     fn readers_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> impl Iterator<Item = ReportedClient> + use<> {
         let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
         // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
@@ -440,7 +441,8 @@ impl Account {
         }
     }
 
-    /// `latest` is the record's number and offset, and `waited` is the start and end of the producer's wait.
+    /// Handles the acknowledgement of a record. `latest` holds the record's number and offset. `waited` holds the start and end times of
+    /// the producer's wait.
     fn on_acknowledged(&mut self, fact: u64, node: NodeId, partition: &TopicPartition, latest: (u32, i64), waited: (Micros, Micros)) {
         let known = self.partitions.entry(partition.clone()).or_default().latest.entry(node).or_insert(latest);
         // The ack of a retried record can arrive after the acks of later records.
@@ -460,7 +462,8 @@ impl Account {
         });
     }
 
-    /// Records that a producer's wait ended with an ack or an error, and applies `count` to the producer's and the partition's tally.
+    /// Records that a producer's wait ended with an ack or an error. Calls `count` to update the statistics of both the producer and the
+    /// partition.
     fn on_send_completed(
         &mut self,
         node: NodeId,
@@ -536,7 +539,7 @@ impl Account {
         let of = self.partitions.entry(partition.clone()).or_default();
         for client in readers {
             let is_group = matches!(client, ReportedClient::Group(_));
-            let unread = of.history.at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
+            let unread = of.history.stored_at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
             let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(at));
             let (read_to, before) = (reader.read_to, reader.last);
             if let Some(stored) = unread.filter(|_| is_group || !is_member) {
@@ -613,7 +616,7 @@ impl Account {
         self.update_reader_waits(at, partition);
     }
 
-    /// Moves a consumer's position to `to`, either past skipped offsets or because the position was `reset`.
+    /// Moves a consumer's position to the offset `to`. The position can move backwards only if `reset` is set.
     fn move_position(&mut self, at: Micros, node: NodeId, partition: &TopicPartition, (from, to): (i64, i64), reset: bool) {
         let readers: Vec<ReportedClient> = self.readers_of(node, partition, from).collect();
         let of = self.partitions.entry(partition.clone()).or_default();
@@ -650,7 +653,7 @@ impl Account {
         }
     }
 
-    /// Stops tracking the consumer on the matching partitions. Its group remains a reader of them.
+    /// Stops tracking the consumer on the partitions that `which` selects. The consumer's group is still tracked on those partitions.
     fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
         let client = ReportedClient::Consumer(node);
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
@@ -679,7 +682,7 @@ impl Account {
             acks.record_stall(ClientWait { partition: Some(open.partition.clone()), from: open.since, to: now });
         }
         for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
-            if let Some(since) = producer.client.waits_for_metadata_since() {
+            if let Some(since) = producer.client.blocked_since() {
                 keep_longest_wait(
                     &mut clients.entry(ReportedClient::Producer(*node)).or_default().longest_ack_wait,
                     None,
@@ -702,7 +705,7 @@ impl Account {
                 let tally = partitions.entry(partition.clone()).or_default();
                 note_unread(&mut clients, &mut reads, &self.groups, tally, client, partition, (since, now));
                 let offset = reader.next.unwrap_or(0);
-                if let Some(stored) = of.history.at(offset).filter(|_| is_independent(&self.groups, client)) {
+                if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent(&self.groups, client)) {
                     let (partition, from) = (partition.clone(), stored.at.max(reader.since));
                     WorstCase::keep_longest(
                         &mut worst.unread,
@@ -727,25 +730,25 @@ impl Account {
         let is_new = |before: &[(TopicPartition, OffsetAndEpoch)], partition: &TopicPartition, position| {
             !before.iter().any(|(other, at)| *at == position && other == partition)
         };
-        for (partition, position) in lost(world).iter().filter(|(partition, at)| is_new(&self.lost_before, partition, *at)) {
+        for (partition, position) in find_lost_records(world).iter().filter(|(partition, at)| is_new(&self.lost_before, partition, *at)) {
             count(partition, *position, |tally| tally.lost += 1);
             let known = worst.lost.as_ref();
             if known.is_none_or(|known| known.partition != *partition) {
-                WorstCase::keep_first(&mut worst.lost, self.case(partition, position.offset, now, |history| history.lost(*position)));
+                WorstCase::keep_first(&mut worst.lost, self.case(partition, position.offset, now, |history| history.lost_at(*position)));
             }
         }
         for (partition, position) in world.ledger.lost_after_read().filter(|(partition, at)| is_new(&self.read_before, partition, *at)) {
             count(partition, position, |tally| tally.lost_after_read += 1);
-            worst.lost_after_read.get_or_insert_with(|| self.case(partition, position.offset, now, |history| history.lost(position)));
+            worst.lost_after_read.get_or_insert_with(|| self.case(partition, position.offset, now, |history| history.lost_at(position)));
         }
-        for (partition, position) in world.ledger.stored_again().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
+        for (partition, position) in world.ledger.extra_copies().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
             count(partition, position, |tally| tally.stored_twice += 1);
-            let stored = |history: &History| history.at(position.offset);
+            let stored = |history: &History| history.stored_at(position.offset);
             WorstCase::keep_first(&mut worst.stored_twice, self.case(partition, position.offset, now, stored));
         }
-        for (partition, position) in world.ledger.stored_late() {
+        for (partition, position) in world.ledger.reordered_records() {
             count(partition, position, |tally| tally.out_of_order += 1);
-            let stored = |history: &History| history.at(position.offset);
+            let stored = |history: &History| history.stored_at(position.offset);
             WorstCase::keep_first(&mut worst.out_of_order, self.case(partition, position.offset, now, stored));
         }
         let clients = clients.into_iter().map(|(client, tally)| {
@@ -770,7 +773,7 @@ impl Account {
             clients: clients.collect(),
             partitions: partitions.into_iter().collect(),
             offline: offline(world).map(|(partition, _)| partition).collect(),
-            leaderless: self.leaders.longest(now),
+            leaderless: self.leaders.longest_leaderless_duration(now),
             expired: self.expired.clone(),
             has_silent_failure: self.has_silent_failure,
             worst,
@@ -780,7 +783,8 @@ impl Account {
         }
     }
 
-    /// Builds the `WorstCase` for a record, at the fact that `when` finds in its partition's history, or else at `now`.
+    /// Builds the `WorstCase` for a record. The closure `when` looks up the relevant fact in the partition's history. The case gets the
+    /// time of that fact, or `now` if there is none.
     fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<FactAt>) -> WorstCase {
         let moment = self.partitions.get(partition).and_then(|of| when(&of.history));
         let at = moment.map_or(now, |moment| moment.at);
@@ -798,7 +802,7 @@ impl Account {
         !self.offline.is_empty()
     }
 
-    /// Whether any client has been waiting since before `at`, for an ack or with unread records.
+    /// Whether any client has been waiting for an ack, or has had unread records, since before the time `at`.
     pub fn has_waited_since(&self, at: Micros) -> bool {
         self.unacked.values().any(|open| open.since < at)
             || self.partitions.values().flat_map(|of| of.readers.values()).any(|reader| reader.waits_since.is_some_and(|since| since < at))
@@ -824,9 +828,10 @@ fn offline(world: &World) -> impl Iterator<Item = (TopicPartition, &[i32])> {
     })
 }
 
-/// Acknowledged records that the leader lacks or, without a leader, that no replica has.
-pub(crate) fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
-    let mut lost: Vec<_> = world.ledger.lost().map(|(partition, position)| (partition.clone(), position)).collect();
+/// Returns the acknowledged records that are lost. A record is lost if the leader lacks it or, in an offline partition, if every replica
+/// lacks it.
+pub(crate) fn find_lost_records(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+    let mut lost: Vec<_> = world.ledger.lost_after_ack().map(|(partition, position)| (partition.clone(), position)).collect();
     for (partition, replicas) in offline(world) {
         let logs = replicas.iter().filter_map(|id| world.brokers.get(id)?.log(&partition));
         let gone = world.ledger.missing_in(&partition, logs).into_iter().map(|position| (partition.clone(), position));
@@ -835,7 +840,8 @@ pub(crate) fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
     lost
 }
 
-/// Records an interval with unread records for the reader and, unless its group already counts it, for the partition.
+/// Adds an interval with unread records to the reader's statistics. Unless the reader is a group member, also adds it to the partition's
+/// statistics.
 fn note_unread(
     clients: &mut SortedMap<ReportedClient, ClientStats>,
     reads: &mut ActivityTimeline,

@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// The time until the controller of a new ZooKeeper cluster has first checked for preferred leaders, after which the cluster is ready.
+/// How long the controller of a new ZooKeeper cluster takes to run its first preferred leader check. The cluster counts as ready after that
+/// check.
 const FIRST_LEADER_BALANCE_DELAY: Micros = 6 * SECOND;
 /// How many records are kept per producer for a later `await`.
 const MAX_AWAITABLE_RECORDS: usize = 1_000;
@@ -20,7 +21,7 @@ const MAX_AWAITABLE_RECORDS: usize = 1_000;
 /// The result of sending a record.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum SendOutcome {
-    /// `offset` is `None` with acks=0.
+    /// The record was acknowledged. With acks=0, `offset` is `None`.
     Acknowledged {
         partition: TopicPartition,
         offset: Option<i64>,
@@ -30,7 +31,7 @@ pub(super) enum SendOutcome {
     },
 }
 
-/// `orders-0@7`, `orders-0@?`, or the name of the error.
+/// Formats the outcome as `orders-0@7`, as `orders-0@?` if the offset is unknown, or as the name of the error.
 impl fmt::Display for SendOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -47,31 +48,31 @@ type SendOutcomes = Vec<(RecordId, Option<SendOutcome>)>;
 /// The condition on which a command completes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum PendingCommand {
-    /// These brokers are active, or the deadline has passed. A new cluster has no deadline.
+    /// Waits until these brokers are active or the deadline has passed. There is no deadline while a new cluster is starting.
     Active { brokers: Vec<i32>, since: Micros, deadline: Option<Micros> },
-    /// The admin client's call has completed.
+    /// Waits until the admin client's call has completed.
     Admin { id: u64 },
-    /// All `count` records, sent one after another, have an outcome.
+    /// Sends `count` records one after another, and waits until each has an outcome.
     Produce { node: NodeId, send: Send, count: u32, records: SendOutcomes },
     /// Completes immediately. The records are kept for a later `await`.
     Sent { node: NodeId, records: SendOutcomes },
-    /// All previously sent records have an outcome.
+    /// Waits until all previously sent records have an outcome.
     Await { node: NodeId, records: SendOutcomes },
-    /// A consumer's commit has completed.
+    /// Waits until a consumer's offset commit has completed.
     Commit { node: NodeId },
-    /// A consumer knows all its positions, which are then added to the producer's transaction.
+    /// Waits until a consumer knows all its positions, and then adds them to the producer's transaction.
     Positions { node: NodeId, producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32>, until: Micros },
-    /// A call of a transactional producer has completed or exceeded `max.block.ms`.
+    /// Waits until a call of a transactional producer has completed or exceeded `max.block.ms`.
     Transaction { node: NodeId, call: u64, deadline: Micros },
-    /// A share consumer's acknowledgements have completed.
+    /// Waits until a share consumer's acknowledgements have completed.
     Acknowledge { node: NodeId },
-    /// The process has exited.
+    /// Waits until the node's process has exited.
     Stop { node: NodeId },
-    /// The clock has reached `until`.
+    /// Waits until the clock has reached `until`.
     Wait { until: Micros },
-    /// The deferred commands with these ids have finished.
+    /// Waits until the deferred commands with these ids have finished.
     Later { ids: Vec<u64> },
-    /// The output is known, and becomes available at `at`.
+    /// Waits until the time `at`, and then returns the output `answer`.
     Answered { answer: Vec<String>, at: Micros },
 }
 
@@ -93,7 +94,7 @@ impl CommandTracker {
         self.commands + 1
     }
 
-    pub(super) fn take(&mut self, id: CommandId) -> Option<Vec<String>> {
+    pub(super) fn take_output(&mut self, id: CommandId) -> Option<Vec<String>> {
         let has_answer = id.0 <= self.commands && !self.pending.contains_key(&id.0);
         has_answer.then(|| self.done.remove(&id.0).unwrap_or_default())
     }
@@ -102,7 +103,7 @@ impl CommandTracker {
         self.pending.len()
     }
 
-    /// Whether a record was sent by `send` and is still tracked.
+    /// Whether a record was sent by a `send` command and is still tracked.
     pub(super) fn has_sent(&self, record: RecordId) -> bool {
         let records = self.sent.get(&NodeId(record.producer));
         records.is_some_and(|records| records.binary_search_by_key(&record, |(id, _)| *id).is_ok())
@@ -286,13 +287,14 @@ impl PendingCommand {
             }
             PendingCommand::Stop { node } => done(!cluster.is_up(*node)),
             PendingCommand::Wait { until } => done(now >= *until),
-            PendingCommand::Later { ids } => done(!ids.iter().any(|id| later.has(*id))),
+            PendingCommand::Later { ids } => done(!ids.iter().any(|id| later.is_registered(*id))),
             PendingCommand::Answered { answer, at } => (now >= *at).then(|| std::mem::take(answer)),
         }
     }
 }
 
-/// Whether brokers are registered in ZooKeeper. A new cluster also waits until every broker knows all the others.
+/// Returns the command's (empty) output once the brokers are registered in ZooKeeper or the deadline has passed. In a new cluster, every
+/// broker must also know all the others.
 fn are_registered(cluster: &Cluster, brokers: &[i32], since: Micros, deadline: Option<Micros>) -> Option<Vec<String>> {
     let there = cluster.metadata()?.brokers.len();
     let is_in = |id: &i32| {
@@ -301,7 +303,7 @@ fn are_registered(cluster: &Cluster, brokers: &[i32], since: Micros, deadline: O
         gave_up || (broker.epoch >= 0 && (deadline.is_some() || broker.image.brokers.len() == there))
     };
     let all = brokers.iter().all(is_in) && (deadline.is_some() || there == brokers.len());
-    // When the last broker of a real cluster is up, its controller has already checked for preferred leaders once.
+    // By the time the last broker of a real cluster is up, the controller has already run one preferred leader check.
     let settled = deadline.is_some() || cluster.now >= since + FIRST_LEADER_BALANCE_DELAY;
     (all && settled || deadline.is_some_and(|deadline| cluster.now >= deadline)).then(Vec::new)
 }

@@ -1,5 +1,4 @@
-//! A canonical text line for every fact, and a fingerprint for every cluster. The command line prints them, and they are used to compare
-//! runs.
+//! Canonical text for facts and clusters, and fingerprints of that text. The command line prints both, and they are used to compare runs.
 
 use super::print::{DisplayDuration, FaultText};
 use super::trace::TraceEntry;
@@ -22,30 +21,30 @@ impl fmt::Display for Instant {
     }
 }
 
-/// The line of a fact: time, node, name, and its fields in a fixed order.
+/// Formats a trace entry as one line of text: the time, the node, the fact's name, and the fact's fields in a fixed order.
 ///
 /// `3.004512 broker-1 HighWatermarkAdvanced orders-0 from=0 to=1`
-pub fn line(cluster: &Cluster, entry: &TraceEntry) -> String {
+pub fn format_entry(cluster: &Cluster, entry: &TraceEntry) -> String {
     let mut text = String::new();
     write_line(cluster, entry, &mut text);
     text
 }
 
-/// Appends [`line`] to `text`.
+/// Appends the output of [`format_entry`] to `text`.
 pub(crate) fn write_line(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
     let _ = write!(text, "{} {} ", Instant(entry.at), cluster.name(entry.node));
     write_fact(cluster, &entry.fact, text);
 }
 
-/// A fact without time and node.
-pub fn fact(cluster: &Cluster, fact: &Fact) -> String {
+/// Formats a fact like [`format_entry`], but without the time and the node.
+pub fn format_fact(cluster: &Cluster, fact: &Fact) -> String {
     let mut text = String::new();
     write_fact(cluster, fact, &mut text);
     text
 }
 
-/// A record's identity: its producer and its sequence number, as `p1#17`.
-pub(crate) fn record(cluster: &Cluster, record: &RecordId) -> String {
+/// Formats a record id as its producer and sequence number, such as `p1#17`.
+pub(crate) fn format_record_id(cluster: &Cluster, record: &RecordId) -> String {
     format!("{}#{}", cluster.name(NodeId(record.producer)), record.number)
 }
 
@@ -65,7 +64,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
     // Writing into a String cannot fail.
     let _ = match fact {
         Fact::RecordSent { record: r, partition, key, choice } => {
-            let _ = write!(f, "RecordSent {partition} record={}", record(cluster, r));
+            let _ = write!(f, "RecordSent {partition} record={}", format_record_id(cluster, r));
             if let Some(key) = key {
                 let _ = write!(f, " key={key}");
             }
@@ -78,14 +77,14 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::RecordAcknowledged { record: r, partition, offset, sent_at } => {
             let offset = offset.map_or("?".to_string(), |o| o.to_string());
-            write!(f, "RecordAcknowledged {partition} record={} offset={offset} sentAt={}", record(cluster, r), Instant(*sent_at))
+            write!(f, "RecordAcknowledged {partition} record={} offset={offset} sentAt={}", format_record_id(cluster, r), Instant(*sent_at))
         }
         Fact::RecordFailed { record: r, partition, error, .. } => {
             let _ = f.write_str("RecordFailed");
             if let Some(partition) = partition {
                 let _ = write!(f, " {partition}");
             }
-            write!(f, " record={} error={error}", record(cluster, r))
+            write!(f, " record={} error={error}", format_record_id(cluster, r))
         }
         Fact::BatchRetried { partition, records, error } => write!(f, "BatchRetried {partition} records={records} error={error}"),
         Fact::ProducerIdAssigned { producer_id, epoch } => write!(f, "ProducerIdAssigned producerId={producer_id} producerEpoch={epoch}"),
@@ -170,7 +169,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, " client={}", cluster.name(*client))
         }
         Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, .. } => {
-            let records: Vec<String> = records.iter().map(|r| record(cluster, r)).collect();
+            let records: Vec<String> = records.iter().map(|r| format_record_id(cluster, r)).collect();
             let _ = write!(f, "Appended {partition} baseOffset={base_offset} lastOffset={last_offset} leaderEpoch={leader_epoch}");
             write!(f, " records={}", records.join(","))
         }
@@ -195,7 +194,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::LogCompacted { partition, records } => write!(f, "LogCompacted {partition} records={records}"),
         Fact::ReplicaFailed { partition } => write!(f, "ReplicaFailed {partition}"),
         Fact::IsrProposed { partition, from, to } => {
-            write!(f, "IsrProposed {partition} from={} to={}", describe::ids(from), describe::ids(to))
+            write!(f, "IsrProposed {partition} from={} to={}", describe::format_sorted_ids(from), describe::format_sorted_ids(to))
         }
         Fact::BrokerRunning { broker } => write!(f, "BrokerRunning broker={broker}"),
         Fact::RegistrationTimedOut { broker } => write!(f, "RegistrationTimedOut broker={broker}"),
@@ -218,7 +217,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "LeaderElected {partition} from={from} to={to} leaderEpoch={leader_epoch} unclean={unclean}")
         }
         Fact::IsrChanged { partition, from, to } => {
-            write!(f, "IsrChanged {partition} from={} to={}", describe::ids(from), describe::ids(to))
+            write!(f, "IsrChanged {partition} from={} to={}", describe::format_sorted_ids(from), describe::format_sorted_ids(to))
         }
         Fact::TopicCreated { topic, partitions, replication_factor } => {
             write!(f, "TopicCreated topic={topic} partitions={partitions} replicationFactor={replication_factor}")
@@ -258,9 +257,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
     };
 }
 
-/// The canonical text of a world: the output of [`state`], and the facts not drained yet.
-pub(crate) fn text(world: &World) -> String {
-    let mut text = format!("step={} now={} stated={}\n{}", world.step, Instant(world.now), world.fact_count, state(world));
+/// The canonical text of a world: the output of [`format_state`], and the facts that have not been drained yet.
+pub(crate) fn format_world(world: &World) -> String {
+    let mut text = format!("step={} now={} stated={}\n{}", world.step, Instant(world.now), world.fact_count, format_state(world));
     for entry in &world.facts {
         write_line(world, entry, &mut text);
         text.push('\n');
@@ -269,7 +268,7 @@ pub(crate) fn text(world: &World) -> String {
 }
 
 /// The canonical text of the brokers, partitions, logs, groups and links.
-pub fn state(world: &World) -> String {
+pub fn format_state(world: &World) -> String {
     let mut text = String::new();
     let mut put = |lines: Vec<String>| {
         for line in lines {
@@ -305,9 +304,9 @@ pub fn state(world: &World) -> String {
     text
 }
 
-/// A hash of [`text`]. It is the same in every build, native or wasm, if the runs are the same.
+/// A hash of the output of [`format_world`]. Equal runs have the same fingerprint in every build, native or wasm.
 pub fn fingerprint(world: &World) -> u64 {
-    fnv1a(text(world).as_bytes())
+    fnv1a(format_world(world).as_bytes())
 }
 
 /// The 64-bit FNV-1a hash.

@@ -37,11 +37,11 @@ pub(crate) enum Invariant {
     Registration,
     /// With clean elections and `min.insync.replicas` of at least 2, every member of ISR and ELR has every committed record.
     CommittedPrefix,
-    /// Every partition has a leader again after all faults have ended.
+    /// After all faults have ended, every partition has a leader again.
     HasLeader,
-    /// Every replica is in sync and equals the leader's log after all faults have ended.
+    /// After all faults have ended, every replica is in sync and has the same log as the leader.
     ReplicasAgree,
-    /// Under the conditions of `CommittedPrefix`, every record acknowledged with acks=all is at its offset.
+    /// Under the conditions of `CommittedPrefix`, every record acknowledged with acks=all is still in the log at its acknowledged offset.
     AcknowledgedIsThere,
     /// A record of an idempotent producer is in the log only once.
     Once,
@@ -53,7 +53,7 @@ pub(crate) enum Invariant {
     InOrder,
     /// A consumer with `read_committed` gets every record of committed transactions, and none of an aborted or undecided one.
     OnlyCommitted,
-    /// No transaction that is unknown to every coordinator holds back the last stable offset.
+    /// The last stable offset is never held back by a transaction that no coordinator knows.
     NoHangingTransaction,
     /// A leader never lets two members of a share group hold the same record at the same time.
     OneMemberPerRecord,
@@ -87,16 +87,16 @@ impl fmt::Display for Violation {
 struct PartitionCheckState {
     leader_epoch: i32,
     partition_epoch: i32,
-    /// The leader of each epoch and the highest high watermark it had.
+    /// For each leader epoch, the leader's id and its highest high watermark.
     leaders: SortedMap<i32, (i32, i64)>,
-    /// All batches below the highest high watermark of any leader, and that high watermark.
+    /// All batches below `committed_to`, which is the highest high watermark that any leader has reached.
     committed: Vec<Rc<RecordBatch>>,
     committed_to: i64,
     /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
     may_lose: bool,
     acknowledged: Vec<(i64, RecordId)>,
-    /// Brokers that lost data, each with its incarnation at the time. An entry is removed when the controller learns of the loss from the
-    /// next registration.
+    /// The brokers that lost data, each with its incarnation at the time of the loss. An entry is removed when the broker registers again,
+    /// because the controller then learns of the loss.
     lost: Vec<(i32, u64)>,
 }
 
@@ -129,7 +129,7 @@ impl Checker {
         self.quorum.check(cluster).map_err(|e| metadata(e, String::new()))?;
         for entry in facts {
             let controller = cluster.controllers.get(&entry.node.0);
-            self.quorum.check_fact(cluster, controller, &entry.fact).map_err(|e| metadata(e, canon::line(cluster, entry)))?;
+            self.quorum.check_fact(cluster, controller, &entry.fact).map_err(|e| metadata(e, canon::format_entry(cluster, entry)))?;
             if let Fact::TopicDeleted { topic } = &entry.fact {
                 self.deleted.insert(topic.clone());
             }
@@ -141,7 +141,7 @@ impl Checker {
                 .and_then(|()| groups::check_commit(cluster, &entry.fact, committed_to))
                 .and_then(|()| self.shares.check_fact(entry));
             if let Err((invariant, partition, found)) = found {
-                return Err(Violation { invariant, partition, found, step: cluster.step, event: canon::line(cluster, entry) });
+                return Err(Violation { invariant, partition, found, step: cluster.step, event: canon::format_entry(cluster, entry) });
             }
             let Some(partition) = entry.fact.partition() else {
                 match entry.fact {
@@ -153,7 +153,7 @@ impl Checker {
             };
             let found = self.check_fact(cluster, entry, partition);
             if let Err((invariant, found)) = found {
-                let event = canon::line(cluster, entry);
+                let event = canon::format_entry(cluster, entry);
                 return Err(Violation { invariant, partition: partition.clone(), found, step: cluster.step, event });
             }
         }
@@ -239,7 +239,7 @@ impl Checker {
                 Ok(())
             }
             Fact::RecordsRead { first_offset, last_offset, records, .. } => {
-                let committed = cluster.consumer(entry.node).is_some_and(|c| c.client.reads_committed());
+                let committed = cluster.consumer(entry.node).is_some_and(|c| c.client.is_read_committed());
                 let compacted = image.topic_config(&partition.topic, "cleanup.policy").is_some_and(|policy| policy.contains("compact"));
                 let log = cluster.brokers.get(&registration.leader).and_then(|b| b.log(partition));
                 match log.filter(|log| committed && !compacted && !memory.may_lose && log.start_offset() <= *first_offset) {
@@ -256,7 +256,7 @@ impl Checker {
         }
     }
 
-    /// A partition whose `min.insync.replicas` falls below 2 may lose records from then on.
+    /// Sets `may_lose` for every partition whose `min.insync.replicas` is now below 2.
     fn note_configs(&mut self, cluster: &Cluster) {
         let Some(image) = cluster.metadata() else { return };
         for (topic, t) in &image.topics {
@@ -347,7 +347,7 @@ impl PartitionCheckState {
         }
     }
 
-    /// Checks that every member of ISR and ELR has all committed records from an offset on.
+    /// Checks that every member of the ISR and the ELR has all committed records, starting at the offset `from`.
     fn check_members(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration, from: i64) -> CheckResult {
         if self.may_lose || self.committed_to == 0 {
             return Ok(());
@@ -382,7 +382,7 @@ fn check_high_watermark(high_watermark: i64, log: &Log) -> CheckResult {
     Err((Invariant::HighWatermarkWithinLog, format!("high watermark {high_watermark}, log end {}", log.end_offset())))
 }
 
-/// Checks that the batches from `from` on are in order.
+/// Checks that the batches starting at the offset `from` are in order.
 fn check_order(log: &Log, from: i64) -> CheckResult {
     let mut before: Option<&Rc<RecordBatch>> = log.batches((from - 1).max(0), from).next();
     for batch in log.batches(from, log.end_offset()) {
@@ -412,7 +412,7 @@ fn check_producer(log: &Log, base_offset: i64) -> CheckResult {
     }
 }
 
-/// Checks how many records a consumer with `read_committed` got between two offsets.
+/// Checks that a `read_committed` consumer received the right number of records between two offsets.
 fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> CheckResult {
     let batches: Vec<&Rc<RecordBatch>> = log.batches(first, log.end_offset()).collect();
     let mut ends: SortedMap<i64, BatchKind> = SortedMap::new();
@@ -436,7 +436,8 @@ fn check_committed_read(log: &Log, first: i64, last: i64, records: i32) -> Check
     Err((Invariant::OnlyCommitted, format!("{records} records from {first} to {last}, of which {expected} are committed")))
 }
 
-/// Checks that the new batches of `a` equal those of `b` with the same offset and epoch, and so do the batches before them.
+/// Checks the `LogMatching` invariant for two logs. If a new batch in `a` has the same offset and epoch as a batch in `b`, those batches
+/// and their predecessors must be equal.
 fn check_matching(a_id: i32, a: &Log, b_id: i32, b: &Log, from: i64) -> CheckResult {
     for batch in a.batches(from, a.end_offset().min(b.end_offset())) {
         let twin = |log: &Log, offset: i64| log.batches(offset, offset + 1).next().cloned();
@@ -483,7 +484,7 @@ fn check_partition(
     for batch in log.batches(log.start_offset(), log.end_offset()) {
         for id in batch.records.simulated().iter().filter_map(|(_, record)| record.id) {
             if batch.producer_id >= 0 && !seen.insert(id) {
-                return Err((Invariant::Once, format!("{} is in the log twice", canon::record(cluster, &id))));
+                return Err((Invariant::Once, format!("{} is in the log twice", canon::format_record_id(cluster, &id))));
             }
         }
     }
@@ -491,7 +492,7 @@ fn check_partition(
     for (offset, id) in &memory.acknowledged {
         let there = log.batches(*offset, offset + 1).flat_map(|b| b.iter()).any(|(at, record)| at == *offset && record.id == Some(*id));
         if !there {
-            return Err((Invariant::AcknowledgedIsThere, format!("{} is not at {offset}", canon::record(cluster, id))));
+            return Err((Invariant::AcknowledgedIsThere, format!("{} is not at {offset}", canon::format_record_id(cluster, id))));
         }
     }
     Ok(())

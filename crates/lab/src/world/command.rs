@@ -1,7 +1,9 @@
-//! All commands that a world accepts, each with its canonical line, which `grammar` parses back.
+//! The commands that a world accepts. Each command prints as one canonical line of text, which the `grammar` module can parse.
 
 use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, ON_OFF, REQUEST_BASE64};
-use super::print::{DisplayDuration, FaultText, Positional, QuoteIfNeeded, configs, joined, option, partition_arg, word_of};
+use super::print::{
+    DisplayDuration, FaultText, Positional, QuoteIfNeeded, joined, keyword_for, partition_arg, write_configs, write_option,
+};
 use crate::kafka::config::{ConfigKey, KafkaVersions};
 use base64::Engine;
 use serde::{Deserialize, Serialize};
@@ -26,14 +28,14 @@ pub use crate::sim::Micros;
 pub struct When {
     /// The simulated time.
     pub at: Micros,
-    /// How many steps at that same instant come before this position. `None` means all steps that are due.
+    /// The number of simulation steps at the time `at` that precede this position. `None` means that all steps due at that time precede it.
     pub steps: Option<u64>,
 }
 
 /// How a command names a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum NodeName {
-    /// A broker, or a controller (from 3001 on).
+    /// The id of a broker or a controller. Controller ids start at 3001.
     Node(i32),
     Client(Rc<str>),
     /// ZooKeeper, in profiles that have it.
@@ -59,8 +61,8 @@ impl Profile {
         matches!(self, Profile::Kafka39Zk | Profile::Kafka23Zk)
     }
 
-    /// Whether a broker of this version knows a configuration.
-    pub(crate) fn knows(self, key: &ConfigKey) -> bool {
+    /// Whether brokers of this version support a configuration key.
+    pub(crate) fn supports_config(self, key: &ConfigKey) -> bool {
         match key.versions {
             KafkaVersions::All => true,
             KafkaVersions::Before40 => !matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40),
@@ -79,7 +81,7 @@ impl Profile {
         matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
     }
 
-    /// Whether the high watermark waits while the ISR is smaller than `min.insync.replicas` (since 3.7).
+    /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub(crate) fn min_isr_gates_high_watermark(self) -> bool {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)
     }
@@ -89,7 +91,7 @@ impl Profile {
         self == Profile::Kafka44
     }
 
-    /// Whether a reassignment also waits for the replicas that are retained (up to 4.1, KAFKA-19975).
+    /// Whether a reassignment waits for the retained replicas to be in sync, as well as the added ones (up to 4.1, KAFKA-19975).
     pub(crate) fn reassignment_awaits_all(self) -> bool {
         self != Profile::Kafka44
     }
@@ -99,8 +101,8 @@ impl Profile {
         self == Profile::Kafka34Kraft
     }
 
-    /// Broker configurations whose defaults differ from the current ones (KIP-537 changed them in 2.5).
-    pub(crate) fn defaults(self) -> &'static [(&'static str, &'static str)] {
+    /// The broker configuration defaults of this version that differ from those of current Kafka (KIP-537 changed them in 2.5).
+    pub(crate) fn default_overrides(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Profile::Kafka23Zk => &[("replica.lag.time.max.ms", "10000"), ("zookeeper.session.timeout.ms", "6000")],
             _ => &[],
@@ -108,19 +110,19 @@ impl Profile {
     }
 }
 
-/// A fraction of 1, such as `1/10`.
+/// A fraction between 0 and 1, such as `1/10`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Fraction {
-    /// At most `of`.
+    /// The numerator. It is never greater than the denominator.
     pub part: u32,
-    /// Never 0.
+    /// The denominator. It is never 0.
     pub of: u32,
 }
 
-/// `count` per `per`, such as `5/s`.
+/// A number of records per time interval, such as `5/s`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Rate {
-    /// At least 1.
+    /// The number of records per interval, at least 1.
     pub count: u32,
     pub per: Micros,
 }
@@ -142,8 +144,8 @@ pub struct NewCluster {
     pub elr: Option<bool>,
     /// How followers truncate their logs.
     pub truncate: Truncation,
-    /// The start of the run as external clients see it, in milliseconds since 1970. The cluster's own clock always starts at the same
-    /// instant.
+    /// The wall-clock time at which the run starts for external clients, in milliseconds since 1970. It does not affect the cluster's own
+    /// clock, whose start time is fixed.
     pub start_ms: Option<i64>,
     /// How long a message takes between brokers or controllers.
     pub latency: Option<Micros>,
@@ -154,7 +156,7 @@ pub struct NewCluster {
 }
 
 impl NewCluster {
-    /// The ids of the brokers, in the order of their racks.
+    /// The ids of the brokers, in the order in which racks are assigned to them.
     pub fn broker_ids(&self) -> Vec<i32> {
         if self.ids.is_empty() { (1..=self.brokers).collect() } else { self.ids.clone() }
     }
@@ -169,21 +171,22 @@ impl NewCluster {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Send {
     pub topic: Rc<str>,
-    /// `None` leaves the choice to the partitioner.
+    /// The target partition, or `None` to let the partitioner choose.
     pub partition: Option<i32>,
     pub key: Option<Rc<str>>,
-    /// `None` is a tombstone or, if `count` is set, an empty prefix.
+    /// The record's value, or `None` for a tombstone. If `count` is set, this is the prefix of each value, and `None` means an empty
+    /// prefix.
     pub value: Option<Rc<str>>,
-    /// Sends this many records, whose values are `value` followed by 0, 1, 2 and so on.
+    /// The number of records to send. Their values are `value` followed by 0, 1, 2 and so on.
     pub count: Option<u32>,
 }
 
 /// The topics or partitions that a consumer reads.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum SubscriptionSpec {
-    /// `subscribe()`: topics, whose partitions are shared among the group.
+    /// Topics to `subscribe()` to. Their partitions are divided among the group's members.
     Topics(Vec<Rc<str>>),
-    /// `assign()`: these partitions.
+    /// Partitions to `assign()` manually.
     Partitions(Vec<TopicPartition>),
 }
 
@@ -200,7 +203,7 @@ pub enum Describe {
     Brokers,
     /// Each node's view of the quorum, and how much of the metadata log it has. No Kafka tool shows this.
     Quorum,
-    /// The records that are not both acknowledged and on every in-sync replica. The list is truncated unless `all` is set. No Kafka tool
+    /// The records that are unacknowledged or missing from an in-sync replica. The list is truncated unless `all` is set. No Kafka tool
     /// shows this.
     Records { all: bool },
 }
@@ -220,7 +223,7 @@ pub enum Promise {
     ReadWithin(Micros),
     /// Every partition that loses its leader has a new one within this time.
     OnlineWithin(Micros),
-    /// A group never rereads a record. Rereading below the committed offset, after a reset, does not count.
+    /// A group never reads a record twice. Records that it reads again because its offsets were reset do not count.
     ReadOnce,
     /// At the end of the run, `describe` prints these lines. `*` matches any text within a line.
     Answer { what: Describe, answer: Vec<String> },
@@ -231,7 +234,7 @@ pub enum Promise {
 pub enum Outside {
     /// Opens a connection to a broker. `library` is `None` if the client does not report it.
     Connect { connection: u64, client: Rc<str>, broker: i32, library: Option<Library> },
-    /// Sends a request. `call` is returned with the response.
+    /// Sends a request. `call` is an id that is returned with the response.
     Request { connection: u64, call: i32, request: Rc<Request> },
     /// Closes a connection. The client is down once its last connection has closed.
     Close { connection: u64 },
@@ -248,7 +251,7 @@ pub struct Trigger {
     pub(crate) from: Option<NodeName>,
     /// The node that receives the request.
     pub(crate) to: Option<NodeName>,
-    /// Fire on the nth match, counting from 1.
+    /// Which match fires the trigger, counting from 1.
     pub(crate) nth: u32,
 }
 
@@ -257,7 +260,7 @@ pub struct Trigger {
 pub struct RequestSelector {
     pub(crate) client: NodeName,
     pub(crate) server: NodeName,
-    /// The position among the outstanding requests from `client` to `server`, counting from 1.
+    /// Which of the outstanding requests from `client` to `server` is selected, counting from 1.
     pub(crate) nth: u32,
 }
 
@@ -274,8 +277,8 @@ pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
 ];
 
 impl Command {
-    /// Whether the command can be deferred with `after` or `on`. Commands that create the cluster, print output, wait or come from external
-    /// clients cannot.
+    /// Whether the command can be deferred with `after` or `on`. A command cannot be deferred if it creates the cluster, prints output,
+    /// waits, or comes from an external client.
     pub fn can_be_delayed(&self) -> bool {
         use Command::{Await, Cluster, Describe, Outside, Produce, Promise, Read, Wait, WaitOn, World};
         let is_now = matches!(
@@ -309,7 +312,7 @@ impl TryFrom<String> for Command {
     }
 }
 
-/// A command. Configurations keep the order in which they were written.
+/// A command that a world accepts. Configuration entries in a command keep the order in which they were written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub enum Command {
@@ -339,7 +342,7 @@ pub enum Command {
     Send { producer: Rc<str>, send: Send },
     /// Waits for the outcomes of all records sent so far.
     Await { producer: Rc<str> },
-    /// Keeps sending at a steady rate; `send.count` is `None`.
+    /// Keeps sending records at a steady rate. `send.count` is always `None` here.
     Rate { producer: Rc<str>, rate: Rate, send: Send },
     /// Stops sending at a steady rate.
     RateOff { producer: Rc<str> },
@@ -349,7 +352,7 @@ pub enum Command {
     Commit { client: Rc<str> },
     /// Aborts a transaction.
     Abort { producer: Rc<str> },
-    /// Adds a consumer's positions to the producer's transaction, using `epoch` as the member's epoch, or its current epoch if `None`.
+    /// Adds a consumer's positions to the producer's transaction. `epoch` overrides the consumer's current member epoch.
     Offsets { producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32> },
     /// Starts a consumer, which keeps polling. `process` is the application's processing time per record.
     Consumer { consumer: Rc<str>, subscription: SubscriptionSpec, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
@@ -383,8 +386,8 @@ pub enum Command {
     Pause { node: NodeName },
     /// Resumes a paused process.
     Resume { node: NodeName },
-    /// Kills a node and loses all unflushed data. With `keep`, only the listed partitions lose records, and each keeps the given number of
-    /// its first records.
+    /// Kills a node and discards all its unflushed data. If `keep` is set, only the listed partitions lose records: each log is cut to the
+    /// given number of records.
     PowerLoss { node: NodeName, keep: Option<Vec<(TopicPartition, i64)>> },
     /// Kills a broker and empties its disk.
     LoseDisk { node: NodeName },
@@ -394,7 +397,7 @@ pub enum Command {
     Cut { from: NodeName, to: NodeName, one_way: bool },
     /// Heals the link between two nodes, or all links.
     Heal { between: Option<(NodeName, NodeName)> },
-    /// Changes the link between two nodes in both directions.
+    /// Sets the latency, jitter and packet loss of the network link between two nodes, in both directions.
     Slow { from: NodeName, to: NodeName, latency: Micros, jitter: Micros, loss: Option<Fraction> },
     /// Makes a follower stop fetching a partition (`AbstractFetcherThread.markPartitionFailed`) until its leader changes or the broker
     /// restarts.
@@ -411,11 +414,13 @@ pub enum Command {
     On { occurrence: Trigger, times: Option<u32>, command: Rc<Command> },
     /// Cancels every `On` with this trigger, or all of them if `None`.
     Off(Option<Trigger>),
-    /// Delays, drops or fails the request that triggered the enclosing `On`, or the outstanding request that `call` selects.
+    /// Delays, drops or fails a request. `call` selects an outstanding request. If it is `None`, the fault applies to the request that
+    /// triggered the enclosing `On`.
     Fault { fault: RequestFault, call: Option<RequestSelector> },
     /// Lets time pass.
     Wait { duration: Micros },
-    /// Lets time pass until the trigger occurs or, if `None`, until every `On` with a limited count has finished.
+    /// Lets time pass until the trigger occurs. Without a trigger, waits until every `On` command with a `times` limit has reached that
+    /// limit.
     WaitOn(Option<Trigger>),
     /// Prints part of the cluster's state.
     Describe(Describe),
@@ -447,15 +452,15 @@ impl fmt::Display for Command {
             Command::World(stored) => write!(f, "world {}", Positional(stored)),
             Command::Broker { broker, rack } => {
                 write!(f, "broker {broker}")?;
-                option(f, "rack", &rack.as_deref().map(QuoteIfNeeded))
+                write_option(f, "rack", &rack.as_deref().map(QuoteIfNeeded))
             }
             Command::Unregister { broker } => write!(f, "unregister {broker}"),
             Command::Topic { topic, placement, configs: set } => {
                 write!(f, "topic {}", Positional(topic))?;
                 match placement {
                     Placement::Automatic { partitions, replication_factor } => {
-                        option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
-                        option(f, "replication", &Some(replication_factor).filter(|n| **n != -1))?;
+                        write_option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
+                        write_option(f, "replication", &Some(replication_factor).filter(|n| **n != -1))?;
                     }
                     Placement::Manual(lists) => {
                         let lists: Vec<String> = lists.iter().map(|replicas| joined(replicas, ",")).collect();
@@ -473,7 +478,7 @@ impl fmt::Display for Command {
                         }
                     }
                 }
-                configs(f, set)
+                write_configs(f, set)
             }
             Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Positional(topic)),
             Command::Config { resource, configs: set } => {
@@ -484,13 +489,13 @@ impl fmt::Display for Command {
                     ConfigResource::Broker(Some(id)) => write!(f, " broker={id}")?,
                     ConfigResource::Broker(None) => {}
                 }
-                configs(f, set)
+                write_configs(f, set)
             }
             Command::Delete { topic } => write!(f, "delete {}", Positional(topic)),
             Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", partition_arg(partition)),
             Command::Producer { producer, configs: set } => {
                 write!(f, "producer {}", Positional(producer))?;
-                configs(f, set)
+                write_configs(f, set)
             }
             Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Positional(&send.topic)),
             Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Positional(&send.topic)),
@@ -502,7 +507,7 @@ impl fmt::Display for Command {
             Command::Abort { producer } => write!(f, "abort {producer}"),
             Command::Offsets { producer, consumer, epoch } => {
                 write!(f, "offsets {producer} {consumer}")?;
-                option(f, "epoch", epoch)
+                write_option(f, "epoch", epoch)
             }
             Command::Consumer { consumer, subscription, group, process, configs: set } => {
                 write!(f, "consumer {}", Positional(consumer))?;
@@ -510,20 +515,20 @@ impl fmt::Display for Command {
                     SubscriptionSpec::Topics(topics) => write!(f, " topics={}", QuoteIfNeeded(&joined(topics, ",")))?,
                     SubscriptionSpec::Partitions(partitions) => write!(f, " assign={}", QuoteIfNeeded(&joined(partitions, ",")))?,
                 }
-                option(f, "group", &group.as_deref().map(QuoteIfNeeded))?;
-                option(f, "process", &process.map(DisplayDuration))?;
-                configs(f, set)
+                write_option(f, "group", &group.as_deref().map(QuoteIfNeeded))?;
+                write_option(f, "process", &process.map(DisplayDuration))?;
+                write_configs(f, set)
             }
             Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", QuoteIfNeeded(&joined(topics, ","))),
-            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(ON_OFF, on)),
+            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", keyword_for(ON_OFF, on)),
             Command::Share { consumer, topics, group, configs: set } => {
                 write!(f, "share {} topics={} group={}", Positional(consumer), QuoteIfNeeded(&joined(topics, ",")), QuoteIfNeeded(group))?;
-                configs(f, set)
+                write_configs(f, set)
             }
             Command::Acknowledge { consumer, records, answer } => {
                 let records = records.as_ref().map(|records| records.iter().map(|(p, offset)| format!("{p}@{offset}")).collect::<Vec<_>>());
                 let records = records.map_or("all".to_owned(), |records| joined(&records, ","));
-                write!(f, "acknowledge {consumer} {} {}", Positional(&records), word_of(ACKNOWLEDGEMENTS, answer))
+                write!(f, "acknowledge {consumer} {} {}", Positional(&records), keyword_for(ACKNOWLEDGEMENTS, answer))
             }
             Command::Reset { group, partition, offset } => {
                 write!(f, "reset {} {}", Positional(group), Positional(&format!("{partition}@{offset}")))
@@ -537,7 +542,7 @@ impl fmt::Display for Command {
             Command::Stop { node } => write!(f, "stop {node}"),
             Command::Start { node, configs: set } => {
                 write!(f, "start {node}")?;
-                configs(f, set)
+                write_configs(f, set)
             }
             Command::Pause { node } => write!(f, "pause {node}"),
             Command::Resume { node } => write!(f, "resume {node}"),
@@ -547,7 +552,7 @@ impl fmt::Display for Command {
                     let items: Vec<String> = keep.iter().map(|(partition, records)| format!("{partition}:{records}")).collect();
                     joined(&items, ",")
                 });
-                option(f, "keep", &keep.as_deref().map(QuoteIfNeeded))
+                write_option(f, "keep", &keep.as_deref().map(QuoteIfNeeded))
             }
             Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
             Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Positional(dir)),
@@ -556,12 +561,12 @@ impl fmt::Display for Command {
             Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
             Command::Slow { from, to, latency, jitter, loss } => {
                 write!(f, "slow {from} {to} latency={}", DisplayDuration(*latency))?;
-                option(f, "jitter", &Some(DisplayDuration(*jitter)).filter(|jitter| jitter.0 != 0))?;
-                option(f, "loss", loss)
+                write_option(f, "jitter", &Some(DisplayDuration(*jitter)).filter(|jitter| jitter.0 != 0))?;
+                write_option(f, "loss", loss)
             }
             Command::Fail { broker, partition } => write!(f, "fail {broker} {}", partition_arg(partition)),
             Command::Disk { node, latency } => write!(f, "disk {node} latency={}", DisplayDuration(*latency)),
-            Command::Elect { election, partition } => write!(f, "elect {} {}", word_of(ELECTIONS, election), partition_arg(partition)),
+            Command::Elect { election, partition } => write!(f, "elect {} {}", keyword_for(ELECTIONS, election), partition_arg(partition)),
             Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", partition_arg(partition)),
             Command::Reassign { partition, replicas: Some(replicas) } => {
                 write!(f, "reassign {} {}", partition_arg(partition), Positional(&joined(replicas, ",")))
@@ -582,7 +587,7 @@ impl fmt::Display for Command {
                 FaultText(*fault).fmt(f)?;
                 let Some(RequestSelector { client, server, nth }) = call else { return Ok(()) };
                 write!(f, " {client} {server}")?;
-                option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
+                write_option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
             }
             Command::Wait { duration } => write!(f, "wait {}", DisplayDuration(*duration)),
             Command::WaitOn(None) => f.write_str("wait on"),

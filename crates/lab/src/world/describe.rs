@@ -38,8 +38,8 @@ pub fn describe(world: &World, what: &Describe) -> Vec<String> {
     }
 }
 
-/// Ids in ascending order, separated by commas.
-pub fn ids(ids: &[i32]) -> String {
+/// Formats ids in ascending order, separated by commas.
+pub fn format_sorted_ids(ids: &[i32]) -> String {
     let mut ids = ids.to_vec();
     ids.sort();
     list(&ids)
@@ -67,19 +67,19 @@ pub(crate) fn partition_line(partition: &TopicPartition, r: &PartitionRegistrati
         r.leader_epoch,
         r.partition_epoch,
         list(&r.replicas),
-        ids(&r.isr)
+        format_sorted_ids(&r.isr)
     );
     for (name, members) in
         [("elr", &r.elr), ("lastKnownElr", &r.last_known_elr), ("adding", &r.adding_replicas), ("removing", &r.removing_replicas)]
     {
         if !members.is_empty() {
-            let _ = write!(line, " {name}={}", ids(members));
+            let _ = write!(line, " {name}={}", format_sorted_ids(members));
         }
     }
     line
 }
 
-/// The log of a partition on each replica. Batches from stock clients are decoded only if `opens` is set, and summarized otherwise.
+/// Describes a partition's log on each replica. Batches from stock clients are decoded if `opens` is set, and only summarized otherwise.
 pub(super) fn describe_log(world: &World, partition: &TopicPartition, opens: bool) -> Vec<String> {
     let Some(r) = world.metadata().and_then(|m| m.partition(partition)) else { return vec![UNKNOWN.into()] };
     let mut replicas = r.replicas.clone();
@@ -131,7 +131,7 @@ fn records(log: &Log, opens: bool) -> String {
         };
         for (offset, record) in &records {
             let what = match batch.kind {
-                BatchKind::Data | BatchKind::Transactional => key_value(record),
+                BatchKind::Data | BatchKind::Transactional => format_key_value(record),
                 BatchKind::Commit => "COMMIT".into(),
                 BatchKind::Abort => "ABORT".into(),
             };
@@ -150,8 +150,8 @@ fn batch_summary(batch: &RecordBatch) -> String {
     format!("{} records, {} bytes{compression}", batch.records.len(), batch.size_bytes())
 }
 
-/// `key=value`, with `-` for a missing key and `null` for a missing value.
-pub(crate) fn key_value(record: &Record) -> String {
+/// Formats a record as `key=value`, with `-` for a missing key and `null` for a missing value.
+pub(crate) fn format_key_value(record: &Record) -> String {
     format!("{}={}", record.key.as_deref().unwrap_or("-"), record.value.as_deref().unwrap_or("null"))
 }
 
@@ -190,10 +190,10 @@ fn describe_quorum(world: &World) -> Vec<String> {
     lines
 }
 
-/// Every record whose fate isn't "acknowledged and on every in-sync replica": `orders-0@2 lost after ack c=3`.
-/// A record that no leader appended has no offset, and one that no replica has any more has no content.
+/// Lists every record that is unacknowledged or missing from an in-sync replica, as in `orders-0@2 lost after ack c=3`. The offset is
+/// omitted if no leader appended the record. The content is omitted if no replica has the record any more.
 fn describe_records(world: &World) -> Vec<String> {
-    let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
+    let sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let unanswered = sends.filter_map(|sent| {
         let fate = match &sent.status {
             SendStatus::Sent { .. } | SendStatus::Appended(_) => "pending",
@@ -206,16 +206,16 @@ fn describe_records(world: &World) -> Vec<String> {
     let of_judge = |fate: &'static str| {
         move |(partition, position): (&TopicPartition, OffsetAndEpoch)| (partition.clone(), Some(position), fate.to_owned())
     };
-    let lost = world.ledger.lost().map(of_judge("lost after ack"));
-    let vanished = world.ledger.vanished().map(of_judge("lost after being read"));
-    let duplicated = world.ledger.duplicated().map(of_judge("stored twice"));
+    let lost = world.ledger.lost_after_ack().map(of_judge("lost after ack"));
+    let vanished = world.ledger.read_and_lost_without_ack().map(of_judge("lost after being read"));
+    let duplicated = world.ledger.duplicated_records().map(of_judge("stored twice"));
     let all = lost.chain(vanished).chain(duplicated).chain(unanswered).chain(acked_but_unreplicated(world));
     let mut fates: Vec<(TopicPartition, Option<OffsetAndEpoch>, String)> = all.collect();
     fates.sort();
     let line = |(partition, position, fate): &(TopicPartition, Option<OffsetAndEpoch>, String)| {
         let Some(position) = position else { return format!("{partition}@? {fate}") };
         let record = world.brokers.values().filter_map(|broker| broker.log(partition)).find_map(|log| record_at(log, *position));
-        let content = record.map(|record| format!(" {}", key_value(&record))).unwrap_or_default();
+        let content = record.map(|record| format!(" {}", format_key_value(&record))).unwrap_or_default();
         format!("{partition}@{} {fate}{content}", position.offset)
     };
     fates.iter().map(line).collect()
@@ -237,7 +237,7 @@ fn acked_but_unreplicated(world: &World) -> Vec<(TopicPartition, Option<OffsetAn
             let position = OffsetAndEpoch { epoch, offset };
             if world.ledger.fate(&partition, position).acknowledged {
                 let without: Vec<i32> = registration.isr.iter().copied().filter(|id| end(*id) <= offset).collect();
-                found.push((partition.clone(), Some(position), format!("acked, not on {}", ids(&without))));
+                found.push((partition.clone(), Some(position), format!("acked, not on {}", format_sorted_ids(&without))));
             }
         }
     }
@@ -251,7 +251,7 @@ fn record_at(log: &Log, position: OffsetAndEpoch) -> Option<Record> {
 
 fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
     if !world.metadata().is_some_and(|image| image.topics.contains_key("__consumer_offsets")) {
-        return vec!["GROUP_ID_NOT_FOUND".into()]; // The request itself would create the topic, so the group cannot exist yet.
+        return vec!["GROUP_ID_NOT_FOUND".into()]; // No group can exist before the offsets topic does.
     }
     let Some(broker) = world.coordinator(group).and_then(|id| world.brokers.get(&id)) else {
         return vec!["COORDINATOR_NOT_AVAILABLE".into()];
@@ -301,7 +301,7 @@ fn external_record_at(cluster: &Cluster, partition: &TopicPartition, offset: i64
 }
 
 /// The output of `read`: the records that a consumer has received since the previous `read`.
-pub(super) fn read(cluster: &mut Cluster, node: NodeId) -> Vec<String> {
+pub(super) fn take_read_output(cluster: &mut Cluster, node: NodeId) -> Vec<String> {
     let (mut records, raised) = match cluster.clients.get_mut(&node) {
         Some(ClientNode::Consumer(consumer)) => (consumer.client.take_records(), consumer.client.take_errors()),
         Some(ClientNode::Share(share)) => share.client.take_records_and_errors(),
@@ -314,8 +314,8 @@ pub(super) fn read(cluster: &mut Cluster, node: NodeId) -> Vec<String> {
         deliveries => format!(" ({deliveries})"),
     };
     let content = |r: &ConsumedRecord| match external_record_at(cluster, &r.partition, r.offset) {
-        Some(sent) => sent.map_or_else(|_| "?".into(), |record| key_value(&record)),
-        None => key_value(&r.record),
+        Some(sent) => sent.map_or_else(|_| "?".into(), |record| format_key_value(&record)),
+        None => format_key_value(&r.record),
     };
     let mut lines: Vec<String> = records.iter().map(|r| format!("{}@{} {}{}", r.partition, r.offset, content(r), note(r))).collect();
     let mut errors = Vec::new();

@@ -31,7 +31,7 @@ pub struct ScenarioError {
 
 impl LineError {
     /// Adds the line number, counted from 1.
-    pub fn at(self, line: usize) -> ScenarioError {
+    pub fn at_line(self, line: usize) -> ScenarioError {
         ScenarioError { line, cause: self }
     }
 }
@@ -110,9 +110,9 @@ impl fmt::Display for Expected {
             Expected::Then(options) => &format!(r#"an option ({}), or the command to run then, such as "kill broker-1""#, list(options)),
             Expected::OneOf(words) => &format!("one of {}", list(words)),
             Expected::Option(options) => &format!("an option ({})", list(options)),
-            Expected::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.noun()),
+            Expected::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.label()),
             Expected::Configuration(options, scope) => {
-                &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.noun())
+                &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.label())
             }
             Expected::Given(option) => &format!("the option {}", Code(option)),
             Expected::Without(option) => &format!("an option that goes with {}", Code(option)),

@@ -20,7 +20,8 @@ use std::rc::Rc;
 /// How many sends are kept per producer. Sends that have not completed are always kept.
 const MAX_RECENT_SENDS: usize = 32;
 
-/// Identifies a record in a partition, because records at the same offset differ in their leader epoch (KIP-101).
+/// Identifies a record in a partition. The offset alone is not enough, because different leader epochs can write different records at the
+/// same offset (KIP-101).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct OffsetAndEpoch {
     pub epoch: i32,
@@ -50,7 +51,7 @@ pub enum SendStatus {
 pub struct LedgerSend {
     pub record: RecordId,
     pub partition: TopicPartition,
-    /// Where a leader last appended the record, whether or not the producer knows it.
+    /// The position at which a leader last appended the record. The producer may not know this position.
     pub appended: Option<OffsetAndEpoch>,
     pub status: SendStatus,
 }
@@ -75,7 +76,7 @@ pub struct Fate {
     pub duplicated: bool,
     /// The record's transaction was aborted, so its loss does not matter.
     pub aborted: bool,
-    /// Missing in the latest leader's log.
+    /// The record is missing from the latest leader's log.
     pub lost: bool,
 }
 
@@ -268,7 +269,7 @@ struct PartitionLedger {
     committed: RecordSet,
     read: RecordSet,
     duplicated: RecordSet,
-    /// The duplicates that were appended when the log already had a copy.
+    /// The second and later copies of duplicated records.
     extra_copies: RecordSet,
     /// Retried records that were appended after later records of the same client.
     late: RecordSet,
@@ -288,7 +289,7 @@ fn records_of<'a>(partitions: &'a mut SortedMap<TopicPartition, PartitionLedger>
     partitions.entry(partition.clone()).or_insert_with(PartitionLedger::default)
 }
 
-/// A producer's latest transaction, until it commits.
+/// The state of a producer's latest transaction. It is kept until the transaction commits.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct OpenTransaction {
     aborted: bool,
@@ -298,7 +299,7 @@ struct OpenTransaction {
 /// Observes all facts to track the fate of every record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RecordLedger {
-    /// Keyed by producer and transactional id.
+    /// The open transactions, keyed by producer and transactional id.
     transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
     partitions: SortedMap<TopicPartition, PartitionLedger>,
     sends: SortedMap<i32, VecDeque<LedgerSend>>,
@@ -315,7 +316,8 @@ impl RecordLedger {
                 while sends.len() >= MAX_RECENT_SENDS && sends.front().is_some_and(LedgerSend::is_complete) {
                     sends.pop_front();
                 }
-                // A record that had to wait for its topic's metadata gets its partition after later ones.
+                // Insert in send order: a record that waited for its topic's metadata is assigned a partition later than records sent after
+                // it.
                 let at = sends.partition_point(|sent| sent.record.number < record.number);
                 let answer = SendStatus::Sent { retried: false };
                 sends.insert(at, LedgerSend { record: *record, partition: partition.clone(), appended: None, status: answer });
@@ -412,7 +414,7 @@ impl RecordLedger {
             Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
                 records_of(&mut self.partitions, partition).resent.on_completed(node, false);
             }
-            // The producers of deleted records are no longer needed.
+            // Stop tracking which producer sent the deleted records.
             Fact::RecordsRemoved { partition, to, .. } => {
                 for (_, sent) in records_of(&mut self.partitions, partition).producers.iter_mut() {
                     sent.0.retain(|range| range.to > *to);
@@ -443,7 +445,8 @@ impl RecordLedger {
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
             Fact::TransactionDecided { id, commit: false, .. } => {
                 for ((producer, _), transaction) in self.transactions.iter_mut().filter(|((_, other), _)| other == id) {
-                    // Only a simulated producer emits `TransactionBegun`, which clears this flag for its next transaction.
+                    // Set the flag only for a simulated producer. An external client never emits `TransactionBegun`, so its flag would
+                    // never be cleared.
                     transaction.aborted = cluster.producer(*producer).is_some();
                     for (partition, acknowledged) in std::mem::take(&mut transaction.acknowledged) {
                         records_of(&mut self.partitions, &partition).abort(acknowledged);
@@ -462,7 +465,7 @@ impl RecordLedger {
     }
 
     /// A producer's recent sends and all of its incomplete sends, oldest first.
-    pub fn sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &LedgerSend> {
+    pub fn recent_sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &LedgerSend> {
         self.sends.get(&producer.0).into_iter().flatten()
     }
 
@@ -485,12 +488,12 @@ impl RecordLedger {
     }
 
     /// How many records of a partition were acknowledged, including lost ones.
-    pub fn acknowledged(&self, partition: &TopicPartition) -> u64 {
+    pub fn acknowledged_count(&self, partition: &TopicPartition) -> u64 {
         self.partitions.get(partition).map_or(0, |records| records.acknowledged.len())
     }
 
     /// Acknowledged records that were lost.
-    pub fn lost(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub fn lost_after_ack(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).acknowledged)
     }
 
@@ -499,28 +502,28 @@ impl RecordLedger {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).read)
     }
 
-    /// Records that were read, and lost without ever being acknowledged.
-    pub(crate) fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    /// Records that a consumer read, but that were then lost without ever being acknowledged.
+    pub(crate) fn read_and_lost_without_ack(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == RecordVerdict::Vanished)
     }
 
-    /// Records that were appended twice, at all their positions.
-    pub(crate) fn duplicated(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    /// The positions of all copies of the records that were appended twice.
+    pub(crate) fn duplicated_records(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.duplicated)
     }
 
     /// The extra copies of records that are in the log because a producer retried.
-    pub fn stored_again(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub fn extra_copies(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.extra_copies).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
     /// Records that an external client retried, and that were therefore stored after its later records.
-    pub(crate) fn stored_late(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+    pub(crate) fn reordered_records(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
     /// The latest record of a producer in a partition.
-    pub fn latest_of(&self, partition: &TopicPartition, producer: NodeId) -> Option<OffsetAndEpoch> {
+    pub fn latest_record_of(&self, partition: &TopicPartition, producer: NodeId) -> Option<OffsetAndEpoch> {
         self.partitions.get(partition)?.producers.get(&producer.0)?.0.last().map(OffsetRange::last)
     }
 
@@ -545,7 +548,8 @@ impl RecordLedger {
         logs.fold(records.acknowledged.clone().without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
     }
 
-    /// The effect of the election for this leader epoch, or `None` if the leader of this epoch is not the latest to have taken over.
+    /// The effect of the election that started this leader epoch. Returns `None` unless this is the latest epoch in which a leader took
+    /// over.
     pub fn failover(&self, partition: &TopicPartition, leader_epoch: i32) -> Option<Failover> {
         let failover = self.partitions.get(partition).map(|records| records.failover)?;
         (failover.leader_epoch == leader_epoch).then_some(failover)
@@ -583,7 +587,7 @@ impl PartitionLedger {
         }
     }
 
-    /// `leading` is the current leader's log and high watermark, if there is a leader.
+    /// Marks a range of records as acknowledged. `leading` holds the current leader's log and high watermark, if there is a leader.
     fn acknowledge(&mut self, acknowledged: OffsetRange, leading: Option<(&Log, i64)>) {
         let OffsetRange { epoch, from, to } = acknowledged;
         self.acknowledged.add(epoch, from, to);
@@ -612,7 +616,8 @@ impl PartitionLedger {
         let before = std::mem::replace(&mut self.lost, self.appended.missing_in(log).without(&self.aborted));
         let lucky = self.early.take().is_some_and(|position| has(log, position));
         let kept = self.acknowledged.clone().without(&self.lost).0.last().map(OffsetRange::last);
-        // In ZooKeeper mode a reassignment ends with two epochs at once. The leader takes over in both, but that is one election.
+        // In ZooKeeper mode, the end of a reassignment bumps the leader epoch twice. The leader takes over in both epochs, but this counts
+        // as one election.
         let same = Some(self.failover).filter(|failover| failover.elected_in == elected_in).unwrap_or_default();
         self.failover = Failover { leader_epoch, elected_in, early_ack_survived: lucky || same.early_ack_survived, kept, ..same };
         self.failover.lose(&self.lost.intersection(&self.acknowledged).without(&before));
@@ -627,5 +632,5 @@ impl PartitionLedger {
 fn leader_log<'a>(cluster: &'a Cluster, partition: &TopicPartition) -> Option<(&'a Log, i64)> {
     let registration = cluster.metadata()?.partition(partition)?;
     let replica = cluster.brokers.get(&registration.leader)?.replicas.get(partition)?;
-    replica.leader().is_some().then_some((&replica.log, replica.high_watermark))
+    replica.leader_state().is_some().then_some((&replica.log, replica.high_watermark))
 }

@@ -1,7 +1,7 @@
 //! Parses a line of text into a [`Command`]: the language of scenario files, shared links, the console and the command line.
 //!
-//! A line is a list of words. `name=value` is an option or a configuration. A word or value with whitespace, `#` or a newline must be a
-//! JSON string, and `#` outside of one begins a comment.
+//! A line is a list of words. A word of the form `name=value` is an option or a configuration. `#` begins a comment. A word or value that
+//! contains whitespace, `#` or a newline must be written as a JSON string.
 
 mod on;
 mod outside;
@@ -133,11 +133,11 @@ pub(super) const ACKNOWLEDGEMENTS: &[(&str, Acknowledgement)] = &[
     ("renew", Acknowledgement::Renew),
 ];
 pub(super) const DURATION_UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000)];
-/// A century, so that adding a duration to an instant can't overflow.
+/// The longest accepted duration is a century, so that adding a duration to an instant can't overflow.
 const MAX_DURATION: Micros = 100 * 365 * 24 * 3_600_000_000;
 /// The highest broker id. Higher ids belong to controllers.
 pub(crate) const MAX_BROKER_ID: i32 = 3_000;
-// More brokers in a new cluster, or more records from one command, would freeze the browser.
+// These two limits keep a single command from freezing the browser.
 pub(crate) const MAX_BROKERS: i64 = 100;
 const MAX_RECORDS_PER_COMMAND: i64 = 10_000;
 
@@ -160,7 +160,7 @@ pub enum Expected {
     Given(&'static str),
     /// Each option or configuration may be given only once.
     Once,
-    /// The option cannot be combined with the named one.
+    /// The option at the error position cannot be combined with the option named here.
     Without(&'static str),
     Topic,
     Group,
@@ -187,9 +187,9 @@ pub enum Expected {
     Number(i64, i64),
     /// Broker ids, such as `1,2,3`.
     Brokers,
-    /// This many different broker ids.
+    /// A list of distinct broker ids. Holds the required number of ids.
     Ids(i32),
-    /// A list of replica ids for each of this many partitions, with the leader in the ISR.
+    /// One list of replica ids per partition, with each leader in its ISR. Holds the number of partitions.
     ForEach(usize),
     /// A duration, such as `250ms`.
     Duration,
@@ -199,7 +199,7 @@ pub enum Expected {
     Fraction,
     /// A timestamp, such as `@9.5` or `@9.427123+2`.
     Instant,
-    /// A timestamp that is not before this one.
+    /// A timestamp no earlier than the one given here.
     Since(When),
     /// The closing quote of a JSON string.
     StringEnd,
@@ -379,7 +379,7 @@ fn when(text: &str) -> Option<When> {
     (since <= MAX_DURATION).then_some(When { at: EPOCH + since, steps })
 }
 
-/// Splits a line into words, up to a comment. Also returns the column after its end.
+/// Splits a line into words, ignoring any trailing comment. Also returns the end column.
 fn words(line: &str) -> Parsed<(Vec<Word>, usize)> {
     let letters: Vec<char> = line.chars().collect();
     let mut words = Vec::new();
@@ -469,7 +469,7 @@ fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
 struct LineParser {
     words: std::vec::IntoIter<Word>,
     end: usize,
-    /// The API of the request that triggers the next command, if that command follows `on` with a request.
+    /// The API of the triggering request while the action of an `on` command is being parsed. `None` if the trigger is not a request.
     request: Option<Api>,
     /// How deeply deferred commands are nested in this line so far.
     nesting_depth: usize,
@@ -552,7 +552,7 @@ impl LineParser {
             let is_config = !is_option && scope.is_some_and(|scope| accepts(scope, name));
             if word.name.is_none() || !(is_option || is_config) {
                 let value = word.raw.split_once('=').map_or("", |(_, value)| value);
-                let nearest = nearest(name, known.iter().copied()).or_else(|| config::nearest(scope?, name));
+                let nearest = nearest(name, known.iter().copied()).or_else(|| config::nearest_name(scope?, name));
                 return Err(ParseError { nearest: nearest.map(|name| format!("{name}={value}")), ..word.error(expected()) });
             }
             if options.given.iter().any(|other| other.name == word.name) || options.configs.iter().any(|(other, _)| **other == *name) {
@@ -568,8 +568,9 @@ impl LineParser {
     }
 }
 
-/// Whether a configuration name is passed on to Kafka. Any dotted topic configuration is passed on, because brokers reject unknown ones
-/// themselves (INVALID_CONFIG). Clients and brokers ignore unknown names in their own configuration, so the parser reports those as typos.
+/// Whether the parser accepts a configuration name. It accepts any topic configuration with a dot in its name, because brokers reject
+/// unknown topic configurations themselves (INVALID_CONFIG). It reports unknown client and broker configurations as typos, because Kafka
+/// would silently ignore them.
 fn accepts(scope: Scope, name: &str) -> bool {
     config::lookup(scope, name).is_some() || (scope == Scope::Topic && name.contains('.'))
 }
@@ -644,7 +645,7 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             Command::Broker { broker, rack: options.take("rack").map(|rack| rack.value()) }
         }
         "unregister" => Command::Unregister { broker: line.next(Expected::Broker)?.broker()? },
-        "topic" => topic::topic(line)?,
+        "topic" => topic::parse_topic(line)?,
         "partitions" => {
             let topic = line.topic()?;
             Command::Partitions { topic, count: line.next(Expected::Number(i32::MIN.into(), i32::MAX.into()))?.int()? }
@@ -768,15 +769,15 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             let delay = line.next(Expected::Duration)?.duration()?;
             Command::After { delay, command: deferred_command(line)? }
         }
-        "on" => on::on(line)?,
-        "delay" | "lose" => on::fault(word, request, line)?,
+        "on" => on::parse_on(line)?,
+        "delay" | "lose" => on::parse_request_fault(word, request, line)?,
         "wait" => match line.next_if(|word| word.text == "on") {
-            Some(_) => Command::WaitOn(on::wait_trigger(line)?),
+            Some(_) => Command::WaitOn(on::parse_wait_trigger(line)?),
             None => Command::Wait { duration: line.next(Expected::Duration)?.duration()? },
         },
         "describe" => Command::Describe(describe(line)?),
-        "promise" => Command::Promise(promise::promise(line)?),
-        "outside" => Command::Outside(outside::outside(line)?),
+        "promise" => Command::Promise(promise::parse_promise(line)?),
+        "outside" => Command::Outside(outside::parse_outside(line)?),
         _ => return Err(unknown()),
     };
     line.end()?;

@@ -20,8 +20,8 @@ enum FireCondition {
         occurrence: Trigger,
         /// How many more times the command fires, or `None` for no limit.
         times: Option<u32>,
-        /// When the command last fired. It fires at most once per instant, because two commands that trigger each other would otherwise
-        /// stop time.
+        /// The time at which the command last fired. A command fires at most once per instant. Otherwise two commands that trigger each
+        /// other would keep the clock from advancing.
         last: Option<Micros>,
     },
 }
@@ -29,10 +29,10 @@ enum FireCondition {
 /// A deferred command and its condition.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct DeferredCommand {
-    /// The id of the command that registered it.
+    /// The id of the `after`, `on` or `wait on` command.
     id: u64,
     until: FireCondition,
-    /// The whole `after`, `on` or `wait on` command, because the inner command may not be valid without its trigger.
+    /// The whole `after`, `on` or `wait on` command. The inner command is not stored alone, because it may be invalid without its trigger.
     line: Rc<Command>,
 }
 
@@ -46,7 +46,7 @@ fn inner_command(line: &Command) -> Option<&Rc<Command>> {
 
 /// A deferred command that must be applied now.
 pub(super) struct DueCommand {
-    /// The id of the command that registered it.
+    /// The id of the `after` or `on` command that deferred this command.
     pub(super) id: u64,
     pub(super) command: Rc<Command>,
     /// The request that triggered the command, if any.
@@ -59,13 +59,13 @@ pub(super) struct DeferredCommands {
     waiting: Vec<DeferredCommand>,
     /// The commands that have fired but have not been applied yet, with their ids.
     due: VecDeque<(u64, Rc<Command>, Option<Ticket>)>,
-    /// Requests that have already been matched against the triggers and that their servers are still handling.
+    /// The requests that have already been matched against the triggers. Each is kept while its server is still handling it.
     seen: Vec<Ticket>,
 }
 
 impl DeferredCommands {
     /// Registers an `after` command, which fires after `delay`.
-    pub(super) fn after(&mut self, id: u64, delay: Micros, line: &Command, cluster: &mut Cluster) {
+    pub(super) fn register_after(&mut self, id: u64, delay: Micros, line: &Command, cluster: &mut Cluster) {
         let at = cluster.now + delay;
         cluster.set_alarm(at);
         self.waiting.push(DeferredCommand { id, until: FireCondition::Instant(at), line: Rc::new(line.clone()) });
@@ -73,7 +73,7 @@ impl DeferredCommands {
 
     /// Registers a command that fires on a trigger. Brokers and controllers named in the trigger must exist, but a client may be declared
     /// later.
-    pub(super) fn on(
+    pub(super) fn register_on(
         &mut self,
         id: u64,
         occurrence: &Trigger,
@@ -95,7 +95,7 @@ impl DeferredCommands {
     }
 
     /// Cancels the `on` commands with this trigger, or all of them if `what` is `None`.
-    pub(super) fn off(&mut self, what: Option<&Trigger>) {
+    pub(super) fn cancel_on(&mut self, what: Option<&Trigger>) {
         self.waiting.retain(|waiting| match &waiting.until {
             FireCondition::Occurrence { occurrence, .. } if inner_command(&waiting.line).is_some() => {
                 what.is_some_and(|what| Trigger { nth: what.nth, ..occurrence.clone() } != *what)
@@ -104,8 +104,8 @@ impl DeferredCommands {
         });
     }
 
-    /// The ids of the triggered commands that still have a limited number of times to fire.
-    pub(super) fn unfinished(&self) -> Vec<u64> {
+    /// The ids of the registered commands that wait for a trigger and fire only a limited number of times.
+    pub(super) fn unfinished_ids(&self) -> Vec<u64> {
         let is_finite = |waiting: &&DeferredCommand| matches!(waiting.until, FireCondition::Occurrence { times: Some(_), .. });
         self.waiting.iter().filter(is_finite).map(|waiting| waiting.id).collect()
     }
@@ -119,7 +119,7 @@ impl DeferredCommands {
     }
 
     /// Whether the command with this id is still registered.
-    pub(super) fn has(&self, id: u64) -> bool {
+    pub(super) fn is_registered(&self, id: u64) -> bool {
         self.waiting.iter().any(|waiting| waiting.id == id)
     }
 
@@ -142,8 +142,8 @@ impl DeferredCommands {
         }
     }
 
-    /// The next due command. Call this before the cluster dispatches its next delivery, which may be a trigger.
-    pub(super) fn next(&mut self, cluster: &Cluster) -> Option<DueCommand> {
+    /// Takes the next due command. Call this before the cluster delivers its next message, because that message may trigger a command.
+    pub(super) fn next_due(&mut self, cluster: &Cluster) -> Option<DueCommand> {
         if self.due.is_empty() && !self.waiting.is_empty() {
             self.match_next_request(cluster);
         }
@@ -198,7 +198,8 @@ impl DeferredCommands {
 /// Whether a request has the trigger's API, sender and receiver.
 fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
     let is_node = |name: &NodeName, node: NodeId| cluster.node_name(node) == *name;
-    // Follower fetches and forwarded admin requests use the same APIs as clients. They match only if `from` names the server.
+    // Follower fetches and forwarded admin requests use the same APIs as client requests. They match only if the trigger's `from` names the
+    // sending broker or controller.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
     let is_server = || cluster.brokers.contains_key(&from.0) || cluster.controllers.contains_key(&from.0);
     request.api().name() == occurrence.name
@@ -206,7 +207,7 @@ fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId,
         && occurrence.from.as_ref().map_or_else(|| !(repeats() && is_server()), |name| is_node(name, from))
 }
 
-/// Whether a fact matches the trigger. A fact about an internal topic matches only if the trigger names its subject.
+/// Whether a fact matches the trigger. A fact about an internal topic matches only if the trigger explicitly names the fact's subject.
 fn matches_fact(cluster: &Cluster, occurrence: &Trigger, entry: &TraceEntry) -> bool {
     let name: &'static str = (&entry.fact).into();
     let is_kind = match &entry.fact {

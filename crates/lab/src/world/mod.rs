@@ -50,8 +50,8 @@ pub struct World {
     later: DeferredCommands,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<TraceEntry>,
-    /// Loads the stored world of a `world` command. This is a function pointer so that the linker can drop the state deserializers, a tenth
-    /// of the code, from a program that only uses [`World::without_loader`].
+    /// Loads the stored world of a `world` command. This is a function pointer so that the linker can drop the state deserializers from a
+    /// program that only uses [`World::without_loader`]. They make up a tenth of the code.
     load: fn(&str) -> Result<World, LoadWorldError>,
 }
 
@@ -81,7 +81,7 @@ impl World {
     }
 
     /// A new, empty world with the same loader as this one.
-    pub(crate) fn blank(&self) -> World {
+    pub(crate) fn new_with_same_loader(&self) -> World {
         World::with_loader(self.load)
     }
 
@@ -90,7 +90,7 @@ impl World {
         World { cluster, ledger, answers, later, facts, load }
     }
 
-    /// Applies a command. Its output may take simulated time: poll [`World::take_answer`].
+    /// Applies a command. The command may take simulated time to complete, so poll [`World::take_answer`] for its output.
     ///
     /// # Errors
     /// Returns a [`Refusal`] if the command is not possible in the current state. The world is then unchanged.
@@ -125,16 +125,16 @@ impl World {
         Ok(CommandId(id))
     }
 
-    /// Routes a command to the component that executes it. Returns the condition for its completion, if it is not complete yet.
+    /// Routes a command to the component that executes it. If the command does not complete immediately, returns its completion condition.
     fn dispatch(&mut self, id: u64, command: &Command) -> Result<Option<PendingCommand>, Refusal> {
         self.cluster.attribute_to(id);
         match command {
-            Command::After { delay, .. } => self.later.after(id, *delay, command, &mut self.cluster),
-            Command::On { occurrence, times, .. } => self.later.on(id, occurrence, *times, command, &self.cluster)?,
-            Command::Off(occurrence) => self.later.off(occurrence.as_ref()),
-            Command::WaitOn(None) => return Ok(Some(PendingCommand::Later { ids: self.later.unfinished() })),
+            Command::After { delay, .. } => self.later.register_after(id, *delay, command, &mut self.cluster),
+            Command::On { occurrence, times, .. } => self.later.register_on(id, occurrence, *times, command, &self.cluster)?,
+            Command::Off(occurrence) => self.later.cancel_on(occurrence.as_ref()),
+            Command::WaitOn(None) => return Ok(Some(PendingCommand::Later { ids: self.later.unfinished_ids() })),
             Command::WaitOn(Some(occurrence)) => {
-                self.later.on(id, occurrence, Some(1), command, &self.cluster)?;
+                self.later.register_on(id, occurrence, Some(1), command, &self.cluster)?;
                 return Ok(Some(PendingCommand::Later { ids: vec![id] }));
             }
             _ => return self.answers.apply(command, &mut self.cluster),
@@ -147,7 +147,7 @@ impl World {
         match command {
             Command::Describe(what) => describe::describe(self, what),
             Command::Read { consumer } => match self.client(consumer) {
-                Some(node) => describe::read(&mut self.cluster, node),
+                Some(node) => describe::take_read_output(&mut self.cluster, node),
                 None => Vec::new(),
             },
             _ => Vec::new(),
@@ -161,11 +161,11 @@ impl World {
 
     /// Takes a command's output, or returns `None` if it is not available yet. The output is empty if the command prints nothing.
     pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
-        self.answers.take(id)
+        self.answers.take_output(id)
     }
 
-    /// Takes the replies to external clients from the last step or command. The next step or command discards them, since a replay has no
-    /// clients to send them to.
+    /// Takes the replies that the last step or command produced for external clients. Replies that are not taken are discarded by the next
+    /// step or command, because a replay has no clients to send them to.
     pub fn take_replies(&mut self) -> Vec<OutsideReply> {
         std::mem::take(&mut self.cluster.replies)
     }
@@ -202,7 +202,7 @@ impl World {
 
     /// Applies the deferred commands that are due. A command that is no longer possible is ignored.
     fn run_due_commands(&mut self) {
-        while let Some(DueCommand { id, command, request }) = self.later.next(&self.cluster) {
+        while let Some(DueCommand { id, command, request }) = self.later.next_due(&self.cluster) {
             if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
                 self.cluster.attribute_to(id);
                 self.cluster.inject(request, *fault);
@@ -229,7 +229,7 @@ impl World {
         })
     }
 
-    /// Handles the next event and returns `true` if one is due by `at`. Otherwise sets the clock to `at`.
+    /// If an event is due by the time `at`, handles it and returns `true`. Otherwise sets the clock to `at` and returns `false`.
     pub(crate) fn step_until(&mut self, at: Micros) -> bool {
         if self.next_at().is_some_and(|next| next <= at) {
             return self.step();
@@ -238,7 +238,7 @@ impl World {
         false
     }
 
-    /// Handles all events up to `at`, and sets the clock to it.
+    /// Handles all events up to the time `at`, and then sets the clock to `at`.
     pub fn advance_to(&mut self, at: Micros) {
         while self.step_until(at) {}
     }

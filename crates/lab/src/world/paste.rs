@@ -7,7 +7,7 @@ mod build;
 
 use super::command::Configs;
 use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
-use crate::kafka::config::nearest::{distance, nearest};
+use crate::kafka::config::nearest::{edit_distance, nearest};
 use crate::kafka::config::{self, ConfigError, Expectation, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::borrow::Cow;
@@ -28,11 +28,11 @@ pub enum PasteExpected {
     Number,
     /// Broker ids separated by commas.
     Ids,
-    /// A list without duplicate ids.
+    /// A list of ids without duplicates.
     Once,
-    /// Only ids of replicas.
+    /// A list in which every id is a replica of the partition.
     Replicas,
-    /// A member of the ISR, or `none`.
+    /// A valid leader: a member of the ISR, or `none`.
     Leader,
     /// A partition that was not described before.
     NewPartition,
@@ -42,13 +42,13 @@ pub enum PasteExpected {
     FewerBrokers,
     /// A preceding line `All configs for … are:`.
     Section,
-    /// `name=value sensitive=… synonyms={…}`.
+    /// A configuration entry of the form `name=value sensitive=… synonyms={…}`.
     Config,
     /// A configuration that Kafka accepts.
     Valid(Box<ConfigError>),
     /// A list of nodes in brackets.
     Nodes,
-    /// `Leader`, `Follower` or `Observer`.
+    /// A quorum role: `Leader`, `Follower` or `Observer`.
     Status,
 }
 
@@ -69,7 +69,8 @@ pub struct PasteError {
 pub enum LineStatus {
     Blank,
     Understood,
-    /// Not part of the output, or about something that is not simulated: prompts, warnings, users.
+    /// The line is ignored. It is not tool output (a shell prompt or a warning), or it describes something that is not simulated (such as a
+    /// user).
     LeftOut,
     Wrong(PasteError),
 }
@@ -94,7 +95,7 @@ pub struct PastedPartition {
     pub number: i32,
     /// The index of the line that describes the partition.
     pub line: usize,
-    /// `None` if that line was not understood.
+    /// The partition's state, or `None` if its line could not be parsed.
     pub state: Option<PartitionRegistration>,
 }
 
@@ -105,7 +106,7 @@ pub struct PastedTopic {
     /// The `PartitionCount` in the topic's header line.
     pub count: Option<i32>,
     pub configs: Configs,
-    /// Ordered by number.
+    /// The topic's partitions, ordered by partition number.
     pub partitions: Vec<PastedPartition>,
 }
 
@@ -120,27 +121,29 @@ impl PastedTopic {
 /// A note about the import that is not an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remark {
-    /// The leader is not the preferred one.
+    /// The partition's leader is not its preferred replica.
     NotPreferred { partition: String, leader: i32, preferred: i32, is_in_isr: bool },
-    /// These replicas are up but not in the ISR. They won't fetch the partition.
+    /// These brokers are running but are not in the partition's ISR. In the simulation they will not fetch the partition.
     OutOfIsr { partition: String, brokers: Vec<i32> },
     /// This broker is not in the ISR of any partition that has a leader, so it will be stopped.
     Stopped { broker: i32 },
     /// Some broker ids exceed the simulation's maximum, so all brokers are renumbered.
     Renumbered { ids: Vec<i32> },
-    /// This many partitions of the topic are not described or not understood. They will be in sync, on the brokers of its other partitions.
+    /// Some partitions of the topic are missing from the text or could not be parsed. They are created in sync, on the brokers that host
+    /// the topic's other partitions.
     Undescribed { topic: Rc<str>, partitions: usize },
-    /// Replicas that never join the ISR by themselves. Only Confluent Server has them, so they are left out.
+    /// The partition has observers: replicas that never join the ISR by themselves. Only Confluent Server has observers, so they are left
+    /// out.
     Observers { partition: String, brokers: Vec<i32> },
     /// Kafka has no such configuration, so it is left out.
     UnknownConfig { name: String },
-    /// Only older versions allow this value, so the nearest valid value is used.
+    /// Only older Kafka versions allow this value, so the nearest valid value is used instead.
     OutOfRange { name: String, value: String, taken: Cow<'static, str> },
     /// The brokers have different values for this configuration. The first broker's value is used for all.
     Differs { name: String },
     /// The topic has no partitions, so it is left out.
     NoPartitions { topic: Rc<str> },
-    /// The controllers will get different ids.
+    /// The quorum's voters get different ids in the simulation.
     Voters { ids: Vec<i32> },
 }
 
@@ -148,19 +151,19 @@ pub enum Remark {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Paste {
     pub lines: Vec<PastedLine>,
-    /// Ordered by id.
+    /// The brokers, ordered by id.
     pub brokers: Vec<PastedBroker>,
-    /// In the order of the text.
+    /// The topics, in the order in which they appear in the text.
     pub topics: Vec<PastedTopic>,
     /// The voters of the quorum, ordered by id.
     pub voters: Vec<i32>,
     /// Configurations of the brokers.
     pub configs: Configs,
-    /// Whether the cluster has eligible leader replicas, as far as its partitions show.
+    /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
     pub(crate) has_elr: bool,
-    /// Brokers that are known to be up even if they are in no ISR. The tools' output does not include this.
+    /// The brokers that are known to be running even if they are in no ISR. This information does not come from the tools' output.
     pub(crate) running: Vec<i32>,
-    /// Nodes that follow the quorum without a vote: brokers, or controllers that are not voters.
+    /// The quorum's observers: brokers and non-voting controllers that replicate the metadata log.
     pub(crate) observers: Vec<i32>,
     pub remarks: Vec<Remark>,
 }
@@ -217,7 +220,7 @@ impl Part<'_> {
     }
 }
 
-/// The distinct numbers in a text, separated by commas.
+/// Extracts the distinct numbers from a text, and joins them with commas.
 fn nearest_ids(text: &str) -> Option<String> {
     let mut ids: Vec<&str> = Vec::new();
     for id in text.split(|c: char| !c.is_ascii_digit()) {
@@ -280,11 +283,11 @@ fn words(line: &str) -> Vec<Part<'_>> {
     words
 }
 
-/// The known word that `word` is probably a typo of. The match is strict, so that a name from another Kafka version is not mistaken for a
-/// typo.
+/// Returns the known word that `word` is probably a misspelling of. Only close matches count, so that a name from another Kafka version is
+/// not mistaken for a typo.
 fn typo<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     const EDITS: usize = 2;
-    nearest(word, known).filter(|near| distance(&word.to_ascii_lowercase(), &near.to_ascii_lowercase()) <= EDITS)
+    nearest(word, known).filter(|near| edit_distance(&word.to_ascii_lowercase(), &near.to_ascii_lowercase()) <= EDITS)
 }
 
 /// Splits a line into fields and their values. A field name ends the previous value even without whitespace, because many web pages drop
@@ -295,7 +298,7 @@ fn fields(line: &str) -> PasteResult<Vec<(&'static str, Part<'_>)>> {
     for (colon, _) in line.match_indices(':') {
         let before = &line[..colon];
         let name = FIELDS.into_iter().filter(|name| before.ends_with(name)).max_by_key(|name| name.len());
-        // Configuration values can contain colons, and only `MarkedForDeletion` can follow them.
+        // Configuration values can contain colons. The only field that can come after `Configs` is `MarkedForDeletion`.
         if found.last().is_some_and(|(last, ..)| *last == "Configs") && name != Some("MarkedForDeletion") {
             continue;
         }
@@ -333,10 +336,10 @@ fn required_field<'a>(fields: &[(&'static str, Part<'a>)], name: &'static str, l
 #[derive(Clone, PartialEq)]
 enum Section {
     None,
-    /// A broker, or all of them.
+    /// The configuration of one broker, or the defaults for all brokers if `None`.
     Broker(Option<i32>),
     Topic(Rc<str>),
-    /// Users, clients, groups and others that are not simulated.
+    /// The configuration of users, clients, groups or other entities, which the import ignores.
     Other,
     /// The table of `describe --replication`.
     Replication,
@@ -371,7 +374,7 @@ fn is_noise(line: &str) -> bool {
 }
 
 /// Parses pasted tool output. Errors are reported per line, in [`Paste::lines`].
-pub fn read(text: &str) -> Paste {
+pub fn parse_tool_output(text: &str) -> Paste {
     let mut paste = Paste::default();
     let mut section = Section::None;
     for line in text.lines() {
@@ -640,7 +643,7 @@ impl Paste {
         Ok(())
     }
 
-    /// Adds a broker, ordered by id, and returns its index.
+    /// Inserts a broker into the sorted list unless it is already there, and returns its index.
     fn broker(&mut self, id: i32, said_by: Part<'_>) -> PasteResult<usize> {
         let at = self.brokers.iter().position(|b| b.id >= id).unwrap_or(self.brokers.len());
         if self.brokers.get(at).is_none_or(|b| b.id != id) {

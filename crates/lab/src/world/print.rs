@@ -1,4 +1,4 @@
-//! Prints the parts of a command's line, such as names, durations and options, so that `grammar` parses them back.
+//! Formats the parts of a command, such as names, durations and options, in the syntax that the `grammar` module parses.
 
 use std::fmt::{self, Write};
 
@@ -8,7 +8,7 @@ use super::command::{
 use super::grammar::{DURATION_UNITS, ON_OFF, PARTS, PROFILES, TRUNCATIONS, starts_action};
 use crate::sim::{EPOCH, SECOND};
 
-/// A word or value: bare if it parses back to itself, otherwise a JSON string.
+/// Displays a word or value, quoted as a JSON string if it would not parse correctly otherwise.
 pub(super) struct QuoteIfNeeded<'a>(pub(super) &'a str);
 
 impl fmt::Display for QuoteIfNeeded<'_> {
@@ -20,7 +20,7 @@ impl fmt::Display for QuoteIfNeeded<'_> {
     }
 }
 
-/// A JSON string.
+/// Displays text as a JSON string.
 pub(crate) struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
@@ -41,7 +41,7 @@ impl fmt::Display for Quoted<'_> {
     }
 }
 
-/// A positional argument. It also needs quotes if it is empty or would be parsed as an option.
+/// Displays a positional argument like `QuoteIfNeeded`, but also quotes it if it is empty or looks like an option.
 pub(super) struct Positional<'a>(pub(super) &'a str);
 
 impl fmt::Display for Positional<'_> {
@@ -82,7 +82,7 @@ impl fmt::Display for When {
     }
 }
 
-pub(super) fn word_of<T: PartialEq>(choices: &[(&'static str, T)], choice: &T) -> &'static str {
+pub(super) fn keyword_for<T: PartialEq>(choices: &[(&'static str, T)], choice: &T) -> &'static str {
     choices.iter().find(|(_, other)| other == choice).map_or("", |(word, _)| word)
 }
 
@@ -113,7 +113,7 @@ impl fmt::Display for Fraction {
 
 impl fmt::Display for Profile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(word_of(PROFILES, self))
+        f.write_str(keyword_for(PROFILES, self))
     }
 }
 
@@ -132,36 +132,36 @@ impl fmt::Display for NewCluster {
         if self.profile != Profile::default() {
             write!(f, " profile={}", self.profile)?;
         }
-        option(f, "seed", &self.seed)?;
-        option(f, "elr", &self.elr.map(|elr| word_of(ON_OFF, &elr)))?;
+        write_option(f, "seed", &self.seed)?;
+        write_option(f, "elr", &self.elr.map(|elr| keyword_for(ON_OFF, &elr)))?;
         if self.truncate != Truncation::default() {
-            write!(f, " truncate={}", word_of(TRUNCATIONS, &self.truncate))?;
+            write!(f, " truncate={}", keyword_for(TRUNCATIONS, &self.truncate))?;
         }
-        option(f, "start", &self.start_ms)?;
-        option(f, "latency", &self.latency.map(DisplayDuration))?;
-        option(f, "uneven", &self.uneven.then(|| word_of(ON_OFF, &true)))?;
-        configs(f, &self.configs)
+        write_option(f, "start", &self.start_ms)?;
+        write_option(f, "latency", &self.latency.map(DisplayDuration))?;
+        write_option(f, "uneven", &self.uneven.then(|| keyword_for(ON_OFF, &true)))?;
+        write_configs(f, &self.configs)
     }
 }
 
 impl fmt::Display for Send {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        option(f, "partition", &self.partition)?;
-        option(f, "key", &self.key.as_deref().map(QuoteIfNeeded))?;
-        option(f, "value", &self.value.as_deref().map(QuoteIfNeeded))?;
-        option(f, "count", &self.count)
+        write_option(f, "partition", &self.partition)?;
+        write_option(f, "key", &self.key.as_deref().map(QuoteIfNeeded))?;
+        write_option(f, "value", &self.value.as_deref().map(QuoteIfNeeded))?;
+        write_option(f, "count", &self.count)
     }
 }
 
-/// A fault in the words of a command: `lose response`.
+/// Displays a request fault in command syntax, such as `lose response`.
 pub(super) struct FaultText(pub(super) RequestFault);
 
 impl fmt::Display for FaultText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             RequestFault::Error(error) => write!(f, "error {error}"),
-            RequestFault::Delay(part, by) => write!(f, "delay {} {}", word_of(PARTS, part), DisplayDuration(*by)),
-            RequestFault::Lose(part) => write!(f, "lose {}", word_of(PARTS, part)),
+            RequestFault::Delay(part, by) => write!(f, "delay {} {}", keyword_for(PARTS, part), DisplayDuration(*by)),
+            RequestFault::Lose(part) => write!(f, "lose {}", keyword_for(PARTS, part)),
         }
     }
 }
@@ -175,20 +175,20 @@ impl fmt::Display for Trigger {
             Some(about) => write!(f, " {}", Positional(about))?,
             None => {}
         }
-        option(f, "from", &self.from)?;
-        option(f, "to", &self.to)?;
-        option(f, "nth", &Some(self.nth).filter(|nth| *nth > 1))
+        write_option(f, "from", &self.from)?;
+        write_option(f, "to", &self.to)?;
+        write_option(f, "nth", &Some(self.nth).filter(|nth| *nth > 1))
     }
 }
 
-pub(super) fn option(f: &mut fmt::Formatter<'_>, name: &str, value: &Option<impl fmt::Display>) -> fmt::Result {
+pub(super) fn write_option(f: &mut fmt::Formatter<'_>, name: &str, value: &Option<impl fmt::Display>) -> fmt::Result {
     match value {
         Some(value) => write!(f, " {name}={value}"),
         None => Ok(()),
     }
 }
 
-pub(super) fn configs(f: &mut fmt::Formatter<'_>, configs: &Configs) -> fmt::Result {
+pub(super) fn write_configs(f: &mut fmt::Formatter<'_>, configs: &Configs) -> fmt::Result {
     configs.iter().try_for_each(|(name, value)| write!(f, " {name}={}", QuoteIfNeeded(value)))
 }
 

@@ -1,6 +1,6 @@
-//! Evaluates a run's promises from its account: whether each was kept or broken, with the evidence and the instant.
+//! Evaluates a run's promises from its `Account`. Each verdict says whether the promise was kept, with the evidence and its time.
 //!
-//! Test reports, the page and the search for failures that break a promise all use this module, so it produces no text.
+//! This module returns data and no text, because test reports, the page and the fault search all share it.
 
 use super::account::{AccountReport, ReportedClient, Reread, WorstCase};
 use super::command::Promise;
@@ -17,7 +17,8 @@ pub struct PromiseVerdict {
     pub records: u64,
     /// The worst case, which may be set even if the promise was kept.
     pub worst: Option<WorstCase>,
-    /// Whether `records` counts records that are missing before later ones. The worst case is then the record after the first gap.
+    /// Whether `records` counts holes: failed records that are missing although later records were acknowledged. If so, `worst` is the
+    /// record after the first hole.
     pub has_holes: bool,
     /// The largest range of records that was read twice.
     pub again: Option<Reread>,
@@ -27,12 +28,12 @@ pub struct PromiseVerdict {
 
 impl PromiseVerdict {
     /// The instant of the worst case.
-    pub fn at(&self) -> Option<Micros> {
+    pub fn worst_case_time(&self) -> Option<Micros> {
         self.again.as_ref().map(|again| again.at).or_else(|| self.worst.as_ref().map(WorstCase::at))
     }
 
     /// The number of the fact that shows the worst case.
-    pub fn fact(&self) -> Option<u64> {
+    pub fn worst_case_fact(&self) -> Option<u64> {
         self.again.as_ref().map(|again| again.fact).or_else(|| self.worst.as_ref()?.fact)
     }
 }
@@ -42,7 +43,7 @@ impl Promise {
     pub(crate) const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
 
     /// Evaluates the promise against a run's report and its final world.
-    pub(crate) fn judge(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
+    pub(crate) fn evaluate(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
         let worst = &report.worst;
         let acknowledged = || report.total(|tally| tally.acknowledged);
         let verdict = |wrong: u64, judged: u64, worst: &Option<WorstCase>| {
@@ -59,7 +60,7 @@ impl Promise {
         };
         let lasts_longer = |case: &Option<WorstCase>, than: Micros| u64::from(case.as_ref().is_some_and(|case| case.duration() > than));
         match self {
-            Promise::NothingLost => verdict(report.lost(), acknowledged(), &worst.lost),
+            Promise::NothingLost => verdict(report.lost_count(), acknowledged(), &worst.lost),
             Promise::NothingReadLost => {
                 verdict(report.total(|tally| tally.lost_after_read), report.total(|tally| tally.read), &worst.lost_after_read)
             }
@@ -70,7 +71,7 @@ impl Promise {
                 PromiseVerdict { has_holes: true, ..verdict(report.total(|tally| tally.holes), 0, &worst.hole) }
             }
             Promise::KeyOrder => {
-                let wrong = report.independent().map(|client| client.tally.out_of_order).sum();
+                let wrong = report.top_level_clients().map(|client| client.tally.out_of_order).sum();
                 verdict(wrong, acknowledged(), &worst.out_of_order)
             }
             Promise::ReadWithin(span) => verdict(lasts_longer(&worst.unread, *span), report.total(|tally| tally.read), &worst.unread),

@@ -22,7 +22,7 @@ pub struct ScriptStep {
     pub command: Command,
     /// The lines of the expected output, if the file has any.
     pub expected: Option<Vec<String>>,
-    /// The source text from the end of the previous step up to the expected output.
+    /// The source text between the end of the previous command and the start of this command's expected output.
     text: String,
 }
 
@@ -32,7 +32,7 @@ pub struct Script {
     pub steps: Vec<ScriptStep>,
     /// The timestamp at which the run ends, or `None` if it ends when the last command completes.
     pub end: Option<When>,
-    /// The source text after the last step.
+    /// The source text after the last command and its expected output.
     rest: String,
 }
 
@@ -52,7 +52,7 @@ impl Script {
         while let Some((raw, line_no)) = lines.next() {
             let line = strip_line_ending(raw);
             let answers = match script.steps.last_mut() {
-                // The separator starts an expected output only directly below a command.
+                // The `----` separator starts a block of expected output only if it is directly below a command.
                 Some(step) if line == ANSWER_SEPARATOR && step.expected.is_none() && script.rest.is_empty() => Some(step),
                 _ => None,
             };
@@ -64,7 +64,7 @@ impl Script {
                 step.expected = Some(expected);
                 continue;
             }
-            let (when, command) = parse_timed(line, last).map_err(|error| LineError::Unreadable(error).at(line_no))?;
+            let (when, command) = parse_timed(line, last).map_err(|error| LineError::Unreadable(error).at_line(line_no))?;
             last = when.or(last);
             script.end = when.or(script.end);
             match command {
@@ -97,8 +97,8 @@ impl Script {
         Ok(script)
     }
 
-    /// Prints the file with `answers`, one per command, in place of its expected output. Prints no output for a command whose answer is
-    /// empty, or missing because the run stopped.
+    /// Formats the file with its expected output replaced by `answers`, which has one entry per command. A command gets no output block if
+    /// its entry is empty or missing. Entries are missing if the run stopped early.
     pub fn print(&self, answers: &[Vec<String>]) -> String {
         let mut text = String::new();
         let mut answered = false;
@@ -123,7 +123,7 @@ impl Script {
         text
     }
 
-    /// The first line of the comment above the first command; empty without one.
+    /// The first line of the comment above the first command, or an empty string if there is no such comment.
     pub fn title(&self) -> &str {
         let comment = self.steps.first().and_then(|step| step.comment.as_deref());
         comment.and_then(|comment| comment.lines().next()).unwrap_or_default().trim()
@@ -135,12 +135,12 @@ impl Script {
     }
 
     /// The expected answers, in the form that [`Script::print`] takes.
-    pub fn expected(&self) -> Vec<Vec<String>> {
+    pub fn expected_answers(&self) -> Vec<Vec<String>> {
         self.steps.iter().map(|step| step.expected.clone().unwrap_or_default()).collect()
     }
 }
 
-/// Adds the blank line that ends an answer, if the file has none.
+/// Appends a blank line after a command's output, unless the following text already starts with one.
 fn separate(text: &mut String, answered: bool, next: &str) {
     let blank = next.split('\n').next().is_some_and(|line| line.trim().is_empty());
     if answered && !next.is_empty() && !blank {

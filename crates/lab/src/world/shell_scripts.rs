@@ -1,5 +1,5 @@
-//! Exports the commands of a run as Kafka's own scripts for a real cluster. Commands that no script covers are marked as such, and so are
-//! the values that the user has to fill in.
+//! Exports the commands of a run as calls of Kafka's shell scripts, for use on a real cluster. The export marks commands for which Kafka
+//! has no script, and values that the user has to fill in.
 //!
 //! The options are those of 4.1.1. `$B` stands for the bootstrap servers.
 
@@ -13,13 +13,13 @@ use std::rc::Rc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExportNote {
     None,
-    /// Kafka has no script for this. The block holds shell commands to run on the listed hosts.
+    /// Kafka has no script for the command. The block holds shell commands to run on the listed hosts.
     OnHost(String),
-    /// There is neither a script nor a shell command. The block has the scenario's own line.
+    /// The command has no equivalent on a real cluster. The block holds the original scenario line.
     Nothing,
-    /// To be run on the host of this node.
+    /// The script must be run on the host of this node.
     ScriptOnHost(String),
-    /// To be run in this client's terminal.
+    /// The block must be run in this client's terminal.
     AtClient(Rc<str>),
     /// Offsets can only be reset while the group has no members.
     EmptyGroup,
@@ -38,7 +38,7 @@ pub struct BlockFragment {
 /// The shell commands exported for one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellBlock {
-    /// The time passed to [`ShellScripts::block`].
+    /// The simulated time of the command, as passed to [`ShellScripts::export`].
     pub at: Micros,
     pub note: ExportNote,
     pub text: Vec<BlockFragment>,
@@ -51,7 +51,7 @@ impl ShellBlock {
     }
 }
 
-/// Exports commands one after the other. It remembers clients and cuts, because later commands refer to them.
+/// Exports the commands of a run in order. It remembers clients and cut network links, because later commands refer to them.
 #[derive(Clone, Debug, Default)]
 pub struct ShellScripts {
     producers: Vec<(Rc<str>, Configs)>,
@@ -61,12 +61,12 @@ pub struct ShellScripts {
 }
 
 const BOOTSTRAP_OPTION: &str = "--bootstrap-server $B";
-/// The width in characters at which a command continues on the next line.
+/// The maximum width of a shell command in characters. A longer command is wrapped onto the next line.
 const MAX_LINE_CHARS: usize = 64;
 
 impl ShellScripts {
-    /// Exports a command; `None` if there is nothing to do for it, as for `wait`.
-    pub fn block(&mut self, at: Micros, command: &Command) -> Option<ShellBlock> {
+    /// Exports a command as a block of shell commands. Returns `None` for a command that needs no action, such as `wait`.
+    pub fn export(&mut self, at: Micros, command: &Command) -> Option<ShellBlock> {
         let note = self.write(command)?;
         Some(ShellBlock { at, note, text: std::mem::take(&mut self.text) })
     }
@@ -380,7 +380,7 @@ impl ShellScripts {
 
     // ---- links
 
-    /// Must run on the host where the packets arrive.
+    /// Writes the `iptables` command for dropping packets from `from`. The command must be run on the host of `to`.
     fn drop_packets(&mut self, action: &str, from: &NodeName, to: &NodeName) {
         self.plain(&format!("sudo iptables {action} INPUT -j DROP -s "));
         self.placeholder(&format!("HOST_OF_{from}"));
@@ -406,7 +406,7 @@ impl ShellScripts {
         if healed.is_empty() { None } else { Some(ExportNote::OnHost(hosts)) }
     }
 
-    /// Delays only packets to this one host, with netem behind a filter.
+    /// Writes the `tc` commands that delay packets from `from` to `to`. A filter keeps netem from affecting other destinations.
     fn slow(&mut self, from: &NodeName, to: &NodeName, netem: &str) {
         self.plain(&format!("# on the host of {from}\nsudo tc qdisc add dev "));
         self.placeholder("eth0");
@@ -521,7 +521,7 @@ impl ShellScripts {
                     self.end_line();
                     let mut options = vec![BOOTSTRAP_OPTION.to_owned(), format!("--topic {}", quoted(&partition.topic))];
                     options.push(format!("--partition {}", partition.partition));
-                    // With `--partition`, the script seeks by itself: to the end, unless told otherwise.
+                    // With `--partition`, the script starts at the end of the log unless `--offset` is given.
                     if configs.iter().any(|(name, value)| &**name == "auto.offset.reset" && &**value == "earliest") {
                         options.push("--offset earliest".to_owned());
                     }

@@ -1,4 +1,5 @@
-//! Serializes a world as text. A run can begin with that text instead of `cluster`, so a recording need not go back to the start.
+//! Serializes a world as text. A run can begin with that text instead of a `cluster` command, so a recording does not have to include the
+//! cluster's whole history.
 //!
 //! A checksum detects corruption, but the state is not validated. A hand-crafted world can be in a state that no cluster reaches, and may
 //! then fail an assertion.
@@ -17,9 +18,9 @@ use serde::{Deserialize, Serialize};
 
 /// The format version. Increase it whenever a type in the state changes; `tests/stored.rs` checks this.
 const VERSION: u8 = 6;
-/// The maximum decompressed size, so that a short link cannot exhaust memory.
+/// The maximum decompressed size, so that a short shared URL cannot exhaust memory.
 const MAX_UNPACKED_BYTES: usize = 256 << 20;
-/// A higher level would shrink the text further, but take ten times as long.
+/// The compression level. A higher level would shrink the text further, but take ten times as long.
 const DEFLATE_LEVEL: u8 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -61,7 +62,7 @@ impl World {
         let bytes = decompress_to_vec_with_limit(deflated, MAX_UNPACKED_BYTES).map_err(|_| LoadWorldError::Damaged)?;
         let StoredWorld { mut cluster, ledger, answers, later, chunks } =
             postcard::from_bytes(&bytes).map_err(|_| LoadWorldError::Damaged)?;
-        chunks.put_into(cluster.logs_mut()).ok_or(LoadWorldError::Damaged)?;
+        chunks.restore_into(cluster.logs_mut()).ok_or(LoadWorldError::Damaged)?;
         Ok(World { cluster, ledger, answers, later, ..World::new() })
     }
 }

@@ -23,13 +23,14 @@ pub struct TraceEntry {
     pub at: Micros,
     pub node: NodeId,
     pub cause: TraceCause,
-    /// The command or earlier fact that led to this fact. A node that emits no fact of its own passes on the origin that it received.
+    /// The command or earlier fact that led to this fact. The origin is carried along through nodes that handled a message without emitting
+    /// a fact.
     pub origin: Origin,
     pub fact: Fact,
 }
 
 impl TraceEntry {
-    /// The subject of the fact, or else the node that emitted it.
+    /// The subject of the fact. If the fact has none, the node that emitted it is the subject.
     pub fn subject(&self) -> FactSubject<'_> {
         self.fact.subject().unwrap_or(FactSubject::Node(self.node))
     }

@@ -1,15 +1,15 @@
-//! The comparison of two side-by-side runs: their outcomes, the first difference with its cause, and follow-up actions.
+//! The panel that compares two side-by-side runs. It shows their outcomes, their first difference and its cause, and follow-up actions.
 
 use crate::app::act::{Act, TimeAct};
 use crate::app::stage::side_by_side::{ComparisonView, DifferenceView};
-use crate::app::ui::{Ui, ViewProps, explained, focus_if_lost, icon};
+use crate::app::ui::{Ui, ViewProps, focus_if_lost, icon, rich_with_tooltips};
 use kafka_playground::text::Word;
-use kafka_playground::text::twin::{ComparedStat, compared_stats, differences_passed};
+use kafka_playground::text::twin::{ComparedStat, compared_stats, differences_passed_label};
 use yew::prelude::*;
 
 #[function_component]
 pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> Html {
-    let ComparisonView { change, stopped, outcomes, first, led_to, count, passed, next } = &**view;
+    let ComparisonView { change, stop_reason, outcomes, first, loss_cause, count, passed_count, next_difference_at } = &**view;
     // Focus the panel, because the row that the user clicked no longer exists.
     let place = use_node_ref();
     let panel = place.clone();
@@ -17,8 +17,8 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
     html! {
         <section ref={place} class="panel alternatives" tabindex="-1">
             <header><h2><code>{ change }</code></h2>{ ui.icon_button("x", Word::Close, Act::Compare(None)) }</header>
-            if let Some(stopped) = stopped {
-                <p>{ explained(stopped) }</p>
+            if let Some(stop_reason) = stop_reason {
+                <p>{ rich_with_tooltips(stop_reason) }</p>
             } else if let Some([a, b]) = outcomes {
                 <table class="alternatives-figures">
                     <thead><tr><td /><th scope="col">{ "A" }</th><th scope="col">{ "B" }</th></tr></thead>
@@ -26,32 +26,32 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
                 </table>
                 if let Some(first) = first {
                     { difference(ui, Word::FirstDifference, first) }
-                    if let Some(led_to) = led_to {
-                        { difference(ui, Word::WhatItLedTo, led_to) }
+                    if let Some(loss_cause) = loss_cause {
+                        { difference(ui, Word::WhatItLedTo, loss_cause) }
                     }
-                    <p class="dim">{ differences_passed(ui.lang, *passed, *count) }</p>
+                    <p class="dim">{ differences_passed_label(ui.lang, *passed_count, *count) }</p>
                 }
             } else {
-                <p class="dim" aria-busy="true">{ ui.say(Word::Running) }</p>
+                <p class="dim" aria-busy="true">{ ui.translate(Word::Running) }</p>
             }
-            if stopped.is_none() {
+            if stop_reason.is_none() {
                 <div class="alternatives-acts">
                     <button
                         type="button"
                         class="button is-primary"
-                        disabled={next.is_none()}
-                        onclick={ui.act(Act::Time(TimeAct::At(next.unwrap_or_default())))}
+                        disabled={next_difference_at.is_none()}
+                        onclick={ui.callback(Act::Time(TimeAct::At(next_difference_at.unwrap_or_default())))}
                     >
-                        { icon("next") }{ ui.say(Word::NextDifference) }<kbd aria-hidden="true">{ "]" }</kbd>
+                        { icon("next") }{ ui.translate(Word::NextDifference) }<kbd aria-hidden="true">{ "]" }</kbd>
                     </button>
                     <button
                         type="button"
                         class="button"
-                        title={ui.say(Word::KeepBWhy)}
+                        title={ui.translate(Word::KeepBWhy)}
                         disabled={outcomes.is_none()}
-                        onclick={ui.act(Act::KeepTwin)}
+                        onclick={ui.callback(Act::KeepTwin)}
                     >
-                        { icon("branch") }{ ui.say(Word::KeepB) }
+                        { icon("branch") }{ ui.translate(Word::KeepB) }
                     </button>
                 </div>
             }
@@ -74,10 +74,10 @@ fn difference(ui: &Ui, title: Word, DifferenceView { at, clock, headline, becaus
     html! {
         <>
             <h3>
-                { ui.say(title) }
-                <button type="button" class="link-button num" title={ui.say(Word::GoThere)} onclick={ui.act(Act::Time(TimeAct::At(*at)))}>{ &**clock }</button>
+                { ui.translate(title) }
+                <button type="button" class="link-button num" title={ui.translate(Word::GoThere)} onclick={ui.callback(Act::Time(TimeAct::At(*at)))}>{ &**clock }</button>
             </h3>
-            <p>{ explained(headline) }{ " " }{ explained(because) }</p>
+            <p>{ rich_with_tooltips(headline) }{ " " }{ rich_with_tooltips(because) }</p>
         </>
     }
 }

@@ -10,7 +10,7 @@ use crate::app::screen::Screen;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
 use comparison::Comparison;
 use kafka_playground::lab::alternatives::Alternatives;
-use kafka_playground::text::twin::alternatives;
+use kafka_playground::text::twin::group_alternatives;
 use std::rc::Rc;
 pub(super) use view::open_button;
 use view::{AlternativesPanel, AlternativesView};
@@ -37,9 +37,9 @@ impl AlternativesState {
         }
         let player = &screen.run.session.borrow().player;
         let lab = &player.lab;
-        // During playback, keep the results for one fixed instant. Restart only when paused.
+        // During playback, keep the existing results. Recompute them for the new playhead position only when paused.
         let is_other =
-            |all: &mut Alternatives| !player.playing && (all.run().now(), all.run().commands().len()) != (lab.now(), lab.applied());
+            |all: &mut Alternatives| !player.playing && (all.run().now(), all.run().commands().len()) != (lab.now(), lab.applied_count());
         if screen.run.has_moved || self.all.as_mut().is_some_and(is_other) {
             self.all = None;
         }
@@ -55,7 +55,7 @@ impl AlternativesState {
         let view = AlternativesView {
             at: clock_at(all.run().now()).into(),
             outcome: *all.metrics(),
-            rows: alternatives(screen.ui.lang, &all.rows),
+            rows: group_alternatives(screen.ui.lang, &all.rows),
             is_stale: all.run().now() != screen.run.session.borrow().player.lab.now(),
             is_in_past: screen.run.session.borrow().player.lab.is_in_past(),
         };

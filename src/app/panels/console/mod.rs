@@ -23,7 +23,7 @@ const MAX_HISTORY_LINES: usize = 30;
 pub(crate) struct ConsoleState {
     lines: Rc<Vec<ConsoleLine>>,
     last: u64,
-    /// The number of the `twin` line that is waiting for its comparison result.
+    /// The number of the console line whose `twin` command is still waiting for its comparison result.
     pending_comparison: Option<u64>,
 }
 
@@ -40,7 +40,7 @@ impl ConsoleState {
         if let Some(change) = line.trim().strip_prefix("twin ") {
             let change = {
                 let lab = &screen.run.session.borrow().player.lab;
-                Change::parse(change, &lab.commands()[..lab.applied()])
+                Change::parse(change, &lab.commands()[..lab.applied_count()])
             };
             let Some(change) = screen.run.record_result(change, line) else { return };
             self.pending_comparison = Some(self.push_line(line));
@@ -53,8 +53,8 @@ impl ConsoleState {
                 // A local command gets no result once the user leaves its run. In a live run, a missing result means that the server is
                 // unreachable.
                 let is_live = screen.run.session.borrow().player.is_live();
-                let silence = is_live.then(|| vec![screen.ui.say(Word::ClusterSilent).to_owned()]);
-                spawn_local(async move { on.emit(Act::Answered(number, answer.await.ok().or(silence))) });
+                let silence = is_live.then(|| vec![screen.ui.translate(Word::ClusterSilent).to_owned()]);
+                spawn_local(async move { on.emit(Act::ConsoleOutput(number, answer.await.ok().or(silence))) });
             }
             Some(AppliedLine::Scene) => screen.on_run_replaced(),
             Some(AppliedLine::Nothing) | None => {}
@@ -72,7 +72,8 @@ impl ConsoleState {
         self.last
     }
 
-    /// Stores the output of line `number`. `None` means that the user left the run before the output arrived, so the line is removed.
+    /// Stores the output of console line `number`. If `answer` is `None`, the user switched runs before the output arrived, and the line is
+    /// removed.
     pub(crate) fn on_output(&mut self, number: u64, answer: Option<Vec<String>>) {
         let lines = Rc::make_mut(&mut self.lines);
         let Some(at) = lines.iter().position(|line| line.number == number) else { return };
@@ -82,12 +83,12 @@ impl ConsoleState {
         }
     }
 
-    /// Completes the pending `twin` line once its comparison has finished or was closed.
+    /// Fills in the output of the pending `twin` command once its comparison has finished or was closed.
     pub(crate) fn refresh(&mut self, screen: &Screen) {
         let Some(number) = self.pending_comparison else { return };
         let answer = screen.run.side_by_side.pair().map(|pair| {
-            let said = pair.twin.stopped.as_ref().map(|stopped| twin::not_repeated(screen.ui.lang, stopped).text());
-            said.or_else(|| pair.comparison.as_ref().map(|comparison| twin::result(screen.ui.lang, comparison)))
+            let said = pair.twin.stopped.as_ref().map(|stopped| twin::explain_twin_stop(screen.ui.lang, stopped).text());
+            said.or_else(|| pair.comparison.as_ref().map(|comparison| twin::summarize_comparison(screen.ui.lang, comparison)))
         });
         if answer != Some(None) {
             self.pending_comparison = None;

@@ -6,7 +6,7 @@ use js_sys::Reflect;
 use kafka_playground::lab::is_complete_scenario;
 use kafka_playground::scene::complete::{Completion, complete};
 use kafka_playground::scene::view::ClusterView;
-use kafka_playground::text::{Word, line_error};
+use kafka_playground::text::{Word, describe_line_error};
 use kafka_playground::world::error::LineError;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
@@ -21,7 +21,7 @@ const MAX_COMPLETIONS: usize = 20;
 pub(crate) struct ConsoleLine {
     pub(crate) number: u64,
     pub(crate) line: Rc<str>,
-    /// The line's output. `None` until the playhead reaches it.
+    /// The line's output, or `None` if the simulation has not produced it yet.
     pub(crate) answer: Option<Rc<str>>,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct ConsoleProps {
     pub(crate) lines: Rc<Vec<ConsoleLine>>,
     /// The error for the line in the input field.
     pub(crate) error: Option<Rc<ConsoleError>>,
-    /// The source of the names for tab completion.
+    /// The cluster whose node and topic names are offered for tab completion.
     pub(crate) cluster: Rc<ClusterView>,
 }
 
@@ -64,7 +64,7 @@ pub(crate) enum ConsoleMsg {
 pub(crate) struct Console {
     field: NodeRef,
     answers: NodeRef,
-    /// How many lines back in the history the input field is, or 0 if no line is recalled.
+    /// How many lines back in the history the user has gone with the arrow keys, or 0 if no line is recalled.
     recalled: usize,
     /// The candidates from the last tab completion.
     choices: Vec<String>,
@@ -158,7 +158,7 @@ impl Component for Console {
             ConsoleMsg::Enter
         });
         // The input field holds a single line, so a pasted multi-line scenario is submitted directly.
-        let onpaste = ui.act_of(|event: Event| {
+        let onpaste = ui.filter_callback(|event: Event| {
             let pasted = Reflect::get(&event, &"clipboardData".into()).ok()?.dyn_into::<DataTransfer>().ok()?.get_data("text").ok()?;
             let is_scenario = pasted.trim().contains('\n') && is_complete_scenario(&pasted);
             is_scenario.then(|| {
@@ -169,16 +169,16 @@ impl Component for Console {
         let (cluster, choices) = (cluster.clone(), self.choices.clone());
         let onkey = move |event| key(&event, &cluster, &choices);
         html! {
-            <section class="console" aria-label={ui.say(Word::Console)}>
+            <section class="console" aria-label={ui.translate(Word::Console)}>
                 if lines.last().is_some_and(|line| line.number > self.closed) {
-                    <ol ref={&self.answers} class="console-answers" tabindex="0" aria-label={ui.say(Word::Console)}>
+                    <ol ref={&self.answers} class="console-answers" tabindex="0" aria-label={ui.translate(Word::Console)}>
                         { for lines.iter().rev().filter(|line| line.number > self.closed).map(|line| history_entry(ui, line)) }
                     </ol>
                     <button
                         type="button"
                         class="icon-button"
-                        aria-label={ui.say(Word::Close)}
-                        title={ui.say(Word::Close)}
+                        aria-label={ui.translate(Word::Close)}
+                        title={ui.translate(Word::Close)}
                         onclick={ctx.link().callback(|_| ConsoleMsg::Close)}
                     >
                         { icon("x") }
@@ -202,7 +202,7 @@ impl Component for Console {
                         autocomplete="off"
                         autocapitalize="off"
                         spellcheck="false"
-                        aria-label={ui.say(Word::ConsoleLine)}
+                        aria-label={ui.translate(Word::ConsoleLine)}
                         aria-invalid={error.is_some().then_some("true")}
                         aria-describedby={error.is_some().then_some("console-error")}
                         placeholder={example}
@@ -210,7 +210,7 @@ impl Component for Console {
                         onkeydown={ctx.link().batch_callback(onkey)}
                         {onpaste}
                     />
-                    <button class="icon-button" aria-label={ui.say(Word::SendLine)}>{ icon("enter") }</button>
+                    <button class="icon-button" aria-label={ui.translate(Word::SendLine)}>{ icon("enter") }</button>
                 </form>
             </section>
         }
@@ -246,7 +246,7 @@ fn history_entry(ui: &Ui, line: &ConsoleLine) -> Html {
             if let Some(answer) = &line.answer {
                 <pre>{ &**answer }</pre>
             } else {
-                <i>{ ui.say(Word::Pending) }</i>
+                <i>{ ui.translate(Word::Pending) }</i>
             }
         </li>
     }
@@ -258,5 +258,5 @@ fn error_view(ui: &Ui, link: &Scope<Console>, error: &ConsoleError) -> Html {
         let onclick = link.callback(move |_| ConsoleMsg::Replace(replacement.clone()));
         html! { <>{ " " }<button type="button" class="text-button" {onclick}><code>{ &**line }</code></button></> }
     };
-    html! { <p class="console-error" id="console-error" role="alert">{ rich(&line_error(ui.lang, &error.error)) }{ error.suggestion.as_ref().map(instead) }</p> }
+    html! { <p class="console-error" id="console-error" role="alert">{ rich(&describe_line_error(ui.lang, &error.error)) }{ error.suggestion.as_ref().map(instead) }</p> }
 }

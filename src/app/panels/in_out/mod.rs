@@ -10,7 +10,7 @@ use crate::app::session::runs::Source;
 use crate::app::ui::{Ui, focus};
 use kafka_playground::lab::{Lab, is_complete_scenario};
 use kafka_playground::sim::EPOCH;
-use kafka_playground::text::line_error;
+use kafka_playground::text::describe_line_error;
 use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::paste::{self, Paste};
 use kafka_playground::world::shell_scripts::ShellScripts;
@@ -31,7 +31,7 @@ pub(crate) struct InOutState {
 impl InOutState {
     pub(crate) fn paste(&mut self, text: &str) {
         let is_scenario = is_complete_scenario(text);
-        let paste = if is_scenario { Paste::default() } else { paste::read(text) };
+        let paste = if is_scenario { Paste::default() } else { paste::parse_tool_output(text) };
         let field = self.field.clone();
         *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), error: None, field };
     }
@@ -42,7 +42,7 @@ impl InOutState {
         focus(&self.field);
     }
 
-    /// Starts a new run from the pasted scenario, or from the pasted cluster description if all of it was parsed.
+    /// Starts a new run from the pasted text, if that is a scenario or a cluster description without parse errors.
     pub(crate) fn load(&mut self, screen: &mut Screen) {
         let scenario = if self.is_scenario { Some(self.text.to_string()) } else { self.paste.scenario() };
         let started = scenario.map(|scenario| screen.start(&scenario, Source::Cluster));
@@ -50,7 +50,7 @@ impl InOutState {
             // Start paused: without traffic, minutes pass in seconds, and the controller would move leaders before the user saw them.
             Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
             Some(Err(ScenarioError { line, cause: error })) => {
-                self.error = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into())
+                self.error = Some(format!("{line}: {}", describe_line_error(screen.ui.lang, &error).text()).into())
             }
             None => {}
         }
@@ -58,8 +58,8 @@ impl InOutState {
 
     pub(crate) fn view(&self, ui: &Ui, lab: &Lab) -> Html {
         let mut scripts = ShellScripts::default();
-        let given = lab.commands().iter().take(lab.applied());
-        let blocks = given.flat_map(|recorded| scripts.block(recorded.when.at - EPOCH, &recorded.command)).collect();
+        let given = lab.commands().iter().take(lab.applied_count());
+        let blocks = given.flat_map(|recorded| scripts.export(recorded.when.at - EPOCH, &recorded.command)).collect();
         html! { <InOut {ui} text={&self.text} is_scenario={self.is_scenario} paste={&self.paste} refused={&self.error} field={&self.field} blocks={Rc::new(blocks)} /> }
     }
 }

@@ -1,22 +1,22 @@
 //! The paste area of the import view: the text field, each line's parse result, a summary, and the load button.
 
 use crate::app::act::Act;
-use crate::app::ui::{Ui, aria, icon, rich};
+use crate::app::ui::{Ui, aria_bool, icon, rich};
 use kafka_playground::text::{Word, in_out};
 use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PastedLine};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-/// Limits the valid lines that are shown, because more would only slow down rendering.
+/// The most valid lines that are shown. More would only slow down rendering.
 const MAX_SHOWN_LINES: usize = 240;
 /// The most summary entries shown per category.
 const MAX_REMARKS: usize = 12;
 
 const EXAMPLE: &str = "Topic: orders  PartitionCount: 4  ReplicationFactor: 3  Configs: min.insync.replicas=2";
 
-pub(super) fn field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
-    let oninput = ui.act_of(|event: InputEvent| {
+pub(super) fn paste_field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
+    let oninput = ui.filter_callback(|event: InputEvent| {
         let field = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?;
         Some(Act::Paste(field.value().into()))
     });
@@ -30,7 +30,7 @@ pub(super) fn field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
             autocapitalize="off"
             wrap="off"
             rows={if text.is_empty() { "9" } else { "3" }}
-            aria-label={ui.say(Word::PastedText)}
+            aria-label={ui.translate(Word::PastedText)}
             aria-describedby="paste-why"
             placeholder={EXAMPLE}
             value={text}
@@ -40,7 +40,7 @@ pub(super) fn field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
 }
 
 /// Renders every invalid line with its error, and the other lines up to `MAX_SHOWN_LINES`.
-pub(super) fn lines(ui: &Ui, paste: &Paste) -> Html {
+pub(super) fn parsed_lines(ui: &Ui, paste: &Paste) -> Html {
     let mut rows = Vec::new();
     let mut left = 0;
     for (at, line) in paste.lines.iter().enumerate() {
@@ -55,10 +55,10 @@ pub(super) fn lines(ui: &Ui, paste: &Paste) -> Html {
         }
     }
     html! {
-        <ol class="pasted-lines" tabindex="0" aria-label={ui.say(Word::PastedLines)}>
+        <ol class="pasted-lines" tabindex="0" aria-label={ui.translate(Word::PastedLines)}>
             { rows }
             if left > 0 {
-                <li class="pasted-line"><span class="pasted-number" /><span /><span class="dim">{ in_out::more(ui.lang, left) }</span></li>
+                <li class="pasted-line"><span class="pasted-number" /><span /><span class="dim">{ in_out::and_more_label(ui.lang, left) }</span></li>
             }
         </ol>
     }
@@ -88,14 +88,14 @@ fn underlined(line: &str, problem: &PasteError) -> Html {
 fn problem_row(ui: &Ui, at: usize, problem: &PasteError) -> Html {
     let mend = |instead: &String| {
         html! {
-            <button type="button" class="text-button bordered" onclick={ui.act(Act::CorrectLine(at))}>
-                { ui.say(Word::Mend) }{ " " }<code>{ instead }</code>
+            <button type="button" class="text-button bordered" onclick={ui.callback(Act::CorrectLine(at))}>
+                { ui.translate(Word::Mend) }{ " " }<code>{ instead }</code>
             </button>
         }
     };
     html! {
         <li class="pasted-error">
-            <span>{ rich(&in_out::problem(ui.lang, at + 1, problem)) }</span>
+            <span>{ rich(&in_out::describe_paste_error(ui.lang, at + 1, problem)) }</span>
             { problem.suggestion.as_ref().map(mend) }
         </li>
     }
@@ -104,13 +104,14 @@ fn problem_row(ui: &Ui, at: usize, problem: &PasteError) -> Html {
 /// Renders the summary: the parsed brokers and topics, how the simulation will differ, and the partitions that failed to parse.
 pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
     let lang = ui.lang;
-    let brokers = (!paste.brokers.is_empty()).then(|| in_out::brokers(lang, &paste.brokers));
-    let voters = (!paste.voters.is_empty()).then(|| in_out::voters(lang, paste.voters.len()));
-    let topics = paste.topics.iter().map(|topic| in_out::topic(lang, topic));
+    let brokers = (!paste.brokers.is_empty()).then(|| in_out::describe_brokers(lang, &paste.brokers));
+    let voters = (!paste.voters.is_empty()).then(|| in_out::describe_voters(lang, paste.voters.len()));
+    let topics = paste.topics.iter().map(|topic| in_out::describe_topic(lang, topic));
     let understood = brokers.into_iter().chain(voters).chain(topics);
     let unknown = paste.topics.iter().flat_map(|topic| {
         let partitions = topic.partitions.iter().filter(|partition| partition.state.is_none());
-        partitions.map(|partition| in_out::unknown_partition(lang, &format!("{}-{}", topic.name, partition.number), partition.line + 1))
+        partitions
+            .map(|partition| in_out::describe_unknown_partition(lang, &format!("{}-{}", topic.name, partition.number), partition.line + 1))
     });
     html! {
         <ul class="understood-list">
@@ -118,10 +119,10 @@ pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
                 <li>{ icon("check") }<span>{ rich(&said) }</span></li>
             }
             for remark in paste.remarks.iter().take(MAX_REMARKS) {
-                <li><i>{ "i" }</i><span>{ rich(&in_out::remark(lang, remark)) }</span></li>
+                <li><i>{ "i" }</i><span>{ rich(&in_out::describe_remark(lang, remark)) }</span></li>
             }
             if paste.remarks.len() > MAX_REMARKS {
-                <li><i /><span>{ in_out::more(lang, paste.remarks.len() - MAX_REMARKS) }</span></li>
+                <li><i /><span>{ in_out::and_more_label(lang, paste.remarks.len() - MAX_REMARKS) }</span></li>
             }
             for said in unknown.take(MAX_REMARKS) {
                 <li class="bad">{ icon("x") }<span>{ rich(&said) }</span></li>
@@ -130,11 +131,11 @@ pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
     }
 }
 
-pub(super) fn load(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&str>) -> Html {
+pub(super) fn load_button(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&str>) -> Html {
     let why = if is_scenario && refused.is_none() {
-        html! { ui.say(Word::WholeScenario) }
+        html! { ui.translate(Word::WholeScenario) }
     } else {
-        rich(&in_out::load_status(ui.lang, paste, refused))
+        rich(&in_out::describe_load_status(ui.lang, paste, refused))
     };
     html! {
         <div class="pasted-load">
@@ -142,10 +143,10 @@ pub(super) fn load(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&s
                 type="button"
                 class="send-button"
                 aria-describedby="paste-why"
-                aria-disabled={aria(!is_scenario && !paste.describes_cluster())}
-                onclick={ui.act(Act::Load)}
+                aria-disabled={aria_bool(!is_scenario && !paste.describes_cluster())}
+                onclick={ui.callback(Act::Load)}
             >
-                { ui.say(Word::LoadCluster) }
+                { ui.translate(Word::LoadCluster) }
             </button>
             <span id="paste-why">{ why }</span>
         </div>

@@ -6,7 +6,7 @@ use kafka_playground::text::{Word, in_out};
 use kafka_playground::world::paste::{Paste, PastedBroker, PastedPartition, PastedTopic};
 use yew::prelude::*;
 
-/// Limits the partitions that are drawn, because more would only slow down rendering.
+/// The most partitions that are drawn. More would only slow down rendering.
 const MAX_COLUMNS: usize = 160;
 /// The x position of the first column. The broker names are to its left.
 const LEFT_MARGIN_PX: usize = 123;
@@ -21,7 +21,7 @@ pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
     let step = (248 / shown.max(1)).clamp(16, 62);
     let (width, height) = (LEFT_MARGIN_PX + step * shown.max(1), 28 + ROW_HEIGHT_PX * brokers.len());
     let partitions = paste.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
-    let label = in_out::size(ui.lang, brokers.len(), count);
+    let label = in_out::cluster_size_label(ui.lang, brokers.len(), count);
     html! {
         <div class="understood-picture" tabindex="0" role="group" aria-label={label.clone()}>
             <svg
@@ -43,7 +43,7 @@ pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
                 }
             </svg>
             if count > shown {
-                <p class="dim">{ in_out::more(ui.lang, count - shown) }</p>
+                <p class="dim">{ in_out::and_more_label(ui.lang, count - shown) }</p>
             }
         </div>
     }
@@ -106,7 +106,7 @@ fn topic_names(topics: &[PastedTopic], shown: usize, step: usize) -> Html {
 }
 
 fn broker(ui: &Ui, row: usize, broker: &PastedBroker, width: usize) -> Html {
-    let rack = broker.rack.as_ref().map(|rack| format!(" {} {rack}", ui.say(Word::Rack)));
+    let rack = broker.rack.as_ref().map(|rack| format!(" {} {rack}", ui.translate(Word::Rack)));
     html! {
         <>
             <path class="hairline" d={format!("M4 {}H{}", 55 + ROW_HEIGHT_PX * row, width - 4)} />

@@ -6,16 +6,16 @@ use kafka_playground::text::{Word, clock_short, in_out};
 use kafka_playground::world::shell_scripts::ShellBlock;
 use yew::prelude::*;
 
-/// Limits the scripts that are shown, because more would only slow down rendering.
+/// The most scripts that are shown. More would only slow down rendering.
 const MAX_SHOWN_BLOCKS: usize = 120;
 
 pub(super) fn scripts(ui: &Ui, blocks: &[ShellBlock]) -> Html {
     html! {
         <>
-            <ol class="scripts" tabindex="0" aria-label={ui.say(Word::Scripts)}>
+            <ol class="scripts" tabindex="0" aria-label={ui.translate(Word::Scripts)}>
                 { for blocks.iter().take(MAX_SHOWN_BLOCKS).enumerate().map(|(at, block)| script(ui, at, block)) }
                 if blocks.len() > MAX_SHOWN_BLOCKS {
-                    <li class="dim">{ in_out::more(ui.lang, blocks.len() - MAX_SHOWN_BLOCKS) }</li>
+                    <li class="dim">{ in_out::and_more_label(ui.lang, blocks.len() - MAX_SHOWN_BLOCKS) }</li>
                 }
             </ol>
             <p class="dim scripts-foot">{ rich(&in_out::fill_in_note(ui.lang)) }</p>
@@ -28,7 +28,7 @@ fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
         <li key={at} class="script">
             <div class="script-head">
                 <time class="num">{ clock_short(block.at) }</time>
-                <span class="script-note">{ in_out::note(ui.lang, &block.note) }</span>
+                <span class="script-note">{ in_out::describe_export_note(ui.lang, &block.note) }</span>
                 { copy_button(ui, "", Word::Copy) }
             </div>
             <pre class="mono">
@@ -40,12 +40,12 @@ fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
     }
 }
 
-/// Renders a copy button. `boot.js` does the copying: it takes the text of the elements that match `selector`, or of the enclosing script
-/// if `selector` is empty.
+/// Renders a copy button, whose clicks `boot.js` handles. The button copies the text of the elements that match `selector`. If `selector`
+/// is empty, it copies the script that contains the button.
 pub(super) fn copy_button(ui: &Ui, selector: &'static str, label: Word) -> Html {
     html! {
-        <button type="button" class="text-button bordered" data-copy={selector} onclick={ui.act(Act::Say(ui.say(Word::CopiedText)))}>
-            { icon("copy") }{ ui.say(label) }
+        <button type="button" class="text-button bordered" data-copy={selector} onclick={ui.callback(Act::Announce(ui.translate(Word::CopiedText)))}>
+            { icon("copy") }{ ui.translate(label) }
         </button>
     }
 }

@@ -1,6 +1,6 @@
 //! The import/export view: a pasted cluster description with each line's parse result, and the current run as Kafka shell commands.
 
-use super::pasted::{field, lines, load, summary};
+use super::pasted::{load_button, parsed_lines, paste_field, summary};
 use super::picture::picture;
 use super::shell_scripts::{copy_button, scripts};
 use crate::app::act::{Act, MainView};
@@ -35,24 +35,24 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
         <div class="view">
             <section class="view-part" aria-labelledby="paste-in">
                 <header>
-                    <h2 id="paste-in">{ ui.say(Word::PasteCluster) }</h2>
-                    <span class="dim">{ rich(&in_out::supported_outputs(ui.lang)) }</span>
+                    <h2 id="paste-in">{ ui.translate(Word::PasteCluster) }</h2>
+                    <span class="dim">{ rich(&in_out::describe_supported_outputs(ui.lang)) }</span>
                 </header>
-                { field(ui, text, place) }
+                { paste_field(ui, text, place) }
                 if !paste.lines.is_empty() {
-                    { lines(ui, paste) }
+                    { parsed_lines(ui, paste) }
                     <div class="understood">
-                        <div><h3>{ ui.say(Word::Understood) }</h3>{ picture(ui, paste) }</div>
+                        <div><h3>{ ui.translate(Word::Understood) }</h3>{ picture(ui, paste) }</div>
                         { summary(ui, paste) }
                     </div>
                 }
-                { load(ui, paste, *is_scenario, refused.as_deref()) }
+                { load_button(ui, paste, *is_scenario, refused.as_deref()) }
             </section>
             <section class="view-part" aria-labelledby="take-out">
                 <header>
-                    <h2 id="take-out">{ ui.say(Word::TakeAway) }</h2>
+                    <h2 id="take-out">{ ui.translate(Word::TakeAway) }</h2>
                     { copy_button(ui, ".script", Word::CopyAll) }
-                    <span class="dim">{ ui.say(Word::TakeAwayWhy) }</span>
+                    <span class="dim">{ ui.translate(Word::TakeAwayWhy) }</span>
                 </header>
                 { scripts(ui, blocks) }
             </section>
@@ -61,15 +61,15 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
 }
 
 /// Renders the rail's note on what happens to the pasted cluster and to the previous run.
-pub(crate) fn note(ui: &Ui) -> Html {
+pub(crate) fn import_note(ui: &Ui) -> Html {
     html! {
         <section class="panel reading">
             <header>
-                <h2>{ ui.say(Word::InOut) }</h2>
-                { ui.icon_button("x", Word::Close, Act::Go(MainView::Cluster)) }
+                <h2>{ ui.translate(Word::InOut) }</h2>
+                { ui.icon_button("x", Word::Close, Act::ShowView(MainView::Cluster)) }
             </header>
-            <p>{ ui.say(Word::PastedKeeps) }</p>
-            <p>{ ui.say(Word::OldRunStays) }</p>
+            <p>{ ui.translate(Word::PastedKeeps) }</p>
+            <p>{ ui.translate(Word::OldRunStays) }</p>
         </section>
     }
 }

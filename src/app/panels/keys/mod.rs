@@ -1,5 +1,5 @@
-//! The Keys view's state: a pasted or generated list of keys, the partition that two clients choose for each key, and which keys move when
-//! partitions are added.
+//! The state of the Keys view. The view takes a list of record keys, shows the partition that each of two clients chooses for each key, and
+//! shows which keys move when partitions are added.
 
 mod moves;
 mod table;
@@ -9,12 +9,14 @@ use crate::app::act::{KeyFilter, KeysAct, MainView, RailPage, Tab};
 use crate::app::browser::window_width;
 use crate::app::screen::Screen;
 use crate::app::ui::{Ui, set_if_changed};
-use kafka_playground::scene::inside::keys::{CLIENTS, KeyCounts, KeyMovement, KeyPlacement, MAX_PARTITIONS, count_agreeing_keys, example};
+use kafka_playground::scene::inside::keys::{
+    CLIENTS, KeyCounts, KeyMovement, KeyPlacement, MAX_PARTITIONS, count_agreeing_keys, example_keys,
+};
 use std::rc::Rc;
 use view::{KeyDetail, KeysMain, KeysView};
 use yew::{AttrValue, Html, html};
 
-/// How many keys are rendered initially; "more" adds a multiple of this. Rendering all keys would be slow.
+/// How many keys are rendered initially, because rendering all keys would be slow. The "more" button adds a multiple of this number.
 const INITIAL_ROWS: usize = 100;
 
 pub(crate) struct KeysState {
@@ -33,9 +35,9 @@ pub(crate) struct KeysState {
 
 impl Default for KeysState {
     fn default() -> KeysState {
-        let text = example();
+        let text = example_keys();
         KeysState {
-            keys: Rc::new(KeyCounts::read(&text)),
+            keys: Rc::new(KeyCounts::parse(&text)),
             text: text.into(),
             clients: [0, 0],
             topic: None,
@@ -57,7 +59,7 @@ impl KeysState {
         }
         match act {
             KeysAct::Paste(text) => self.read(&text),
-            KeysAct::Generate(pattern) => self.read(&KeyCounts::generate(&pattern)),
+            KeysAct::Generate(pattern) => self.read(&KeyCounts::expand_pattern(&pattern)),
             KeysAct::Client(which, client) => self.clients[which % 2] = client,
             KeysAct::Topic(topic) => (self.topic, self.new_partition_count) = (Some(topic), None),
             KeysAct::Partitions(count) => self.new_partition_count = Some(count),
@@ -68,7 +70,7 @@ impl KeysState {
     }
 
     fn read(&mut self, text: &str) {
-        (self.text, self.keys) = (text.to_owned().into(), Rc::new(KeyCounts::read(text)));
+        (self.text, self.keys) = (text.to_owned().into(), Rc::new(KeyCounts::parse(text)));
         (self.rows, self.selected) = (INITIAL_ROWS, None);
     }
 

@@ -1,17 +1,17 @@
 //! The "More partitions" section: a diagram of how keys are redistributed, and a button that adds the partitions to the cluster.
 
-use super::view::{KeysView, topics};
+use super::view::{KeysView, topic_selector};
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::scene::inside::keys::KeyMovement;
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, keys as say};
 use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
 const WIDTH: f64 = 386.0;
 const HEIGHT: f64 = 206.0;
-/// The x positions of the left and right bars. The partition names are outside this range.
+/// The x position of the left column of bars. The partition names are to its left.
 const LEFT: f64 = 66.0;
 const RIGHT: f64 = 314.0;
 /// With more partitions than this, the diagram is omitted because its ribbons would be too thin to follow.
@@ -20,37 +20,37 @@ const MAX_DRAWN_PARTITIONS: u32 = 24;
 pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
     let moved = &*view.moved;
     let (from, to) = (moved.from, moved.to);
-    let set = |count: u32| ui.act(Act::Keys(KeysAct::Partitions(count)));
+    let set = |count: u32| ui.callback(Act::Keys(KeysAct::Partitions(count)));
     let command = view.topic.as_ref().map(|topic| Command::Partitions { topic: topic.clone(), count: to as i32 });
     html! {
         <>
             <header>
-                <h2 id="keys-more">{ ui.say(Word::MorePartitions) }</h2>
+                <h2 id="keys-more">{ ui.translate(Word::MorePartitions) }</h2>
                 if view.topics.len() > 1 {
-                    { topics(ui, view) }
+                    { topic_selector(ui, view) }
                 }
                 <span class="keys-count">
                     <b class="num">{ from }</b>{ " → " }
                     <button
                         type="button"
                         class="icon-button"
-                        aria-label={ui.say(Word::OneLess)}
+                        aria-label={ui.translate(Word::OneLess)}
                         aria-disabled={if to > from + 1 { "false" } else { "true" }}
                         onclick={set((to - 1).max(from + 1))}
                     >
                         { "−" }
                     </button>
                     <b class="num" aria-live="polite">{ to }</b>
-                    <button type="button" class="icon-button" aria-label={ui.say(Word::OneMore)} onclick={set(to + 1)}>{ "+" }</button>
+                    <button type="button" class="icon-button" aria-label={ui.translate(Word::OneMore)} onclick={set(to + 1)}>{ "+" }</button>
                 </span>
             </header>
             if to <= MAX_DRAWN_PARTITIONS {
                 { ribbons(ui, view, moved) }
             }
-            <p class="keys-moved">{ rich(&say::moved(ui.lang, moved)) }</p>
+            <p class="keys-moved">{ rich(&say::describe_moved_keys(ui.lang, moved)) }</p>
             if let Some(command) = command {
-                <button type="button" class="button keys-add" onclick={ui.act(Act::Do(command.clone()))}>
-                    { ui.say(Word::DoItInTheCluster) }{ " " }<code>{ command.to_string() }</code>
+                <button type="button" class="button keys-add" onclick={ui.callback(Act::Do(command.clone()))}>
+                    { ui.translate(Word::DoItInTheCluster) }{ " " }<code>{ command.to_string() }</code>
                 </button>
             }
         </>
@@ -87,35 +87,35 @@ fn ribbons(ui: &Ui, view: &KeysView, moved: &KeyMovement) -> Html {
         let middle = (LEFT + RIGHT) / 2.0;
         let path = format!(
             "M{LEFT} {}C{middle} {} {middle} {} {RIGHT} {}V{}C{middle} {} {middle} {} {LEFT} {}z",
-            n(y),
-            n(y),
-            n(z),
-            n(z),
-            n(z + then),
-            n(z + then),
-            n(y + thick),
-            n(y + thick)
+            svg_number(y),
+            svg_number(y),
+            svg_number(z),
+            svg_number(z),
+            svg_number(z + then),
+            svg_number(z + then),
+            svg_number(y + thick),
+            svg_number(y + thick)
         );
         (one == other, path)
     });
-    // Keys that stay are drawn last, over those that move.
+    // Draw the keys that stay in their partition last, so that they appear on top of the keys that move.
     let (stay, move_on): (Vec<_>, Vec<_>) = flows.partition(|(stays, _)| *stays);
     let topic = view.topic.as_deref().filter(|topic| topic.len() < 8);
     let name = |partition: usize| topic.map_or_else(|| partition.to_string(), |topic| format!("{topic}-{partition}"));
     html! {
-        <svg class="drawing keys-flows" viewBox={format!("0 -2 {WIDTH} {}", HEIGHT + 4.0)} role="img" aria-label={say::from_to(ui.lang, moved.from, moved.to)}>
+        <svg class="drawing keys-flows" viewBox={format!("0 -2 {WIDTH} {}", HEIGHT + 4.0)} role="img" aria-label={say::movement_diagram_label(ui.lang, moved.from, moved.to)}>
             { for move_on.into_iter().map(|(_, d)| html! { <path class="keys-flow is-moved" {d} /> }) }
             { for stay.into_iter().map(|(_, d)| html! { <path class="keys-flow" {d} /> }) }
             for (at, (y, tall)) in from.iter().enumerate() {
-                <rect class="keys-first" x={n(LEFT - 6.0)} y={n(*y)} width="6" height={n(tall.max(0.5))} />
+                <rect class="keys-first" x={svg_number(LEFT - 6.0)} y={svg_number(*y)} width="6" height={svg_number(tall.max(0.5))} />
                 if *tall > 0.0 {
-                    <text class="text-11 mono" x={n(LEFT - 12.0)} y={n(y + tall / 2.0 + 4.0)} text-anchor="end">{ name(at) }</text>
+                    <text class="text-11 mono" x={svg_number(LEFT - 12.0)} y={svg_number(y + tall / 2.0 + 4.0)} text-anchor="end">{ name(at) }</text>
                 }
             }
             for (at, (y, tall)) in to.iter().enumerate() {
-                <rect class={if at < from.len() { "keys-first" } else { "keys-second-bar" }} x={n(RIGHT)} y={n(*y)} width="6" height={n(tall.max(0.5))} />
+                <rect class={if at < from.len() { "keys-first" } else { "keys-second-bar" }} x={svg_number(RIGHT)} y={svg_number(*y)} width="6" height={svg_number(tall.max(0.5))} />
                 if *tall > 0.0 {
-                    <text class="text-11 mono" x={n(RIGHT + 12.0)} y={n(y + tall / 2.0 + 4.0)}>{ name(at) }</text>
+                    <text class="text-11 mono" x={svg_number(RIGHT + 12.0)} y={svg_number(y + tall / 2.0 + 4.0)}>{ name(at) }</text>
                 }
             }
         </svg>

@@ -1,12 +1,12 @@
-//! The table of keys by partition. A square marks the first client's partition and a circle the second's; a line joins them where they
-//! differ.
+//! The table of keys by partition. A square marks the partition that the first client chooses, and a circle marks the second client's
+//! choice. A line joins the two marks if they differ.
 
 use super::view::KeysView;
 use crate::app::act::{Act, KeysAct};
 use crate::app::ui::Ui;
 use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
 use kafka_playground::scene::inside::keys::CLIENTS;
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::text::{Word, keys as say};
 use yew::prelude::*;
 
@@ -14,10 +14,10 @@ const ROW_HEIGHT_PX: f64 = 25.0;
 /// The height of the header, which shows each partition's name and record count.
 const HEADER_HEIGHT_PX: f64 = 128.0;
 const MAX_BAR_HEIGHT_PX: f64 = 62.0;
-/// The minimum lane width for showing a partition's full name, and for showing only its number.
+/// The minimum column width at which a partition's full name is shown.
 const MIN_LANE_FOR_NAME_PX: f64 = 70.0;
 const MIN_LANE_FOR_NUMBER_PX: f64 = 18.0;
-/// The minimum lane width for showing the record counts above the bars.
+/// The minimum column width at which the record counts are shown above the bars.
 const MIN_LANE_FOR_COUNT_PX: f64 = 56.0;
 
 /// The horizontal layout of the table, in CSS pixels.
@@ -52,9 +52,9 @@ pub(super) fn table(ui: &Ui, view: &KeysView) -> Html {
         <div class="keys-list" tabindex="-1">
             <svg
                 class="drawing keys-table roam"
-                viewBox={format!("0 0 {} {}", n(at.width), n(height))}
+                viewBox={format!("0 0 {} {}", svg_number(at.width), svg_number(height))}
                 role="group"
-                aria-label={ui.say(Word::KeysByPartition)}
+                aria-label={ui.translate(Word::KeysByPartition)}
                 onkeydown={move_focus_by_arrow_key}
             >
                 { head(ui, view, &at, height) }
@@ -63,8 +63,8 @@ pub(super) fn table(ui: &Ui, view: &KeysView) -> Html {
                 }
             </svg>
             if view.hidden > 0 {
-                <button type="button" class="text-button bordered" onclick={ui.act(Act::Keys(KeysAct::MoreRows))}>
-                    { say::more_keys(ui.lang, view.hidden) }
+                <button type="button" class="text-button bordered" onclick={ui.callback(Act::Keys(KeysAct::MoreRows))}>
+                    { say::more_keys_label(ui.lang, view.hidden) }
                 </button>
             }
         </div>
@@ -84,9 +84,9 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
         let x = at.middle(partition) + if which == 0 { -wide - 2.0 } else { 2.0 };
         html! {
             <>
-                <rect class={if which == 0 { "keys-first" } else { "keys-second-bar" }} x={n(x)} y={n(HEADER_HEIGHT_PX - 20.0 - tall)} width={n(wide)} height={n(tall)} rx="1.5" />
+                <rect class={if which == 0 { "keys-first" } else { "keys-second-bar" }} x={svg_number(x)} y={svg_number(HEADER_HEIGHT_PX - 20.0 - tall)} width={svg_number(wide)} height={svg_number(tall)} rx="1.5" />
                 if at.lane >= MIN_LANE_FOR_COUNT_PX {
-                    <text class="text-11 num" x={n(x + wide / 2.0)} y={n(HEADER_HEIGHT_PX - 24.0 - tall)} text-anchor="middle">{ records }</text>
+                    <text class="text-11 num" x={svg_number(x + wide / 2.0)} y={svg_number(HEADER_HEIGHT_PX - 24.0 - tall)} text-anchor="middle">{ records }</text>
                 }
             </>
         }
@@ -97,26 +97,26 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
                 if at.lane >= 8.0 {
                     <rect
                         class="lane"
-                        x={n(at.middle(partition) - at.lane / 2.0 + at.lane * 0.04)}
+                        x={svg_number(at.middle(partition) - at.lane / 2.0 + at.lane * 0.04)}
                         y="0"
-                        width={n(at.lane * 0.92)}
-                        height={n(height)}
+                        width={svg_number(at.lane * 0.92)}
+                        height={svg_number(height)}
                         rx="6"
                     />
                 }
                 if at.lane >= MIN_LANE_FOR_NUMBER_PX {
-                    <text class="text-12 mono strong" x={n(at.middle(partition))} y="18" text-anchor="middle">{ name(partition) }</text>
+                    <text class="text-12 mono strong" x={svg_number(at.middle(partition))} y="18" text-anchor="middle">{ name(partition) }</text>
                 }
                 { bar(partition, 0, records[0]) }
                 if view.clients[0] != view.clients[1] {
                     { bar(partition, 1, records[1]) }
                 }
             }
-            <text class="text-11 dim" x="0" y="18">{ ui.say(Word::RecordsAPartition) }</text>
-            <text class="text-10 dim" x={n(at.left - 6.0)} y={n(HEADER_HEIGHT_PX - 16.0)} text-anchor="end">
-                { say::from_to(ui.lang, view.moved.from, view.moved.to) }
+            <text class="text-11 dim" x="0" y="18">{ ui.translate(Word::RecordsAPartition) }</text>
+            <text class="text-10 dim" x={svg_number(at.left - 6.0)} y={svg_number(HEADER_HEIGHT_PX - 16.0)} text-anchor="end">
+                { say::movement_diagram_label(ui.lang, view.moved.from, view.moved.to) }
             </text>
-            <path class="hairline" d={format!("M0 {}H{}", n(HEADER_HEIGHT_PX - 8.0), n(at.width))} />
+            <path class="hairline" d={format!("M0 {}H{}", svg_number(HEADER_HEIGHT_PX - 8.0), svg_number(at.width))} />
         </g>
     }
 }
@@ -124,7 +124,7 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
 fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (usize, [u32; 2], Option<u32>), is_first: bool) -> Html {
     let Some(row) = view.keys.rows.get(key) else { return Html::default() };
     let clients = view.clients.map(|client| &CLIENTS[client]);
-    let label = say::row(ui.lang, row, clients, places, moves);
+    let label = say::key_row_label(ui.lang, row, clients, places, moves);
     let is_selected = view.selected == Some(key);
     let select = Act::Keys(KeysAct::Select(Some(key)));
     let by_key = select.clone();
@@ -136,20 +136,20 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
         if row.key.chars().count() <= letters { row.key.to_string() } else { row.key.chars().take(letters - 1).chain(['…']).collect() };
     html! {
         <g class={classes!("keys-row", is_selected.then_some("is-on"))}>
-            <rect class="keys-row-ground" x="0" y={n(y)} width={n(at.width)} height={n(ROW_HEIGHT_PX - 1.0)} rx="4" />
-            <text class="text-12 mono" x="6" y={n(middle + 4.0)} aria-hidden="true">{ name }</text>
-            <text class="text-11 dim num" aria-hidden="true" x={n(at.left - 36.0)} y={n(middle + 4.0)} text-anchor="end">{ "×" }{ row.records }</text>
+            <rect class="keys-row-ground" x="0" y={svg_number(y)} width={svg_number(at.width)} height={svg_number(ROW_HEIGHT_PX - 1.0)} rx="4" />
+            <text class="text-12 mono" x="6" y={svg_number(middle + 4.0)} aria-hidden="true">{ name }</text>
+            <text class="text-11 dim num" aria-hidden="true" x={svg_number(at.left - 36.0)} y={svg_number(middle + 4.0)} text-anchor="end">{ "×" }{ row.records }</text>
             if let Some(to) = moves {
-                <text class="text-11 fault-text num" aria-hidden="true" x={n(at.left - 6.0)} y={n(middle + 4.0)} text-anchor="end">{ "→" }{ to }</text>
+                <text class="text-11 fault-text num" aria-hidden="true" x={svg_number(at.left - 6.0)} y={svg_number(middle + 4.0)} text-anchor="end">{ "→" }{ to }</text>
             }
             if places[0] != places[1] {
-                <path class="keys-differ" d={format!("M{} {}H{}", n(one), n(middle), n(other))} />
+                <path class="keys-differ" d={format!("M{} {}H{}", svg_number(one), svg_number(middle), svg_number(other))} />
             }
-            <rect class="keys-first" x={n(one - 5.0)} y={n(middle - 5.0)} width="10" height="10" rx="1.5" />
+            <rect class="keys-first" x={svg_number(one - 5.0)} y={svg_number(middle - 5.0)} width="10" height="10" rx="1.5" />
             if places[0] != places[1] {
-                <circle class="keys-second" cx={n(other)} cy={n(middle)} r="5.5" />
+                <circle class="keys-second" cx={svg_number(other)} cy={svg_number(middle)} r="5.5" />
             } else if view.clients[0] != view.clients[1] {
-                <circle class="keys-second is-same" cx={n(other)} cy={n(middle)} r="9" />
+                <circle class="keys-second is-same" cx={svg_number(other)} cy={svg_number(middle)} r="9" />
             }
             <g
                 role="button"
@@ -157,10 +157,10 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
                 data-roam="true"
                 aria-pressed={if is_selected { "true" } else { "false" }}
                 aria-label={label}
-                onclick={ui.act(select)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
+                onclick={ui.callback(select)}
+                onkeydown={ui.filter_callback(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
-                <rect class="hit-area" x="0" y={n(y)} width={n(at.width)} height={n(ROW_HEIGHT_PX - 1.0)} rx="4" />
+                <rect class="hit-area" x="0" y={svg_number(y)} width={svg_number(at.width)} height={svg_number(ROW_HEIGHT_PX - 1.0)} rx="4" />
             </g>
         </g>
     }

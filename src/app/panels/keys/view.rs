@@ -25,7 +25,7 @@ pub(crate) struct KeysView {
     pub(super) placed: Rc<KeyPlacement>,
     pub(super) moved: Rc<KeyMovement>,
     pub(super) which: KeyFilter,
-    /// The rendered keys: each key's index, its partition for each client, and its new partition if it moves.
+    /// The rendered keys. Each entry has the key's index, the partition that each client chooses, and the new partition if the key moves.
     pub(super) listed: Vec<(usize, [u32; 2], Option<u32>)>,
     /// How many keys match the filter but are not rendered.
     pub(super) hidden: usize,
@@ -38,21 +38,21 @@ pub(crate) struct KeysView {
 
 #[function_component]
 pub(crate) fn KeysMain(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
-    let oninput = ui.act_of(|event: InputEvent| {
+    let oninput = ui.filter_callback(|event: InputEvent| {
         let field = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?;
         Some(Act::Keys(KeysAct::Paste(field.value().into())))
     });
-    let generate = ui.submit(|fields| Some(Act::Keys(KeysAct::Generate(fields.text("pattern").into()))));
+    let generate = ui.submit_callback(|fields| Some(Act::Keys(KeysAct::Generate(fields.text("pattern").into()))));
     html! {
         <div class="view keys">
             <section class="view-part" aria-labelledby="keys-go">
                 <header>
-                    <h2 id="keys-go">{ ui.say(Word::WhereKeysGo) }</h2>
+                    <h2 id="keys-go">{ ui.translate(Word::WhereKeysGo) }</h2>
                     <p class="keys-summary">
                         if view.clients[0] == view.clients[1] {
-                            { ui.say(Word::KeyDecides) }
+                            { ui.translate(Word::KeyDecides) }
                         } else {
-                            { rich(&say::differ(ui.lang, &view.placed)) }
+                            { rich(&say::describe_differing_keys(ui.lang, &view.placed)) }
                         }
                     </p>
                 </header>
@@ -65,19 +65,19 @@ pub(crate) fn KeysMain(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
                         spellcheck="false"
                         autocomplete="off"
                         autocapitalize="off"
-                        aria-label={ui.say(Word::PastedKeys)}
-                        placeholder={ui.say(Word::PastedKeys)}
+                        aria-label={ui.translate(Word::PastedKeys)}
+                        placeholder={ui.translate(Word::PastedKeys)}
                         value={&view.text}
                         {oninput}
                     />
                     <form class="keys-generate" onsubmit={generate}>
-                        { text_field("pattern", ui.say(Word::KeyPattern), "user-{1..200}", true) }
-                        <button type="submit" class="text-button bordered">{ ui.say(Word::GenerateKeys) }</button>
+                        { text_field("pattern", ui.translate(Word::KeyPattern), "user-{1..200}", true) }
+                        <button type="submit" class="text-button bordered">{ ui.translate(Word::GenerateKeys) }</button>
                     </form>
                 </div>
                 { table(ui, view) }
                 <footer class="keys-foot">
-                    <span>{ say::counted(ui.lang, &view.keys) }</span>
+                    <span>{ say::key_count_label(ui.lang, &view.keys) }</span>
                     { filter_buttons(ui, view.which) }
                 </footer>
             </section>
@@ -91,16 +91,16 @@ pub(crate) fn KeysMain(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
 
 fn filter_buttons(ui: &Ui, now: KeyFilter) -> Html {
     let option = |which: KeyFilter, word: Word| {
-        let pick = ui.act(Act::Keys(KeysAct::List(which)));
+        let pick = ui.callback(Act::Keys(KeysAct::List(which)));
         html! {
             <label class={(which == now).then_some("is-on")}>
                 <input type="radio" name="which" class="visually-hidden" checked={which == now} onchange={pick} />
-                { ui.say(word) }
+                { ui.translate(word) }
             </label>
         }
     };
     html! {
-        <div class="segmented" role="radiogroup" aria-label={ui.say(Word::KeysListed)}>
+        <div class="segmented" role="radiogroup" aria-label={ui.translate(Word::KeysListed)}>
             { option(KeyFilter::All, Word::AllKeys) }
             { option(KeyFilter::Differ, Word::KeysDiffer) }
             { option(KeyFilter::Move, Word::KeysMove) }
@@ -109,7 +109,7 @@ fn filter_buttons(ui: &Ui, now: KeyFilter) -> Html {
 }
 
 /// Renders the symbol of the first (0) or second (1) client.
-pub(super) fn mark(which: usize) -> Html {
+pub(super) fn client_symbol(which: usize) -> Html {
     html! {
         <svg class="keys-mark" viewBox="0 0 14 14" aria-hidden="true">
             if which == 0 {
@@ -124,22 +124,22 @@ pub(super) fn mark(which: usize) -> Html {
 fn clients(ui: &Ui, view: &KeysView) -> Html {
     let all = view.keys.rows.len();
     let pick = |which: usize, client: usize| {
-        let name = say::client(&CLIENTS[client]);
-        let label = format!("{}: {name}", ui.say(if which == 0 { Word::FirstClient } else { Word::SecondClient }));
-        let onchange = ui.act(Act::Keys(KeysAct::Client(which, client)));
+        let name = say::client_label(&CLIENTS[client]);
+        let label = format!("{}: {name}", ui.translate(if which == 0 { Word::FirstClient } else { Word::SecondClient }));
+        let onchange = ui.callback(Act::Keys(KeysAct::Client(which, client)));
         let group = if which == 0 { "client-1" } else { "client-2" };
         html! {
             <label class="keys-pick">
                 <input type="radio" name={group} aria-label={label} checked={view.clients[which] == client} {onchange} />
-                { mark(which) }
+                { client_symbol(which) }
             </label>
         }
     };
     html! {
         <>
-            <summary>{ ui.say(Word::Clients) }</summary>
-            <p class="dim">{ ui.say(Word::KeysWhy) }</p>
-            <p class="dim keys-agree nowrap">{ ui.say(Word::AgreesWith) }{ mark(0) }</p>
+            <summary>{ ui.translate(Word::Clients) }</summary>
+            <p class="dim">{ ui.translate(Word::KeysWhy) }</p>
+            <p class="dim keys-agree nowrap">{ ui.translate(Word::AgreesWith) }{ client_symbol(0) }</p>
             <ol class="keys-clients">
                 for (at, client) in CLIENTS.iter().enumerate() {
                     <li class="keys-client">
@@ -155,10 +155,10 @@ fn clients(ui: &Ui, view: &KeysView) -> Html {
 }
 
 /// Renders the selector for the topic whose partitions are used.
-pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
-    let onchange = ui.act_of(|event: Event| Some(Act::Keys(KeysAct::Topic(selected_value(&event)?.into()))));
+pub(super) fn topic_selector(ui: &Ui, view: &KeysView) -> Html {
+    let onchange = ui.filter_callback(|event: Event| Some(Act::Keys(KeysAct::Topic(selected_value(&event)?.into()))));
     html! {
-        <select aria-label={ui.say(Word::Topic)} {onchange}>
+        <select aria-label={ui.translate(Word::Topic)} {onchange}>
             for topic in &view.topics {
                 <option value={topic.to_string()} selected={view.topic.as_ref() == Some(topic)}>{ &**topic }</option>
             }
@@ -168,24 +168,24 @@ pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
 
 #[function_component]
 pub(crate) fn KeyDetail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
-    let close = ui.icon_button("x", Word::Close, Act::Go(MainView::Cluster));
+    let close = ui.icon_button("x", Word::Close, Act::ShowView(MainView::Cluster));
     let key = view.selected.and_then(|at| view.keys.rows.get(at).zip(view.placed.places.get(at)));
     let Some((row, places)) = key else {
         return html! {
             <section class="panel reading">
-                <header><h2>{ ui.say(Word::WhichPartition) }</h2>{ close }</header>
-                <p>{ ui.say(Word::KeysHow) }</p>
+                <header><h2>{ ui.translate(Word::WhichPartition) }</h2>{ close }</header>
+                <p>{ ui.translate(Word::KeysHow) }</p>
             </section>
         };
     };
-    let (headline, why) = say::verdict(ui.lang, places[0] == places[1]);
+    let (headline, why) = say::describe_agreement(ui.lang, places[0] == places[1]);
     let topic = view.topic.as_deref().unwrap_or_default();
     let count = if view.clients[0] == view.clients[1] { 1 } else { 2 };
     let hashes = view.clients.map(|client| CLIENTS[client].hash());
     html! {
         <section class="panel selection">
             <header>
-                <h2><span class="kicker">{ ui.say(Word::Key) }</span><span class="mono">{ &*row.key }</span></h2>
+                <h2><span class="kicker">{ ui.translate(Word::Key) }</span><span class="mono">{ &*row.key }</span></h2>
                 { ui.icon_button("x", Word::Close, Act::Keys(KeysAct::Select(None))) }
             </header>
             if count > 1 {
@@ -194,15 +194,15 @@ pub(crate) fn KeyDetail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
             <ol class="keys-hashes">
                 for (which, hash) in hashes.into_iter().enumerate().take(count) {
                     <li>
-                        { mark(which) }
-                        <b>{ say::client(&CLIENTS[view.clients[which]]) }</b>
+                        { client_symbol(which) }
+                        <b>{ say::client_label(&CLIENTS[view.clients[which]]) }</b>
                         <code>{ topic }{ "-" }{ places[which] }</code>
                         <span class="mono">{ format_calculation(hash, &row.key, view.placed.partitions) }</span>
                     </li>
                 }
             </ol>
             if places[0] != places[1] && hashes.contains(&KeyHash::Crc32) {
-                <div class="note"><b>{ ui.say(Word::MakeThemAgree) }</b><p>{ rich(&say::partitioner_fix(ui.lang)) }</p></div>
+                <div class="note"><b>{ ui.translate(Word::MakeThemAgree) }</b><p>{ rich(&say::partitioner_fix_hint(ui.lang)) }</p></div>
             }
         </section>
     }

@@ -1,10 +1,10 @@
-//! Handles the user's actions on questions: fetches their texts, swaps in their run, and restores the previous run.
+//! Handles the user's actions on questions: fetches a question's files, switches to its run, and restores the previous run afterwards.
 
 use super::{QuestionEvent, QuestionPhase, QuestionsState};
 use crate::app::act::{Act, MainView, QuestionAct, RailPage, Sheet, TimeAct};
 use crate::app::browser::fetch;
 use crate::app::screen::Screen;
-use kafka_playground::question::{FILES, QuestionFiles};
+use kafka_playground::question::{FILE_NAMES, QuestionFiles};
 use kafka_playground::scene::layout::LayoutMode;
 use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
@@ -14,15 +14,15 @@ impl QuestionsState {
     pub(crate) fn act(&mut self, act: QuestionAct, screen: &mut Screen) {
         match act {
             QuestionAct::Open(name) => open(name, &screen.ui.on),
-            QuestionAct::Shelf(text) => self.on_index_fetched(text.as_deref()),
+            QuestionAct::IndexFetched(text) => self.on_index_fetched(text.as_deref()),
             QuestionAct::Ask(name, texts) => {
                 let is_asked = self.ask(name, texts.as_ref(), &mut screen.run.session.borrow_mut());
                 if is_asked {
                     self.show_asking(screen);
                 } else {
-                    // The list shows the error.
+                    // Open the list of questions, which shows the error.
                     screen.open.show_page(RailPage::Questions);
-                    self.open_shelf(screen);
+                    self.open_list(screen);
                 }
             }
             QuestionAct::Next if self.phase() != Some(QuestionPhase::Decided) => {}
@@ -35,7 +35,7 @@ impl QuestionsState {
             QuestionAct::Guess(option) => {
                 let is_guess = self.guess(option, &mut screen.run.session.borrow_mut());
                 if is_guess && screen.settings.prefers_reduced_motion {
-                    screen.run.time(TimeAct::Last);
+                    screen.run.apply_time_act(TimeAct::Last);
                 }
             }
             QuestionAct::Again => {
@@ -50,12 +50,12 @@ impl QuestionsState {
     }
 
     /// Opens the list of questions, fetching it on first use.
-    pub(crate) fn open_shelf(&self, screen: &mut Screen) {
+    pub(crate) fn open_list(&self, screen: &mut Screen) {
         if !self.has_shelf() {
             let on = screen.ui.on.clone();
             spawn_local(async move {
                 let text = fetch::text("questions/index.txt").await;
-                on.emit(Act::Questions(QuestionAct::Shelf(text.map(Rc::from))));
+                on.emit(Act::Questions(QuestionAct::IndexFetched(text.map(Rc::from))));
             });
         }
         if screen.run.scene.layout.mode == LayoutMode::Narrow {
@@ -71,12 +71,12 @@ impl QuestionsState {
     }
 
     /// Updates the open question from its run. Returns true if the page must be re-rendered.
-    pub(crate) fn follow(&mut self, screen: &mut Screen) -> bool {
+    pub(crate) fn update_from_run(&mut self, screen: &mut Screen) -> bool {
         if let Some(broker) = screen.run.failed_broker.take() {
             // The first broker failure that the user causes triggers a question.
             self.on_broker_failed(broker, &mut screen.run.session.borrow_mut());
             if self.is_asking_own() {
-                // A sheet or a drawer would cover the answers.
+                // Collapse the rail, because it would cover the answer options in narrow layouts.
                 screen.open.sheet = Sheet::Peek;
             }
             self.present(screen);
@@ -110,12 +110,12 @@ impl QuestionsState {
             _ => {}
         }
         let (run, is_story) = (&mut screen.run, self.phase().is_some());
-        (run.timeline.is_story, run.why.is_story, run.narration.is_question) = (is_story, is_story, is_story);
+        (run.timeline.is_question_run, run.why.is_question_run, run.narration.is_question) = (is_story, is_story, is_story);
         run.timeline.horizon = self.horizon(&run.session.borrow().player.lab);
         turn.is_some()
     }
 
-    /// Arranges the page for asking the open question. The rail stays closed so that it covers no answer.
+    /// Arranges the page for asking the open question. The rail stays collapsed so that it doesn't cover the answer options.
     fn show_asking(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
         screen.open.show_page(RailPage::Question);
@@ -125,7 +125,7 @@ impl QuestionsState {
         self.present(screen);
     }
 
-    /// Selects the question's subject and announces its state to screen readers.
+    /// Selects the item that the question is about, and announces the question or its result to screen readers.
     fn present(&self, screen: &mut Screen) {
         let thing = self.highlighted(screen.run.session.borrow().player.lab.world());
         if thing.is_some() {
@@ -137,8 +137,8 @@ impl QuestionsState {
     }
 }
 
-/// Loads a question's texts and then asks it. `name` is either a folder to fetch, or `LINK/NUMBER` for a lesson, where the link contains
-/// all the texts.
+/// Loads a question's files and then asks the question. For a built-in question, `name` is the folder to fetch. For a lesson, `name` is
+/// `LINK/NUMBER`, where `LINK` encodes all the files.
 pub(crate) fn open(name: Rc<str>, on: &Callback<Act>) {
     let on = on.clone();
     spawn_local(async move {
@@ -148,7 +148,7 @@ pub(crate) fn open(name: Rc<str>, on: &Callback<Act>) {
             // Validate the name: it may come from an untrusted link.
             None if name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-') => {
                 let file = async |file: &str| fetch::text(&format!("questions/{name}/{file}")).await;
-                let texts = [file(FILES[0]).await, file(FILES[1]).await, file(FILES[2]).await];
+                let texts = [file(FILE_NAMES[0]).await, file(FILE_NAMES[1]).await, file(FILE_NAMES[2]).await];
                 texts.iter().all(Option::is_some).then_some(QuestionFiles(texts))
             }
             None => None,

@@ -9,7 +9,7 @@ mod shelf;
 mod trials;
 
 use crate::app::act::Selected;
-use crate::app::panels::selection::names::selected;
+use crate::app::panels::selection::names::to_selected;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
 use crate::app::session::runs::{RunId, Source};
@@ -23,12 +23,12 @@ pub(crate) use acts::open;
 use foot::QuestionFooter;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{CauseStep, WhyTarget as Cause, why};
+use kafka_playground::lab::why::{CauseStep, WhyTarget as Cause, cause_chain};
 use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::question::index::{self, IndexEntry, IndexSection, titles};
 use kafka_playground::question::{AxisChoice, Question, QuestionError, QuestionFiles, QuestionRun, SceneObject};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Lang, Rich, question_decided, question_of};
+use kafka_playground::text::{Lang, Rich, question_number_label, result_announcement};
 use kafka_playground::world::World;
 use own::OwnRunQuestion;
 use panel::{QuestionPanel, QuestionView};
@@ -57,10 +57,10 @@ enum QuestionPhase {
 enum QuestionEvent {
     /// The question about the user's own run entered a new phase.
     OwnPhaseChanged,
-    /// The answer is decided. `outcome` is the number of the deciding fact, if any. `is_judged` is false for a demonstration that has no
-    /// right answer.
+    /// The run has reached the point that determines the answer. `outcome` is the number of the deciding fact, if any. `is_judged` is false
+    /// for a demonstration, which has no right answer.
     Decided { outcome: Option<u64>, is_judged: bool },
-    /// The user acted on the cluster. That started a separate run and suspended the question.
+    /// The user applied a command to the cluster, which started a separate run and suspended the question.
     Left,
 }
 
@@ -74,12 +74,12 @@ struct OpenQuestion {
     trials: Trials,
     /// The chain of causes of the deciding fact.
     causes: Vec<CauseStep>,
-    /// The "Try it" values of the displayed run. `shown` is that run as it was recorded.
+    /// The "Try it" parameter values of the displayed run.
     choice: AxisChoice,
     shown: Lab,
-    /// The run that the user came from, and whether it was playing.
+    /// The run that was displayed before the question opened, and whether that run was playing.
     previous_run: (RunId, bool),
-    /// How much of the run the user has seen, once the question is decided.
+    /// How much of the run the user has seen. Used only after the answer is revealed.
     seen: Horizon,
 }
 
@@ -89,14 +89,14 @@ pub(crate) struct QuestionsState {
     /// The lesson that was opened last.
     lesson: Rc<Vec<IndexSection>>,
     progress: Rc<Progress>,
-    /// Why the last question or list could not be used. An empty string means that it could not be fetched.
+    /// The error from the last question or question list that failed to load. An empty string means that the fetch failed.
     error: Option<Rc<str>>,
     asked: Option<OpenQuestion>,
     /// The open question about the user's own run, if any. It is asked only once: see `has_asked_own`.
     own: Option<OwnRunQuestion>,
     has_asked_own: bool,
     view: Rc<QuestionView>,
-    /// If the question supplies its own caption for the current instant, the last instant at which that caption applies.
+    /// The last instant at which the question's own caption applies, or `None` if the question has no caption for the current instant.
     custom_caption_until: Option<Micros>,
 }
 
@@ -109,8 +109,8 @@ impl QuestionsState {
     // ---- the list
 
     /// The number of answered questions and the total number of questions.
-    pub(crate) fn answered(&self) -> (usize, usize) {
-        (self.progress.answered(), self.progress.total)
+    pub(crate) fn answered_and_total(&self) -> (usize, usize) {
+        (self.progress.answered_count(), self.progress.total)
     }
 
     fn has_shelf(&self) -> bool {
@@ -135,7 +135,7 @@ impl QuestionsState {
         self.error = Some(wrong.to_string().into());
     }
 
-    /// The questions in order: the lesson's if the open question belongs to a lesson, otherwise the built-in ones.
+    /// Returns the questions of the open lesson in order, or the built-in questions if the open question is not from a lesson.
     fn entries(&self) -> impl Iterator<Item = &IndexEntry> {
         let is_of_lesson = self.asked.as_ref().is_some_and(|asked| is_of_lesson(&asked.folder));
         if is_of_lesson { &self.lesson } else { &self.shelf }.iter().flat_map(|section| &section.entries)
@@ -148,7 +148,8 @@ impl QuestionsState {
         (place.map_or(0, |place| place + 1), self.entries().count())
     }
 
-    /// The lesson's next question, or the next unanswered built-in question after the open one, wrapping around.
+    /// Returns the question that follows the open one. In a lesson this is the next in order. Otherwise it is the next unanswered built-in
+    /// question, wrapping around.
     fn next(&self) -> Option<&IndexEntry> {
         let open = self.asked.as_ref().map(|asked| &*asked.folder);
         let (place, _) = self.position();
@@ -177,7 +178,7 @@ impl QuestionsState {
         };
         let Some((link, _)) = name.rsplit_once('/') else { return read() };
         self.lesson = Rc::new(vec![IndexSection::of_lesson(link)?]);
-        read().map_err(QuestionError::in_lesson)
+        read().map_err(QuestionError::without_file_name)
     }
 
     /// Opens a question in a separate run and suspends the current run. Returns false if the question can't be loaded.
@@ -194,14 +195,14 @@ impl QuestionsState {
             }
         };
         (self.error, self.own) = (None, None);
-        let before = self.close(session).unwrap_or((session.runs.present(), session.player.playing));
+        let before = self.close(session).unwrap_or((session.runs.current_id(), session.player.playing));
         let shown = run.lab.clone();
         let source = Source::Question { folder: folder.to_string(), title: titles(&question), shared: shown.commands().len() };
         session.open(Player::from_lab(shown.clone()), source);
-        let (trials, choice) = (Trials::of(&question), question.default_choice());
-        // Mark the question as paused until its outcome is seen, even if the page is closed first.
+        let (trials, choice) = (Trials::for_question(&question), question.default_choice());
+        // Save the status as paused now, so that it is correct if the user closes the page before seeing the outcome.
         Rc::make_mut(&mut self.progress).set_status(&folder, QuestionStatus::Paused);
-        let (phase, guess, causes, seen) = (QuestionPhase::Asking, None, Vec::new(), Horizon::of(&shown, false));
+        let (phase, guess, causes, seen) = (QuestionPhase::Asking, None, Vec::new(), Horizon::at_playhead(&shown, false));
         self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, previous_run: before, seen });
         true
     }
@@ -218,18 +219,19 @@ impl QuestionsState {
         true
     }
 
-    /// Called when the user takes down a broker. A user who hasn't opened the questions yet is asked, once, which broker leads next.
+    /// Called when the user takes down a broker. The first time, asks which broker will lead next, unless the user has already opened the
+    /// questions.
     fn on_broker_failed(&mut self, broker: i32, session: &mut Session) {
         // A live run can't pause for a guess, because real applications keep running.
-        let can_wait = !session.player.lab.is_followed();
+        let can_wait = !session.player.lab.is_remote();
         if can_wait && self.asked.is_none() && self.progress.total == 0 && !self.has_asked_own {
-            self.own = OwnRunQuestion::about(&session.player.lab, broker);
+            self.own = OwnRunQuestion::for_failed_broker(&session.player.lab, broker);
             self.has_asked_own = true;
             session.player.playing &= self.own.is_none();
         }
     }
 
-    /// Whether to point a new user, who has followed the first hints, to the questions.
+    /// Whether to show the hint that points to the questions. New users see it after the introductory hints.
     pub(crate) fn should_show_hint(&self) -> bool {
         self.has_asked_own && self.own.is_none() && self.progress.total == 0
     }
@@ -264,8 +266,8 @@ impl QuestionsState {
         self.own.take().is_some()
     }
 
-    /// Closes the open question, which stays marked as paused if it is undecided. Returns the run that the user came from, and whether it
-    /// was playing.
+    /// Closes the open question. An unfinished question stays marked as paused. Returns the run that was displayed before the question, and
+    /// whether that run was playing.
     pub(crate) fn close(&mut self, session: &mut Session) -> Option<(RunId, bool)> {
         let asked = self.asked.take()?;
         asked.end(session);
@@ -275,13 +277,13 @@ impl QuestionsState {
     /// Closes the open question and returns to the previous run.
     fn leave(&mut self, session: &mut Session) {
         if let Some((run, was_playing)) = self.close(session) {
-            // Ignore the result: this run loaded before, so it loads again.
+            // Ignore the result: this run loaded successfully before, so it can't fail now.
             _ = session.return_to(run);
             session.player.playing = was_playing;
         }
     }
 
-    /// The name of the open question for use in a link, if its original run is displayed.
+    /// The name of the open question, for use in a shareable URL. `None` unless the question's original run is displayed.
     pub(crate) fn linkable_question(&self) -> Option<&str> {
         self.asked.as_ref().filter(|asked| asked.choice == asked.question.default_choice()).map(|asked| &*asked.folder)
     }
@@ -291,12 +293,12 @@ impl QuestionsState {
         self.asked.as_ref().filter(|asked| asked.phase != QuestionPhase::Decided).map(|asked| &*asked.folder)
     }
 
-    /// Updates the question's phase from the run. Playback stops at the asking instant and at the deciding instant, and a user command
-    /// leaves the question.
+    /// Updates the question's phase from the run. Pauses playback when the question is asked and again when the answer is known. A command
+    /// from the user suspends the question.
     fn advance(&mut self, session: &mut Session) -> Option<QuestionEvent> {
         if let Some(own) = &mut self.own {
             let before = own.phase();
-            if !own.follow(&mut session.player) {
+            if !own.update_from_run(&mut session.player) {
                 self.own = None;
                 return Some(QuestionEvent::Left);
             }
@@ -315,15 +317,16 @@ impl QuestionsState {
             QuestionPhase::Playing if player.lab.now() >= asked.run.decided_at => {
                 player.lab.seek(asked.run.decided_at);
                 player.playing = false;
-                (asked.phase, asked.seen) = (QuestionPhase::Decided, Horizon::of(&player.lab, false));
-                let outcome = asked.run.outcome;
-                // The causes of one record don't explain an answer about a whole topic, so keep the scenario's steps in that case.
+                (asked.phase, asked.seen) = (QuestionPhase::Decided, Horizon::at_playhead(&player.lab, false));
+                let outcome = asked.run.deciding_fact;
+                // If the question is about a whole topic, the causes of a single record don't explain the answer, so show the scenario's
+                // commands instead.
                 let traced = outcome.filter(|_| !matches!(asked.run.highlight_at(player.lab.now()), Some(SceneObject::Topic(_))));
-                asked.causes = traced.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
+                asked.causes = traced.map(|fact| cause_chain(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
                 Rc::make_mut(&mut self.progress).set_status(&asked.folder, QuestionStatus::Answered);
                 return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.correct_option.is_some() });
             }
-            QuestionPhase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::of(&player.lab, false),
+            QuestionPhase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::at_playhead(&player.lab, false),
             _ => {}
         }
         None
@@ -338,15 +341,15 @@ impl QuestionsState {
             .is_some_and(|asked| asked.trials.run_one(&asked.question))
     }
 
-    /// How much of the run the timeline may reveal.
+    /// How much of the run the timeline may show without revealing the answer.
     fn horizon(&self, lab: &Lab) -> Option<Horizon> {
         if self.is_asking_own() {
-            return Some(Horizon::of(lab, true));
+            return Some(Horizon::at_playhead(lab, true));
         }
         let asked = self.asked.as_ref()?;
         match asked.phase {
-            QuestionPhase::Asking => Some(Horizon::of(&asked.run.lab, true)),
-            QuestionPhase::Playing => Some(Horizon::of(lab, false)),
+            QuestionPhase::Asking => Some(Horizon::at_playhead(&asked.run.lab, true)),
+            QuestionPhase::Playing => Some(Horizon::at_playhead(lab, false)),
             // Hide the unseen rest of the run, which would look like part of the outcome.
             QuestionPhase::Decided => Some(asked.seen),
         }
@@ -355,23 +358,23 @@ impl QuestionsState {
     /// The item that the question highlights at the current instant.
     fn highlighted(&self, world: &World) -> Option<Selected> {
         let asked = self.asked.as_ref()?;
-        asked.run.highlight_at(world.now).map(|thing| selected(thing, world))
+        asked.run.highlight_at(world.now).map(|thing| to_selected(thing, world))
     }
 
-    /// The screen reader announcement for when the question is asked and when it is decided.
+    /// The text that screen readers announce when the question is asked or its answer is revealed.
     fn announcement(&self, lang: Lang) -> Option<String> {
         if let Some(own) = &self.own {
             return Some(own.view(lang).caption.text());
         }
         let asked = self.asked.as_ref()?;
-        let words = asked.question.words(lang);
+        let words = asked.question.wording(lang);
         let text = |key: &str| words.get(key).unwrap_or_default().text();
-        let label = |option: usize| asked.question.label(lang, option).text();
+        let label = |option: usize| asked.question.option_label(lang, option).text();
         Some(match asked.phase {
-            QuestionPhase::Asking => Rich::sentences(["intro", "ask"].map(|key| words.get(key).unwrap_or_default())).text(),
+            QuestionPhase::Asking => Rich::join_sentences(["intro", "ask"].map(|key| words.get(key).unwrap_or_default())).text(),
             QuestionPhase::Playing => return None,
             QuestionPhase::Decided => match asked.run.correct_option {
-                Some(right) => question_decided(lang, asked.guess.map(label), &label(right), &text("why")),
+                Some(right) => result_announcement(lang, asked.guess.map(label), &label(right), &text("why")),
                 None => text("why"),
             },
         })
@@ -381,7 +384,7 @@ impl QuestionsState {
     fn alias(&self, lang: Lang) -> Option<String> {
         self.asked.as_ref().filter(|asked| !asked.shows_title(lang))?;
         let (number, total) = self.position();
-        Some(question_of(lang, number, total))
+        Some(question_number_label(lang, number, total))
     }
 
     /// Refreshes the question's panels and its overlays on the run.
@@ -389,7 +392,7 @@ impl QuestionsState {
         let (run, lang) = (&mut screen.run, screen.ui.lang);
         self.refresh_view(lang, &run.session.borrow().player.lab, &run.narration);
         let phase = self.phase();
-        // The explanation of how a topic was created doesn't explain what happened to its records.
+        // A selected topic's chain of causes explains only how the topic was created, not what happened to its records, so don't use it.
         let is_explained =
             phase == Some(QuestionPhase::Decided) && !run.why.lines.is_empty() && !matches!(run.selected, Some(Selected::Topic(_)));
         run.overlay.name = self.alias(lang).map(AttrValue::from);
@@ -399,7 +402,8 @@ impl QuestionsState {
             Some(_) => Some(Hint::None),
             None => self.is_asking_own().then_some(Hint::Guess),
         };
-        // A question that is asking or decided pauses the run itself, so the narrator need not hold it.
+        // The question pauses the run while it waits for a guess or shows the answer, so the narrator need not wait for its caption to be
+        // read.
         let has_stopped = self.view().is_some_and(|view| view.phase != QuestionPhase::Playing);
         if has_stopped {
             run.narration.narrator.skip();
@@ -410,7 +414,7 @@ impl QuestionsState {
     /// Rebuilds the open question's view. `narration` is the fallback caption for when the question has none of its own.
     fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: &Narration) {
         self.custom_caption_until = None;
-        let narrated = || Rich::sentences([Rich::clone(&narration.headline), Rich::clone(&narration.because)]);
+        let narrated = || Rich::join_sentences([Rich::clone(&narration.headline), Rich::clone(&narration.because)]);
         if let Some(own) = &self.own {
             let mut view = own.view(lang);
             if view.phase == QuestionPhase::Playing {
@@ -419,14 +423,14 @@ impl QuestionsState {
             set_if_changed(&mut self.view, view);
         }
         let Some(asked) = &self.asked else { return };
-        let words = asked.question.words(lang);
+        let words = asked.question.wording(lang);
         let text = |key: &str| words.get(key).unwrap_or_default();
         let caption = match asked.phase {
             QuestionPhase::Asking => text("ask"),
             QuestionPhase::Playing => {
                 let (said, until) = asked.run.caption_at(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
                 self.custom_caption_until = until;
-                // While nothing happens, the question is more useful than a remark about the idle cluster.
+                // While nothing happens, repeat the question, which is more useful than a caption about the idle cluster.
                 said.unwrap_or_else(|| if narration.is_idle { text("ask") } else { narrated() })
             }
             QuestionPhase::Decided => text("why"),
@@ -440,7 +444,7 @@ impl QuestionsState {
             title: asked.shows_title(lang).then(|| text("title")),
             intro: words.get("intro"),
             caption,
-            options: (0..asked.question.options().len()).map(|option| asked.question.label(lang, option)).collect(),
+            options: (0..asked.question.options().len()).map(|option| asked.question.option_label(lang, option)).collect(),
             phase: asked.phase,
             guess: asked.guess,
             right: asked.run.correct_option.filter(|_| is_decided),
@@ -471,7 +475,7 @@ impl QuestionsState {
         }
         let asked = self.asked.as_ref().filter(|asked| asked.phase == QuestionPhase::Asking)?;
         let things = asked.run.click_targets.iter().enumerate().filter_map(|(option, thing)| Some((option, thing.clone()?))).collect();
-        Some(AnswerTargets { things, partition: partition(asked.run.highlight_at(asked.run.asked_at)) })
+        Some(AnswerTargets { options: things, partition: partition(asked.run.highlight_at(asked.run.asked_at)) })
     }
 
     /// Renders the open question's panel in the rail.
@@ -481,24 +485,26 @@ impl QuestionsState {
     }
 
     /// Renders the open question below the scene, if its original run is displayed.
-    pub(crate) fn foot(&self, Screen { ui, run, .. }: &Screen) -> Option<Html> {
+    pub(crate) fn footer(&self, Screen { ui, run, .. }: &Screen) -> Option<Html> {
         let view = self.view().filter(|view| view.is_own_run)?;
         Some(html! { <QuestionFooter {ui} {view} place={&run.narration.place} /> })
     }
 }
 
 impl OpenQuestion {
-    /// Whether the title may be shown without revealing the answer. A question without an intro may rely on its title being hidden.
+    /// Whether the question's title may be shown. The title can reveal the answer, so a question without an introduction hides it until the
+    /// answer is known.
     fn shows_title(&self, lang: Lang) -> bool {
-        self.phase == QuestionPhase::Decided || self.question.options().is_empty() || self.question.words(lang).get("intro").is_some()
+        self.phase == QuestionPhase::Decided || self.question.options().is_empty() || self.question.wording(lang).get("intro").is_some()
     }
 
     fn show(&mut self, choice: AxisChoice, lab: Lab, session: &mut Session) {
-        (self.choice, self.shown, self.seen) = (choice, lab.clone(), Horizon::of(&lab, false));
-        session.show(Player::from_lab(lab));
+        (self.choice, self.shown, self.seen) = (choice, lab.clone(), Horizon::at_playhead(&lab, false));
+        session.replace_player(Player::from_lab(lab));
     }
 
-    /// Called when the user leaves the question. A decided run is kept up to the last instant seen, and can be continued from there.
+    /// Called when the user leaves the question. If the answer is known, cuts the run at the last instant that the user saw, so that the
+    /// user can continue from there.
     fn end(&self, session: &mut Session) {
         let lab = &mut session.player.lab;
         if self.phase == QuestionPhase::Decided && is_same_run(lab, &self.shown) {
@@ -515,7 +521,7 @@ fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
 }
 
 fn steps(lang: Lang, lab: &Lab) -> Vec<ChainLine> {
-    let given = lab.user_actions(lab.setup_len()).take_while(|(index, _)| *index < lab.applied());
+    let given = lab.user_actions(lab.setup_len()).take_while(|(index, _)| *index < lab.applied_count());
     given.map(|(_, given)| ChainLine::scripted(lang, lab.world(), &CauseStep::from_command(lab, given))).collect()
 }
 

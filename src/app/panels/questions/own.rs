@@ -10,7 +10,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::question::SceneObject;
 use kafka_playground::scene::caption::{self, Caption};
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{self, Arg, Lang, Rich, fill, leader_elected, next_leader_question};
+use kafka_playground::text::{self, Arg, Lang, Rich, describe_election, fill, next_leader_question};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::TraceCause;
 
@@ -29,9 +29,9 @@ pub(super) struct OwnRunQuestion {
 }
 
 impl OwnRunQuestion {
-    /// Builds the question for a partition that the failed broker led, preferring that of the user's last record. Returns `None` if the
-    /// broker led no partition or no replica could take over.
-    pub(super) fn about(lab: &Lab, failed: i32) -> Option<OwnRunQuestion> {
+    /// Builds the question for a partition that the failed broker led. Prefers the partition of the user's last record. Returns `None` if
+    /// the broker led no partition, or if no replica could take over.
+    pub(super) fn for_failed_broker(lab: &Lab, failed: i32) -> Option<OwnRunQuestion> {
         let world = lab.world();
         let image = world.metadata()?;
         let topics = image.topics.keys().filter(|topic| !is_internal(topic));
@@ -68,16 +68,17 @@ impl OwnRunQuestion {
         is_guess
     }
 
-    /// Follows the run until another broker is the leader. Returns false once the question should be dismissed.
-    pub(super) fn follow(&mut self, player: &mut Player) -> bool {
+    /// Updates the question from the run, and reveals the answer once another broker is the leader. Returns false if the question should be
+    /// dismissed.
+    pub(super) fn update_from_run(&mut self, player: &mut Player) -> bool {
         let world = player.lab.world();
         let Some(leader) = leader(world, &self.partition) else { return false };
         match self.phase {
             QuestionPhase::Decided => return !player.playing,
-            // The question no longer fits if the broker is back, or if one of its answers has failed too.
+            // The question no longer applies if the failed broker is back, or if a candidate for leader has failed too.
             _ if world.is_up(NodeId(self.failed)) || self.candidates.iter().any(|id| !world.is_up(NodeId(*id))) => return false,
             _ if leader != self.failed && has_taken_over(world, &self.partition, leader) => {
-                (self.phase, self.leader, self.loss) = (QuestionPhase::Decided, leader, caption::of_loss(world));
+                (self.phase, self.leader, self.loss) = (QuestionPhase::Decided, leader, caption::loss_caption(world));
                 player.playing = false;
             }
             QuestionPhase::Asking if player.playing => self.phase = QuestionPhase::Playing,
@@ -90,8 +91,8 @@ impl OwnRunQuestion {
         let (partition, is_decided) = (self.partition.to_string(), self.phase == QuestionPhase::Decided);
         QuestionView {
             caption: if is_decided {
-                let elected = leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.session_timeout);
-                Rich::sentences([elected].into_iter().chain(self.loss.iter().map(|loss| text::caption(lang, loss, false).0)))
+                let elected = describe_election(lang, self.failed, &self.replicas, self.leader, &partition, self.session_timeout);
+                Rich::join_sentences([elected].into_iter().chain(self.loss.iter().map(|loss| text::describe_caption(lang, loss, false).0)))
             } else {
                 next_leader_question(lang, self.failed, &partition, &self.replicas)
             },
@@ -106,7 +107,7 @@ impl OwnRunQuestion {
 
     pub(super) fn targets(&self) -> AnswerTargets {
         AnswerTargets {
-            things: self.candidates.iter().map(|id| SceneObject::Node(NodeId(*id))).enumerate().collect(),
+            options: self.candidates.iter().map(|id| SceneObject::Node(NodeId(*id))).enumerate().collect(),
             partition: Some(self.partition.clone()),
         }
     }
@@ -120,9 +121,9 @@ fn last_sent(lab: &Lab) -> Option<TopicPartition> {
     })
 }
 
-/// Whether the new leader has already applied its leadership.
+/// Whether the broker `leader` has applied the metadata that makes it the partition's leader.
 fn has_taken_over(world: &World, partition: &TopicPartition, leader: i32) -> bool {
-    world.brokers.get(&leader).and_then(|broker| broker.replicas.get(partition)).is_some_and(|replica| replica.leader().is_some())
+    world.brokers.get(&leader).and_then(|broker| broker.replicas.get(partition)).is_some_and(|replica| replica.leader_state().is_some())
 }
 
 fn leader(world: &World, partition: &TopicPartition) -> Option<i32> {

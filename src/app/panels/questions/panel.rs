@@ -1,15 +1,15 @@
-//! The open question's panel in the rail: the steps so far while it asks; afterwards, other values to try and the steps that led to the
-//! outcome.
+//! The open question's panel in the rail. Before the answer, it lists the commands so far. After the answer, it offers other values to try
+//! and lists the causes of the outcome.
 
 use super::QuestionPhase;
 use super::foot::navigation_buttons;
-use super::trials::{TrialsView, trials};
+use super::trials::{TrialsView, trials_section};
 use crate::app::act::{Act, QuestionAct};
-use crate::app::stage::why::{ChainLine, row};
+use crate::app::stage::why::{ChainLine, render_row};
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::lab::change::Change;
-use kafka_playground::text::twin::see_beside;
-use kafka_playground::text::{Rich, Word, question_of};
+use kafka_playground::text::twin::side_by_side_button_label;
+use kafka_playground::text::{Rich, Word, question_number_label};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -19,7 +19,7 @@ pub(crate) struct QuestionView {
     /// The question's 1-based position in the list, or 0 for the question about the user's own run.
     pub(crate) number: usize,
     pub(crate) total: usize,
-    /// `None` while the title could reveal the answer.
+    /// The question's title, or `None` while the title could reveal the answer.
     pub(crate) title: Option<Rich>,
     /// The explanation shown before the question.
     pub(crate) intro: Option<Rich>,
@@ -33,11 +33,12 @@ pub(crate) struct QuestionView {
     pub(crate) comment: Option<Rich>,
     /// The one-sentence takeaway.
     pub(crate) takeaway: Rich,
-    /// The scenario's commands so far or, once decided, the causes of the outcome. The scene and the timeline show the same numbers.
+    /// The numbered steps that the panel, the scene and the timeline show. They are the scenario's commands until the answer is known, and
+    /// the causes of the outcome afterwards.
     pub(crate) steps: Rc<Vec<ChainLine>>,
     pub(crate) has_next: bool,
     pub(crate) trials: Option<TrialsView>,
-    /// The change for a twin run that the user can open side by side.
+    /// The changed setting of a twin run that the user can open side by side, if the question offers one.
     pub(crate) twin: Option<Change>,
     /// Whether the displayed run is the question's original run rather than a "Try it" variant.
     pub(crate) is_own_run: bool,
@@ -56,14 +57,14 @@ pub(crate) fn QuestionPanel(PanelProps { ui, view, why }: &PanelProps) -> Html {
     html! {
         <section class="panel question">
             <header>
-                <h2 class="kicker">{ question_of(ui.lang, view.number, view.total) }</h2>
+                <h2 class="kicker">{ question_number_label(ui.lang, view.number, view.total) }</h2>
                 { ui.icon_button("x", Word::LeaveForNow, Act::Questions(QuestionAct::Leave)) }
             </header>
             if view.phase == QuestionPhase::Decided {
                 { experiments(ui, view, why) }
             } else if !view.steps.is_empty() {
-                <h3>{ ui.say(Word::SoFar) }</h3>
-                <ol class="chain">{ for view.steps.iter().enumerate().map(|line| row(ui, line)) }</ol>
+                <h3>{ ui.translate(Word::SoFar) }</h3>
+                <ol class="chain">{ for view.steps.iter().enumerate().map(|line| render_row(ui, line)) }</ol>
             }
         </section>
     }
@@ -74,20 +75,20 @@ fn experiments(ui: &Ui, view: &QuestionView, why: &[ChainLine]) -> Html {
     html! {
         <>
             if let Some(view) = &view.trials {
-                { trials(ui, view) }
+                { trials_section(ui, view) }
             }
             if let Some(change) = &view.twin {
-                <button type="button" class="button question-twin" onclick={ui.act(Act::Compare(Some(change.clone())))}>
-                    { icon("compare") }<span>{ rich(&see_beside(ui.lang, change)) }</span>
+                <button type="button" class="button question-twin" onclick={ui.callback(Act::Compare(Some(change.clone())))}>
+                    { icon("compare") }<span>{ rich(&side_by_side_button_label(ui.lang, change)) }</span>
                 </button>
             }
             if !why.is_empty() {
                 <details class="question-trace">
-                    <summary>{ ui.say(Word::StepByStep) }</summary>
-                    <ol class="chain" aria-label={ui.say(Word::StepByStep)}>{ for why.iter().enumerate().map(|line| row(ui, line)) }</ol>
+                    <summary>{ ui.translate(Word::StepByStep) }</summary>
+                    <ol class="chain" aria-label={ui.translate(Word::StepByStep)}>{ for why.iter().enumerate().map(|line| render_row(ui, line)) }</ol>
                 </details>
             }
-            // A "Try it" run shows its caption instead of the question's footer, so the buttons are repeated here.
+            // A "Try it" run shows a normal caption instead of the question's footer, so repeat the footer's buttons here.
             if !view.is_own_run {
                 { navigation_buttons(ui, view.has_next) }
             }

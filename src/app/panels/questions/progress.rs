@@ -22,7 +22,8 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Loads the progress that `save` stored, such as `20 record-kept partitions acks?`.
+    /// Loads the progress from browser storage. The stored text is the total number of questions followed by question names, such as `20
+    /// record-kept partitions acks?`. A `?` marks a paused question.
     pub(crate) fn load() -> Progress {
         let text = storage::get("questions").unwrap_or_default();
         let mut words = text.split(' ');
@@ -50,11 +51,11 @@ impl Progress {
         self.status(folder) == Some(QuestionStatus::Answered)
     }
 
-    pub(crate) fn answered(&self) -> usize {
+    pub(crate) fn answered_count(&self) -> usize {
         self.built_in().filter(|(_, standing)| **standing == QuestionStatus::Answered).count()
     }
 
-    /// The statuses of the built-in questions. Those of lessons are neither counted nor saved.
+    /// The statuses of the built-in questions. Questions from lessons are neither counted nor saved.
     fn built_in(&self) -> impl Iterator<Item = (&Rc<str>, &QuestionStatus)> {
         self.statuses.iter().filter(|(name, _)| !is_of_lesson(name))
     }

@@ -5,13 +5,13 @@ use super::progress::{Progress, QuestionStatus};
 use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::{Ui, icon};
 use kafka_playground::question::index::{IndexEntry, IndexSection, ThumbnailCell};
-use kafka_playground::scene::path::n;
-use kafka_playground::text::{Word, answered_of};
+use kafka_playground::scene::path::svg_number;
+use kafka_playground::text::{Word, answered_count_label};
 use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
-pub(crate) struct ShelfProps {
+pub(crate) struct QuestionListProps {
     ui: Ui,
     lesson: Rc<Vec<IndexSection>>,
     sections: Rc<Vec<IndexSection>>,
@@ -22,14 +22,14 @@ pub(crate) struct ShelfProps {
 
 impl QuestionsState {
     /// Renders the list of questions in the rail.
-    pub(crate) fn shelf(&self, ui: &Ui) -> Html {
+    pub(crate) fn list_panel(&self, ui: &Ui) -> Html {
         let (next, trouble) = (self.next_folder(), self.error.clone());
-        html! { <Shelf {ui} lesson={&self.lesson} sections={&self.shelf} progress={&self.progress} {next} {trouble} /> }
+        html! { <QuestionList {ui} lesson={&self.lesson} sections={&self.shelf} progress={&self.progress} {next} {trouble} /> }
     }
 }
 
 #[function_component]
-pub(crate) fn Shelf(ShelfProps { ui, lesson, sections, progress, next, trouble }: &ShelfProps) -> Html {
+pub(crate) fn QuestionList(QuestionListProps { ui, lesson, sections, progress, next, trouble }: &QuestionListProps) -> Html {
     let entries = || sections.iter().flat_map(|section| &section.entries);
     let dot = |entry: &IndexEntry| {
         let class = if progress.is_answered(&entry.folder) { Some("is-on") } else { is_next(entry, next).then_some("is-next") };
@@ -46,9 +46,9 @@ pub(crate) fn Shelf(ShelfProps { ui, lesson, sections, progress, next, trouble }
     };
     html! {
         <section class="panel shelf">
-            { ui.title(Word::Questions, html! { <span class="kicker num">{ answered_of(ui.lang, progress.answered(), progress.total) }</span> }) }
+            { ui.panel_header(Word::Questions, html! { <span class="kicker num">{ answered_count_label(ui.lang, progress.answered_count(), progress.total) }</span> }) }
             if let Some(trouble) = trouble {
-                <p class="bad" role="alert">{ ui.say(Word::QuestionUnavailable) }{ " " }<code>{ &**trouble }</code></p>
+                <p class="bad" role="alert">{ ui.translate(Word::QuestionUnavailable) }{ " " }<code>{ &**trouble }</code></p>
             }
             <ol class="shelf-progress" aria-hidden="true">{ for entries().map(dot) }</ol>
             <div class="shelf-list">{ for lesson.iter().chain(&**sections).map(section) }</div>
@@ -64,15 +64,17 @@ fn row(ui: &Ui, entry: &IndexEntry, progress: &Progress, is_next: bool) -> Html 
     let standing = progress.status(&entry.folder);
     let class = if standing == Some(QuestionStatus::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
     let state = match standing {
-        Some(QuestionStatus::Answered) => html! { <>{ icon("check") }<span class="visually-hidden">{ ui.say(Word::Answered) }</span></> },
-        Some(QuestionStatus::Paused) => html! { ui.say(Word::Waits) },
-        None if is_next => html! { ui.say(Word::Next) },
+        Some(QuestionStatus::Answered) => {
+            html! { <>{ icon("check") }<span class="visually-hidden">{ ui.translate(Word::Answered) }</span></> }
+        }
+        Some(QuestionStatus::Paused) => html! { ui.translate(Word::Waits) },
+        None if is_next => html! { ui.translate(Word::Next) },
         None => Html::default(),
     };
     html! {
         <li {class}>
-            <button type="button" data-folder={entry.folder.clone()} onclick={ui.act(Act::Questions(QuestionAct::Open(entry.folder.as_str().into())))}>
-                { picture(&entry.picture) }<span>{ entry.title(ui.lang) }</span><span class="shelf-state">{ state }</span>
+            <button type="button" data-folder={entry.folder.clone()} onclick={ui.callback(Act::Questions(QuestionAct::Open(entry.folder.as_str().into())))}>
+                { picture(&entry.thumbnail) }<span>{ entry.title(ui.lang) }</span><span class="shelf-state">{ state }</span>
             </button>
         </li>
     }
@@ -90,14 +92,14 @@ fn picture(rows: &[Vec<ThumbnailCell>]) -> Html {
     let cells = rows.iter().enumerate().flat_map(|(row, cells)| cells.iter().enumerate().map(move |(column, cell)| (row, column, *cell)));
     let drawn = |(row, column, cell): (usize, usize, ThumbnailCell)| {
         let (x, y, r) = (left + step * (column as f64 + 0.5), top + step * (row as f64 + 0.5), step * 0.36);
-        let square = |class: &'static str| html! { <rect {class} x={n(x - r)} y={n(y - r)} width={n(2.0 * r)} height={n(2.0 * r)} /> };
-        let circle = |class: &'static str, r: f64| html! { <circle {class} cx={n(x)} cy={n(y)} r={n(r)} /> };
+        let square = |class: &'static str| html! { <rect {class} x={svg_number(x - r)} y={svg_number(y - r)} width={svg_number(2.0 * r)} height={svg_number(2.0 * r)} /> };
+        let circle = |class: &'static str, r: f64| html! { <circle {class} cx={svg_number(x)} cy={svg_number(y)} r={svg_number(r)} /> };
         match cell {
             ThumbnailCell::Leader => square("role-leader"),
             ThumbnailCell::InSync => circle("role-in-sync", r),
             ThumbnailCell::OutOfSync => circle("role-follower is-out", r),
             ThumbnailCell::WasLeader | ThumbnailCell::WasFollower => {
-                let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(n);
+                let [left, right, top, bottom] = [x - r, x + r, y - r, y + r].map(svg_number);
                 html! { <path class="role-down-small" d={format!("M{left} {top}L{right} {bottom}M{right} {top}L{left} {bottom}")} /> }
             }
             ThumbnailCell::Read => square("shelf-picture-read"),

@@ -2,20 +2,20 @@
 
 use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
-use crate::app::ui::{Ui, aria, rich};
+use crate::app::ui::{Ui, aria_bool, rich};
 use kafka_playground::question::{AxisChoice, DeliveryResult, Question, VariantRun};
 use kafka_playground::text::{Lang, Rich, Word, variant_name};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Up to this many cases are shown as a list with their correct answers. More are shown as a grid.
+/// The most cases that are shown as a list with their correct answers. More cases are shown as a grid.
 const MAX_LISTED_CASES: usize = 4;
 
 /// Each combination of values, with its result once it has been run.
 pub(super) struct Trials(Vec<(AxisChoice, Option<VariantRun>)>);
 
 impl Trials {
-    pub(super) fn of(question: &Question) -> Trials {
+    pub(super) fn for_question(question: &Question) -> Trials {
         let choices = question.choices().map(|choice| (choice, None));
         Trials(if question.axes().is_empty() { Vec::new() } else { choices.collect() })
     }
@@ -41,7 +41,7 @@ impl Trials {
 #[derive(Clone, Debug, PartialEq)]
 struct TrialView {
     choice: AxisChoice,
-    /// `None` until the case has been run.
+    /// What happened to the records in this case, or `None` until the case has been run.
     ending: Option<DeliveryResult>,
     /// The correct answer for this case.
     option: Option<Rich>,
@@ -53,7 +53,7 @@ pub(crate) struct TrialsView {
     title: Rich,
     /// The labels of the parameters that the columns and the rows vary.
     axes: Vec<Rich>,
-    /// The column values. In a grid, a unit that all of them share is omitted.
+    /// The column headings. In a grid, a unit that is common to all headings is omitted.
     columns: Vec<Rc<str>>,
     rows: Vec<Rc<str>>,
     cases: Vec<TrialView>,
@@ -63,17 +63,17 @@ pub(crate) struct TrialsView {
 impl TrialsView {
     pub(super) fn of(lang: Lang, question: &Question, trials: &Trials, shown: AxisChoice) -> Option<TrialsView> {
         let values = |axis: usize| question.axes().get(axis).map(|axis| &axis.values[..]).unwrap_or_default();
-        let words = |key: &str| question.words(lang).get(key);
+        let words = |key: &str| question.wording(lang).get(key);
         let square = |(choice, square): &(AxisChoice, Option<VariantRun>)| {
             let values = [1, 0].into_iter().filter_map(|axis| values(axis).get(choice[axis]).map(String::as_str));
             let (ending, option) = square.as_ref().map_or((None, None), |done| (Some(done.ending), done.option));
-            let name = variant_name(lang, &values.collect::<Vec<_>>().join(", "), ending.map(|ending| ending.text(lang)));
-            TrialView { choice: *choice, ending, option: option.map(|option| question.label(lang, option)), name: name.into() }
+            let name = variant_name(lang, &values.collect::<Vec<_>>().join(", "), ending.map(|ending| ending.label(lang)));
+            TrialView { choice: *choice, ending, option: option.map(|option| question.option_label(lang, option)), name: name.into() }
         };
         let is_listed = trials.0.len() <= MAX_LISTED_CASES;
         let (columns, unit) =
             if is_listed { (values(0).iter().map(|value| value.as_str().into()).collect(), "") } else { without_unit(values(0)) };
-        let across = words("across").map(|words| if unit.is_empty() { words } else { words.and(Rich::plain(&format!(" ({unit})"))) });
+        let across = words("across").map(|words| if unit.is_empty() { words } else { words.append(Rich::plain(&format!(" ({unit})"))) });
         Some(TrialsView {
             title: words("try")?,
             axes: across.into_iter().chain(words("down")).collect(),
@@ -93,7 +93,7 @@ fn without_unit(values: &[String]) -> (Vec<Rc<str>>, &str) {
     bare.map_or_else(|| (values.iter().map(|value| value.as_str().into()).collect(), ""), |bare| (bare, unit))
 }
 
-pub(super) fn trials(ui: &Ui, view: &TrialsView) -> Html {
+pub(super) fn trials_section(ui: &Ui, view: &TrialsView) -> Html {
     let is_listed = view.cases.len() <= MAX_LISTED_CASES;
     html! {
         <>
@@ -115,7 +115,7 @@ fn list(ui: &Ui, view: &TrialsView) -> Html {
             <ul class="trials-list">
                 for square in &view.cases {
                     <li>
-                        <button type="button" aria-pressed={aria(square.choice == view.shown)} disabled={square.ending.is_none()} aria-busy={aria(square.ending.is_none())} onclick={ui.act(Act::Questions(QuestionAct::Try(square.choice)))}>
+                        <button type="button" aria-pressed={aria_bool(square.choice == view.shown)} disabled={square.ending.is_none()} aria-busy={aria_bool(square.ending.is_none())} onclick={ui.callback(Act::Questions(QuestionAct::Try(square.choice)))}>
                             <code>{ values(square.choice) }</code>
                             <span>{ square.option.as_ref().map(rich) }</span>
                             { ending_label(ui, square.ending) }
@@ -141,9 +141,9 @@ fn grid(ui: &Ui, view: &TrialsView) -> Html {
                     tabindex={if is_shown { "0" } else { "-1" }}
                     aria-label={square.name.clone()}
                     title={square.name.clone()}
-                    aria-pressed={aria(is_shown)}
-                    aria-busy={aria(square.ending.is_none())}
-                    onclick={ui.act(Act::Questions(QuestionAct::Try(choice)))}
+                    aria-pressed={aria_bool(is_shown)}
+                    aria-busy={aria_bool(square.ending.is_none())}
+                    onclick={ui.callback(Act::Questions(QuestionAct::Try(choice)))}
                 >
                     { square.ending.map(glyph) }
                 </button>
@@ -172,9 +172,9 @@ fn grid(ui: &Ui, view: &TrialsView) -> Html {
             </table>
             <p class="trials-key">
                 for ending in endings {
-                    <span><i class={ending_class(Some(ending))}>{ glyph(ending) }</i>{ ending.text(ui.lang) }</span>
+                    <span><i class={ending_class(Some(ending))}>{ glyph(ending) }</i>{ ending.label(ui.lang) }</span>
                 }
-                <span><i class="trials-here" />{ ui.say(Word::ThisRun) }</span>
+                <span><i class="trials-here" />{ ui.translate(Word::ThisRun) }</span>
             </p>
         </>
     }
@@ -202,6 +202,6 @@ fn glyph(ending: DeliveryResult) -> Html {
 
 /// Renders a case's outcome as text.
 fn ending_label(ui: &Ui, ending: Option<DeliveryResult>) -> Html {
-    let words = ending.map_or(ui.say(Word::Running), |ending| ending.text(ui.lang));
+    let words = ending.map_or(ui.translate(Word::Running), |ending| ending.label(ui.lang));
     html! { <small class={ending_class(ending)}>{ words }</small> }
 }

@@ -1,17 +1,19 @@
-//! The search form: the promise to check, the allowed faults and their number, with an estimate of the search's cost.
+//! The search form. It has fields for the promise to check and for the kinds and number of faults, and shows the search's estimated cost.
 
 use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
-use crate::app::stage::rings::Ring;
+use crate::app::stage::rings::CandidateRing;
 use crate::app::ui::{FormFields, Ui, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
 use kafka_playground::search::job::{Estimate, MAX_ESTIMATED_FAULTS};
 use kafka_playground::search::parse_promise;
-use kafka_playground::search::traffic::{has_something_to_lose, senders, topics};
+use kafka_playground::search::traffic::{has_something_to_lose, user_topics, writing_producers};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
-use kafka_playground::text::promise::promise as sentence;
-use kafka_playground::text::search::{approximate_cases, at_most, faults, kind, role, sends_meanwhile};
+use kafka_playground::text::promise::describe_promise as sentence;
+use kafka_playground::text::search::{
+    approximate_case_count_label, describe_search_traffic, fault_count_label, fault_kind_label, max_duration_label, node_class_label,
+};
 use kafka_playground::world::World;
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
@@ -26,11 +28,11 @@ pub(super) struct FormView {
     error: Option<AttrValue>,
     /// The estimated cost of the search, or `None` until it is known.
     estimate: Option<Estimate>,
-    /// Whether the estimate was computed for the displayed instant. With more than one fault it is always approximate.
+    /// Whether the estimate was computed for the displayed instant. Even so, an estimate for more than one fault is approximate.
     pub(super) is_estimate_exact: bool,
-    /// If the cluster lacks a client that the search needs: the explanation, and the label of the button that adds the client.
+    /// The warning about a client that the search needs but the cluster lacks, and the label of the button that adds the client.
     missing_client: Option<(Word, Word)>,
-    pub(super) nodes: Vec<Ring>,
+    pub(super) nodes: Vec<CandidateRing>,
     topics: Vec<Rc<str>>,
     senders: Vec<(Rc<str>, Vec<TopicPartition>)>,
 }
@@ -39,7 +41,7 @@ impl FormView {
     pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Estimate>) -> FormView {
         let ring = |node| {
             let name = world.name(node);
-            Ring { node, is_excluded: asked.spared.iter().any(|spared| **spared == *name), name }
+            CandidateRing { node, is_excluded: asked.spared.iter().any(|spared| **spared == *name), name }
         };
         FormView {
             error: refused,
@@ -47,14 +49,14 @@ impl FormView {
             is_estimate_exact: false,
             missing_client: missing_client(world, asked),
             nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).filter(|node| world.is_up(*node)).map(ring).collect(),
-            topics: topics(world).cloned().collect(),
-            senders: senders(world, asked.topic.as_deref()),
+            topics: user_topics(world).cloned().collect(),
+            senders: writing_producers(world, asked.topic.as_deref()),
         }
     }
 }
 
-/// Checks whether `world` lacks a producer or consumer that the search needs. Returns the explanation and the label of the button that adds
-/// it.
+/// Checks whether `world` lacks a producer or consumer that the search needs. If so, returns a warning and the label of the button that
+/// adds the client.
 pub(super) fn missing_client(world: &World, asked: &SearchForm) -> Option<(Word, Word)> {
     let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
     if !has_something_to_lose(world) {
@@ -71,8 +73,8 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
         view;
     let oninput = {
         let (form, nodes) = (form.clone(), nodes.clone());
-        ui.act_of(move |_: InputEvent| {
-            Some(Act::Search(SearchAct::Choose(read(&FormFields::of(form.cast::<HtmlFormElement>()?)?, &nodes))))
+        ui.filter_callback(move |_: InputEvent| {
+            Some(Act::Search(SearchAct::Choose(read(&FormFields::from_form(form.cast::<HtmlFormElement>()?)?, &nodes))))
         })
     };
     let promised = |line: &&'static str| {
@@ -82,7 +84,7 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
         }
     };
     let fails = |(name, of): &(&'static str, FaultKind)| {
-        html! { <label><input type="checkbox" name={*name} checked={asked.kinds.contains(of)} />{ kind(ui.lang, *of) }</label> }
+        html! { <label><input type="checkbox" name={*name} checked={asked.kinds.contains(of)} />{ fault_kind_label(ui.lang, *of) }</label> }
     };
     let many = |count: usize| {
         let price = price.as_ref().and_then(|price| Some((*price.cases.get(count - 1)?, price.each)));
@@ -90,24 +92,24 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
         html! {
             <label>
                 <input type="radio" class="visually-hidden" name="faults" value={count.to_string()} checked={asked.faults == count} />
-                <b>{ faults(ui.lang, count) }</b>
-                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| sign.to_owned() + &approximate_cases(ui.lang, count)) }</span>
-                <span class="num">{ price.map(|(count, each)| at_most(ui.lang, each.saturating_mul(count as Micros))) }</span>
+                <b>{ fault_count_label(ui.lang, count) }</b>
+                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| sign.to_owned() + &approximate_case_count_label(ui.lang, count)) }</span>
+                <span class="num">{ price.map(|(count, each)| max_duration_label(ui.lang, each.saturating_mul(count as Micros))) }</span>
             </label>
         }
     };
     let is_own = asked.chosen.is_empty();
     html! {
-        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(SearchAct::Begin)))}>
-            <p>{ ui.say(Word::CanItLoseLead) }</p>
+        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit_callback(|_| Some(Act::Search(SearchAct::Begin)))}>
+            <p>{ ui.translate(Word::CanItLoseLead) }</p>
             if let Some((why, add)) = lacks {
-                <p class="bad">{ ui.say(*why) }</p>
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(*add) }{ "…" }</button>
+                <p class="bad">{ ui.translate(*why) }</p>
+                <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Add))}>{ ui.translate(*add) }{ "…" }</button>
             }
             <fieldset>
-                <legend>{ ui.say(Word::WhatMustHold) }</legend>
+                <legend>{ ui.translate(Word::WhatMustHold) }</legend>
                 { for PROMISES.iter().map(promised) }
-                <label class="search-promise"><input type="radio" name="promise" value="" checked={is_own} />{ ui.say(Word::OwnPromise) }</label>
+                <label class="search-promise"><input type="radio" name="promise" value="" checked={is_own} />{ ui.translate(Word::OwnPromise) }</label>
                 <input
                     name="own"
                     class="mono"
@@ -115,7 +117,7 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
                     autocomplete="off"
                     autocapitalize="off"
                     spellcheck="false"
-                    aria-label={ui.say(Word::OwnPromise)}
+                    aria-label={ui.translate(Word::OwnPromise)}
                     aria-invalid={refused.is_some().then_some("true")}
                     aria-describedby={refused.is_some().then_some("search-refused")}
                     ~defaultValue={asked.own.clone()}
@@ -125,28 +127,28 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
                 <p id="search-refused" class="bad" role="alert">{ refused }</p>
             }
             <fieldset class="search-kinds">
-                <legend>{ ui.say(Word::WhichFaults) }</legend>
+                <legend>{ ui.translate(Word::WhichFaults) }</legend>
                 { for FaultKind::ALL.iter().map(fails) }
             </fieldset>
             <fieldset class="search-roles">
-                <legend>{ ui.say(Word::WhoMayFail) }</legend>
+                <legend>{ ui.translate(Word::WhoMayFail) }</legend>
                 for of in NodeClass::ALL {
-                    <label><input type="checkbox" name={of.name()} checked={asked.roles.contains(&of)} />{ role(ui.lang, of) }</label>
+                    <label><input type="checkbox" name={of.name()} checked={asked.roles.contains(&of)} />{ node_class_label(ui.lang, of) }</label>
                 }
             </fieldset>
             <details>
-                <summary>{ ui.say(Word::LeaveSomeOut) }</summary>
+                <summary>{ ui.translate(Word::LeaveSomeOut) }</summary>
                 <div class="search-kinds">
-                    for Ring { name, is_excluded, .. } in nodes {
+                    for CandidateRing { name, is_excluded, .. } in nodes {
                         <label key={name.clone()}><input type="checkbox" name={format!("node {name}")} checked={!is_excluded} />{ &**name }</label>
                     }
                 </div>
             </details>
             if topics.len() > 1 {
                 <label class="search-topic">
-                    { ui.say(Word::WhichTopic) }
+                    { ui.translate(Word::WhichTopic) }
                     <select name="topic">
-                        <option value="" selected={asked.topic.is_none()}>{ ui.say(Word::UsualTopic) }</option>
+                        <option value="" selected={asked.topic.is_none()}>{ ui.translate(Word::UsualTopic) }</option>
                         for topic in topics {
                             <option value={topic.to_string()} selected={asked.topic.as_deref() == Some(topic)}>{ &**topic }</option>
                         }
@@ -154,18 +156,18 @@ pub(super) fn search_form(ui: &Ui, asked: &SearchForm, view: &FormView, form: &N
                 </label>
             }
             <fieldset class="search-many">
-                <legend>{ ui.say(Word::HowManyFaults) }</legend>
+                <legend>{ ui.translate(Word::HowManyFaults) }</legend>
                 { for (1..=MAX_ESTIMATED_FAULTS).map(many) }
             </fieldset>
-            <button class="button is-primary" disabled={lacks.is_some()}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
+            <button class="button is-primary" disabled={lacks.is_some()}>{ ui.translate(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
             for (producer, partitions) in senders {
-                <p class="dim">{ rich(&sends_meanwhile(ui.lang, producer, partitions)) }</p>
+                <p class="dim">{ rich(&describe_search_traffic(ui.lang, producer, partitions)) }</p>
             }
         </form>
     }
 }
 
-fn read(fields: &FormFields, nodes: &[Ring]) -> SearchForm {
+fn read(fields: &FormFields, nodes: &[CandidateRing]) -> SearchForm {
     SearchForm {
         chosen: fields.text("promise"),
         own: fields.text("own"),

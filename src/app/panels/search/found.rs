@@ -1,19 +1,19 @@
-//! A run found by the search that breaks the promise, with its chain of causes, ready to be replayed.
+//! A run in which the search found a broken promise, prepared for replay together with its chain of causes.
 
 use crate::app::stage::why::ChainLine;
-use kafka_playground::lab::link::link;
+use kafka_playground::lab::link::encode_link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{CauseKind, CauseStep, why};
+use kafka_playground::lab::why::{CauseKind, CauseStep, cause_chain};
 use kafka_playground::lab::{Lab, RecordedCommand};
 use kafka_playground::scene::summary::is_fault;
 use kafka_playground::search::schedule::ReportedRun;
-use kafka_playground::text::search::{found, proven, run_name};
+use kafka_playground::text::search::{describe_violation, describe_violation_evidence, found_run_name};
 use kafka_playground::text::{Lang, Rich};
 use kafka_playground::world::command::{Command, Promise};
 use std::rc::Rc;
 
 pub(super) struct FoundRun {
-    /// Positioned at the start of the search.
+    /// The run's player, with the playhead at the time at which the search began.
     pub(super) player: Player,
     pub(super) name: String,
     pub(super) view: Rc<FoundView>,
@@ -23,7 +23,7 @@ pub(super) struct FoundRun {
 pub(crate) struct FoundView {
     pub(super) headline: String,
     pub(super) proof: Rich,
-    /// The chain of causes. While the run is displayed, the scene and the timeline show the same numbers.
+    /// The chain of causes. While the run is displayed, its steps are also numbered on the scene and the timeline.
     pub(super) steps: Rc<Vec<ChainLine>>,
 }
 
@@ -31,12 +31,14 @@ impl FoundRun {
     /// Simulates the found scenario and explains it. `first` is the index of the first command that the search added.
     pub(super) fn new(lang: Lang, run: &ReportedRun, promise: &Promise, first: usize) -> Option<FoundRun> {
         let mut player = Player::open(&run.scenario).ok()?;
-        // Ignore anything that the run lost before the search began.
+        // Ignore records that were lost before the search began.
         let (lab, before) = (&player.lab, player.lab.world_before(first)?);
         let review = lab.review_since(&before);
         let question = review.why_target(promise, [&before, lab.world()]);
-        let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(without_delay).collect();
-        // The chain may be empty, or may omit a fault that only enabled another fault. Add those commands.
+        let mut moments: Vec<CauseStep> =
+            question.into_iter().flat_map(|question| cause_chain(lab, &question)).map(without_delay).collect();
+        // Add the search's commands that the chain of causes omits. The chain may be empty, or may lack a fault that only enabled another
+        // fault.
         let others = commands_from(lab, first).into_iter().map(without_delay).filter(|moment| match &moment.what {
             CauseKind::Command(command) => {
                 moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what)
@@ -47,17 +49,17 @@ impl FoundRun {
         moments.extend(others);
         moments.sort_by_cached_key(|moment| moment.at);
         let view = FoundView {
-            headline: found(lang, promise, &run.kinds),
-            proof: proven(lang, promise, &review, lab.world()),
+            headline: describe_violation(lang, promise, &run.kinds),
+            proof: describe_violation_evidence(lang, promise, &review, lab.world()),
             steps: Rc::new(moments.into_iter().map(|moment| ChainLine::scripted(lang, lab.world(), &moment)).collect()),
         };
         player.lab.seek_command(first);
-        Some(FoundRun { player, name: run_name(lang, &run.steps), view: Rc::new(view) })
+        Some(FoundRun { player, name: found_run_name(lang, &run.steps), view: Rc::new(view) })
     }
 
     /// The URL fragment that opens this run.
     pub(super) fn link(&self) -> String {
-        link(&self.player.lab, &self.name, "")
+        encode_link(&self.player.lab, &self.name, "")
     }
 }
 

@@ -22,12 +22,12 @@ use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::NodeSelector;
 use kafka_playground::search::job::{Estimate, JobControl, JobProgress, JobRequest, RemedyResult};
-use kafka_playground::search::remedy::{ACKS_1, other_acks};
+use kafka_playground::search::remedy::{ACKS_1, with_opposite_acks};
 use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::search::{SearchError, parse_promise};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::search::{level_is_done, nothing_found, search_error};
+use kafka_playground::text::search::{describe_finished_level, describe_no_violation, describe_search_error};
 use kafka_playground::text::{Lang, Rich, Word};
 use kafka_playground::world::command::{Command, Promise};
 use pace::TimeEstimator;
@@ -55,7 +55,7 @@ pub(crate) struct SearchState {
 /// The point of a run at which a search starts.
 struct SearchStart {
     run: RunId,
-    /// The instant from which faults are injected. `commands` is the number of commands applied by then.
+    /// The instant from which faults are injected.
     at: Micros,
     commands: usize,
     /// The run's scenario with `acks=1`, if its producers use `acks=all`.
@@ -74,15 +74,15 @@ struct StartedSearch {
     remedies: Rc<Vec<RemedyResult>>,
     found: Option<FoundRun>,
     lang: Lang,
-    /// The id of the found run, once the user has replayed it.
+    /// The id of the run that the search found, once the user has replayed that run.
     replayed: Option<RunId>,
     /// The run of the grid cell that the user opened last.
     opened: Option<RunId>,
 }
 
 impl SearchState {
-    /// Called when the panel opens. A one-fault search takes only seconds, so it starts immediately unless a result for the displayed run
-    /// exists.
+    /// Called when the panel opens. Immediately starts a search with one fault, which takes only seconds, unless there already is a result
+    /// for the displayed run.
     pub(crate) fn open(&mut self, screen: &mut Screen) {
         if self.form.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.matches_screen(screen) && !begun.has_random_runs()) {
             self.begin_at_playhead(screen);
@@ -161,8 +161,9 @@ impl SearchState {
         let lab = &session.player.lab;
         if form::missing_client(lab.world(), &self.form).is_none() {
             let scenario = lab.scenario_so_far();
-            let with_acks_1 = other_acks(&scenario, lab.world()).filter(|other| other.setting == ACKS_1).map(|other| other.scenario);
-            let start = SearchStart { run: session.runs.present(), at: lab.now(), commands: lab.applied(), with_acks_1 };
+            let with_acks_1 =
+                with_opposite_acks(&scenario, lab.world()).filter(|other| other.setting == ACKS_1).map(|other| other.scenario);
+            let start = SearchStart { run: session.runs.current_id(), at: lab.now(), commands: lab.applied_count(), with_acks_1 };
             self.begin(&scenario, start, screen);
         }
     }
@@ -194,7 +195,7 @@ impl SearchState {
         self.begin(&report.question.scenario, start, screen);
     }
 
-    /// Opens the searched run with `acks=1` as a new run and searches that, so that the scene matches the search.
+    /// Opens a copy of the searched run with `acks=1` and searches the copy, so that the scene shows the run being searched.
     fn try_acks_1(&mut self, screen: &mut Screen) {
         let Some(scenario) = self.search.take().and_then(|begun| begun.start.with_acks_1) else { return };
         match Player::open(&scenario) {
@@ -209,15 +210,15 @@ impl SearchState {
 
     /// Shows the found run side by side with a twin that has `setting`. The playhead starts at the end, where all differences are known.
     fn compare(&mut self, setting: &str, screen: &mut Screen) {
-        let from = screen.run.session.borrow().runs.present();
+        let from = screen.run.session.borrow().runs.current_id();
         self.replay(None, screen);
         let end = screen.run.session.borrow().player.lab.end_at();
-        screen.run.time(TimeAct::At(end));
+        screen.run.apply_time_act(TimeAct::At(end));
         screen.compare(Some(Change::setting(setting)));
         screen.compared_from = Some((RailPage::Search, from));
     }
 
-    /// Resumes a stopped search. At least `random` random runs follow the exhaustive levels.
+    /// Resumes a stopped search. After the exhaustive part, the search tries at least `random` random runs.
     fn resume(&mut self, random: usize, screen: &Screen) {
         let Some(mut report) = self.search.as_ref().and_then(|begun| Some(SearchReport::clone(begun.report.as_ref()?))) else { return };
         report.question.random = report.question.random.max(random);
@@ -244,7 +245,7 @@ impl SearchState {
             Some(JobProgress::Run(found)) => {
                 if let Some(run) = FoundRun::new(screen.ui.lang, found, &begun.promise, begun.start.commands) {
                     open_run(&run.player, &run.name, screen);
-                    begun.opened = Some(screen.run.session.borrow().runs.present());
+                    begun.opened = Some(screen.run.session.borrow().runs.current_id());
                 }
             }
             Some(JobProgress::Refused(why)) => (self.error, self.search, self.worker) = (Some(why.clone()), None, None),
@@ -262,11 +263,11 @@ impl SearchState {
         let Some(found) = &begun.found else { return };
         if at.is_none() || !begun.is_shown(screen) {
             open_run(&found.player, &found.name, screen);
-            begun.replayed = Some(screen.run.session.borrow().runs.present());
+            begun.replayed = Some(screen.run.session.borrow().runs.current_id());
         }
         if let Some(at) = at {
             screen.run.session.borrow_mut().player.playing = false;
-            screen.run.time(TimeAct::At(at));
+            screen.run.apply_time_act(TimeAct::At(at));
         }
     }
 
@@ -322,13 +323,13 @@ impl SearchState {
     }
 
     /// Renders the button that opens this panel from other panels, with the search's status.
-    pub(crate) fn entry(&self, ui: &Ui) -> Html {
+    pub(crate) fn entry_button(&self, ui: &Ui) -> Html {
         html! { <SearchEntry {ui} view={&self.view} /> }
     }
 }
 
 fn in_both_languages(why: &SearchError) -> [String; 2] {
-    [Lang::En, Lang::Ko].map(|lang| search_error(lang, why).text())
+    [Lang::En, Lang::Ko].map(|lang| describe_search_error(lang, why).text())
 }
 
 /// Opens `player` as a new run and plays it from just before the faults.
@@ -346,17 +347,19 @@ impl StartedSearch {
         let lang = screen.ui.lang;
         let before = self.report.as_ref().map_or(0, |report| report.levels.iter().filter(|level| level.is_done).count());
         let levels = report.levels.iter().filter(|level| level.is_done).skip(before);
-        let mut said: Vec<String> = levels.map(|level| level_is_done(lang, &self.promise, level)).collect();
+        let mut said: Vec<String> = levels.map(|level| describe_finished_level(lang, &self.promise, level)).collect();
         self.is_running = goes_on;
         if let Some(level) = report.levels.last() {
-            let tried = level.tally.tried();
+            let tried = level.tally.tried_count();
             self.pace.on_progress(level.faults, tried, if level.is_done { tried } else { level.cases });
         }
         self.report = Some(Rc::new(report.clone()));
         if !goes_on {
             self.open_found(lang);
-            let verdict =
-                self.found.as_ref().map_or_else(|| nothing_found(lang, &self.promise, self.is_done()), |found| &found.view.headline);
+            let verdict = self
+                .found
+                .as_ref()
+                .map_or_else(|| describe_no_violation(lang, &self.promise, self.is_done()), |found| &found.view.headline);
             said.push(verdict.to_owned());
         }
         if !said.is_empty() {
@@ -376,11 +379,11 @@ impl StartedSearch {
         last.is_some_and(|(level, faults)| level.is_done && level.faults == faults)
     }
 
-    /// Whether the screen shows the search's starting point or one of the runs that it found.
+    /// Whether the screen shows the run that the search started from, or a run that the search found.
     fn matches_screen(&self, screen: &Screen) -> bool {
         let session = screen.run.session.borrow();
-        let (run, lab, start) = (session.runs.present(), &session.player.lab, &self.start);
-        (run, lab.now(), lab.applied()) == (start.run, start.at, start.commands) || [self.replayed, self.opened].contains(&Some(run))
+        let (run, lab, start) = (session.runs.current_id(), &session.player.lab, &self.start);
+        (run, lab.now(), lab.applied_count()) == (start.run, start.at, start.commands) || [self.replayed, self.opened].contains(&Some(run))
     }
 
     fn has_random_runs(&self) -> bool {
@@ -389,11 +392,11 @@ impl StartedSearch {
 
     /// Whether the found run is displayed.
     fn is_shown(&self, screen: &Screen) -> bool {
-        self.replayed == Some(screen.run.session.borrow().runs.present())
+        self.replayed == Some(screen.run.session.borrow().runs.current_id())
     }
 
     fn refresh(&mut self, is_open: bool, screen: &mut Screen) {
-        if is_open && screen.run.session.borrow().runs.present() == self.start.run {
+        if is_open && screen.run.session.borrow().runs.current_id() == self.start.run {
             let lab = &screen.run.session.borrow().player.lab;
             let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });
             self.is_outdated = lab.user_actions(self.start.commands).any(|(_, given)| is_change(&given.command));

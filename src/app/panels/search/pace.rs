@@ -6,7 +6,7 @@ use kafka_playground::sim::Micros;
 #[derive(Default)]
 pub(super) struct TimeEstimator {
     stage: usize,
-    /// The wall-clock time at which the stage began, in milliseconds. `tried` is the number of cases tried by then.
+    /// The wall-clock time at which the current stage of the search began, in milliseconds.
     began: f64,
     tried: u64,
     /// The estimated remaining time at the average rate so far.
@@ -14,7 +14,7 @@ pub(super) struct TimeEstimator {
 }
 
 impl TimeEstimator {
-    /// Records that `tried` out of `of` cases of `stage` are done, and updates the estimate.
+    /// Updates the estimate after `tried` cases of a search stage are done. `of` is the stage's total number of cases.
     pub(super) fn on_progress(&mut self, stage: usize, tried: u64, of: u64) {
         let now = Date::now();
         if self.stage != stage || self.began == 0.0 {

@@ -4,7 +4,7 @@ use super::form::{FormView, search_form};
 use super::found::FoundView;
 use super::grid::grid;
 use crate::app::act::{Act, RailPage, SearchAct, SearchForm};
-use crate::app::stage::why::row_with_action;
+use crate::app::stage::why::render_row_with_action;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::FaultKind;
@@ -12,8 +12,10 @@ use kafka_playground::search::job::RemedyResult;
 use kafka_playground::search::report::{SearchLevel, SearchReport};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
-    at_random, breaks_already, cases_tried, faults, faults_of, found_in_copy, instants, kind, level, nothing_found, outcome_of, role,
-    sends_meanwhile, since, time_left, tried_faults, untested_topics, up_to, writes_to, writes_to_more,
+    describe_cases_tried, describe_fault_times, describe_interim_violation, describe_level, describe_no_violation, describe_random_runs,
+    describe_remedy_result, describe_search_start, describe_search_traffic, describe_tried_faults, fault_count_label, fault_kind_label,
+    found_in_copy_note, max_faults_label, more_untried_topics_label, node_class_label, time_left_label, untested_topics_warning,
+    untried_faults_label, untried_topic_label,
 };
 use kafka_playground::text::{Word, clock, list};
 use kafka_playground::world::command::{Command, Promise};
@@ -21,7 +23,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The most untried topics that get a button of their own.
+/// The most "search this topic" buttons that are shown for topics that the search did not cover.
 const MAX_TOPIC_BUTTONS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
@@ -47,7 +49,7 @@ pub(super) struct SearchResultView {
     pub(super) has_worker_failed: bool,
     /// Whether the user has changed the cluster since the search began.
     pub(super) is_outdated: bool,
-    /// The estimated remaining time for the current level.
+    /// The estimated time until all cases with the current number of faults have been tried.
     pub(super) remaining: Option<Micros>,
     pub(super) remedies: Rc<Vec<RemedyResult>>,
     pub(super) found: Option<Rc<FoundView>>,
@@ -58,7 +60,7 @@ pub(super) fn SearchPanel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Htm
     let form = use_node_ref();
     html! {
         <section class="panel search">
-            { ui.title(Word::CanItLose, Html::default()) }
+            { ui.panel_header(Word::CanItLose, Html::default()) }
             if let Some(answer) = &view.answer {
                 { result_section(ui, &view.asked, answer) }
             } else {
@@ -72,8 +74,8 @@ pub(super) fn SearchPanel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Htm
 fn odds_button(ui: &Ui) -> Html {
     html! {
         <div class="search-odds">
-            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Odds))}>{ ui.say(Word::HowLikely) }</button>
-            <p class="dim">{ ui.say(Word::HowLikelyWhy) }</p>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Odds))}>{ ui.translate(Word::HowLikely) }</button>
+            <p class="dim">{ ui.translate(Word::HowLikelyWhy) }</p>
         </div>
     }
 }
@@ -83,8 +85,8 @@ fn odds_button(ui: &Ui) -> Html {
 pub(super) fn SearchEntry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     html! {
         <section class="panel">
-            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Search))}>{ ui.say(Word::CanItLose) }</button>
-            <p class="dim">{ view.answer.as_ref().map_or_else(|| ui.say(Word::CanItLoseWhy).to_owned(), |answer| headline(ui, answer)) }</p>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::Search))}>{ ui.translate(Word::CanItLose) }</button>
+            <p class="dim">{ view.answer.as_ref().map_or_else(|| ui.translate(Word::CanItLoseWhy).to_owned(), |answer| headline(ui, answer)) }</p>
         </section>
     }
 }
@@ -93,15 +95,15 @@ fn headline(ui: &Ui, answer: &SearchResultView) -> String {
     let is_broken = answer.report.as_ref().and_then(|report| report.levels.last()).is_some_and(|level| level.tally.broken > 0);
     match &answer.found {
         Some(found) => found.headline.clone(),
-        None if is_broken => breaks_already(ui.lang, &answer.promise).to_owned(),
-        None => nothing_found(ui.lang, &answer.promise, answer.is_done).to_owned(),
+        None if is_broken => describe_interim_violation(ui.lang, &answer.promise).to_owned(),
+        None => describe_no_violation(ui.lang, &answer.promise, answer.is_done).to_owned(),
     }
 }
 
 fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Html {
     let SearchResultView { promise, at, report, is_running: goes_on, is_done, found, .. } = answer;
     let report = report.as_deref();
-    let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried()).sum());
+    let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried_count()).sum());
     html! {
         <>
             <div class={classes!("verdict", found.is_none().then_some("is-open"))} data-verdict={verdict(answer)}>
@@ -109,28 +111,28 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                 if let Some(found) = found {
                     <p>{ rich(&found.proof) }</p>
                     if !answer.is_shown {
-                        <p>{ found_in_copy(ui.lang, at) }</p>
+                        <p>{ found_in_copy_note(ui.lang, at) }</p>
                     }
                 } else if *is_done {
-                    <p>{ cases_tried(ui.lang, tried) }</p>
+                    <p>{ describe_cases_tried(ui.lang, tried) }</p>
                     if report.is_some_and(|report| report.question.meanwhile.is_empty()) {
-                        <p>{ ui.say(Word::NobodySends) }</p>
+                        <p>{ ui.translate(Word::NobodySends) }</p>
                     }
                     if let Some(report) = report.filter(|report| !report.other_topics.is_empty()) {
-                        <p>{ rich(&untested_topics(ui.lang, &report.other_topics)) }</p>
+                        <p>{ rich(&untested_topics_warning(ui.lang, &report.other_topics)) }</p>
                     }
                 } else {
-                    <p>{ rich(&since(ui.lang, promise, at)) }</p>
+                    <p>{ rich(&describe_search_start(ui.lang, promise, at)) }</p>
                 }
             </div>
             if answer.is_outdated {
-                <p class="bad">{ ui.say(Word::ChangedSince) }</p>
+                <p class="bad">{ ui.translate(Word::ChangedSince) }</p>
                 <div class="search-buttons">{ button(ui, Word::SearchAgain, SearchAct::Begin) }</div>
             } else if *is_done && found.is_none() && answer.can_try_acks_1 {
                 <div class="search-buttons">
-                    <button type="button" class="button is-primary" onclick={ui.act(Act::Search(SearchAct::TryAcks1))}>{ ui.say(Word::TryAcks1) }</button>
+                    <button type="button" class="button is-primary" onclick={ui.callback(Act::Search(SearchAct::TryAcks1))}>{ ui.translate(Word::TryAcks1) }</button>
                 </div>
-                <p class="dim">{ ui.say(Word::TryAcks1Why) }</p>
+                <p class="dim">{ ui.translate(Word::TryAcks1Why) }</p>
             }
             if let Some(found) = found {
                 { steps(ui, found) }
@@ -140,7 +142,7 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                 { levels(ui, answer, report) }
             }
             if answer.has_worker_failed {
-                <p class="bad" role="alert">{ ui.say(Word::SearchBrokeOff) }</p>
+                <p class="bad" role="alert">{ ui.translate(Word::SearchBrokeOff) }</p>
             }
             { buttons(ui, answer) }
             { odds_button(ui) }
@@ -148,24 +150,24 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
                 { coverage(ui, asked, report, *goes_on) }
             }
             if let Some(report) = report.filter(|report| has_grid(report)) {
-                <h3>{ ui.say(if found.is_some() { Word::FaultsThatBreak } else { Word::EveryFault }) }</h3>
+                <h3>{ ui.translate(if found.is_some() { Word::FaultsThatBreak } else { Word::EveryFault }) }</h3>
                 { grid(ui, promise, report) }
                 <p class="search-key dim">
-                    <i data-outcome="broken" />{ ui.say(Word::Breaks) }<i data-outcome="kept" />{ ui.say(Word::Holds) }
-                    <i data-outcome="open" />{ ui.say(Word::NotYetTried) }
+                    <i data-outcome="broken" />{ ui.translate(Word::Breaks) }<i data-outcome="kept" />{ ui.translate(Word::Holds) }
+                    <i data-outcome="open" />{ ui.translate(Word::NotYetTried) }
                 </p>
             }
         </>
     }
 }
 
-/// Whether the run was found in a completed level, so that the "Tried" section is accurate. False after a stop within a level, and for a
-/// random run.
+/// Whether the search found a violation and finished all cases with that number of faults, so that the "Tried" section is accurate. False
+/// if the search stopped earlier, or if a random run found the violation.
 fn is_found_in_whole_level(report: &SearchReport) -> bool {
     report.levels.last().is_some_and(|level| level.is_done && level.faults > 0 && level.tally.broken > 0)
 }
 
-/// Whether the grid is informative. It isn't if a random run was found, because that run belongs to no cell.
+/// Whether to show the grid of cases. It is hidden if a random run found the violation, because such a run has no cell.
 fn has_grid(report: &SearchReport) -> bool {
     let is_broken = |level: &SearchLevel| level.tally.broken > 0;
     !report.squares.is_empty() && (report.found.is_none() || report.levels.iter().any(is_broken))
@@ -182,15 +184,15 @@ fn verdict(answer: &SearchResultView) -> &'static str {
 
 /// Renders the chain of causes. Clicking a step seeks to its instant in the found run.
 fn steps(ui: &Ui, found: &FoundView) -> Html {
-    let step = |line: (usize, &_)| row_with_action(ui, line, Act::Search(SearchAct::Replay(Some(found.steps[line.0].at))));
+    let step = |line: (usize, &_)| render_row_with_action(ui, line, Act::Search(SearchAct::Replay(Some(found.steps[line.0].at))));
     html! {
         <>
-            <ol class="chain" aria-label={ui.say(Word::HowItBreaks)}>{ for found.steps.iter().enumerate().map(step) }</ol>
+            <ol class="chain" aria-label={ui.translate(Word::HowItBreaks)}>{ for found.steps.iter().enumerate().map(step) }</ol>
             <div class="search-buttons">
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Search(SearchAct::Replay(None)))}>
-                    { icon("play") }{ ui.say(Word::Replay) }
+                <button type="button" class="button is-primary" onclick={ui.callback(Act::Search(SearchAct::Replay(None)))}>
+                    { icon("play") }{ ui.translate(Word::Replay) }
                 </button>
-                <button type="button" class="button" onclick={ui.act(Act::Search(SearchAct::CopyLink))}>{ icon("link") }{ ui.say(Word::CopyLink) }</button>
+                <button type="button" class="button" onclick={ui.callback(Act::Search(SearchAct::CopyLink))}>{ icon("link") }{ ui.translate(Word::CopyLink) }</button>
             </div>
         </>
     }
@@ -207,21 +209,21 @@ fn remedies(ui: &Ui, tried: &[RemedyResult]) -> Html {
             <li data-helps={helps.map(|helps| helps.to_string())}>
                 { helps.map(|helps| icon(if helps { "check" } else { "x" })) }
                 <code>{ setting }</code>
-                <span class="dim">{ outcome_of(ui.lang, tried) }</span>
+                <span class="dim">{ describe_remedy_result(ui.lang, tried) }</span>
                 if helps == Some(true) && setting.starts_with("min.insync.replicas=") {
-                    <span class="dim">{ ui.say(Word::PriceOfMinIsr) }</span>
+                    <span class="dim">{ ui.translate(Word::PriceOfMinIsr) }</span>
                 }
-                <button type="button" class="link-button" onclick={ui.act(Act::Search(SearchAct::Compare(setting.as_str().into())))}>
-                    { ui.say(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
+                <button type="button" class="link-button" onclick={ui.callback(Act::Search(SearchAct::Compare(setting.as_str().into())))}>
+                    { ui.translate(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
                 </button>
             </li>
         }
     };
     html! {
         <>
-            <h3>{ ui.say(Word::SavedBy) }</h3>
-            <ul class="search-remedies" aria-label={ui.say(Word::SavedBy)}>{ for tried.iter().map(row) }</ul>
-            <p class="dim">{ ui.say(Word::ChangedAlone) }</p>
+            <h3>{ ui.translate(Word::SavedBy) }</h3>
+            <ul class="search-remedies" aria-label={ui.translate(Word::SavedBy)}>{ for tried.iter().map(row) }</ul>
+            <p class="dim">{ ui.translate(Word::ChangedAlone) }</p>
         </>
     }
 }
@@ -231,26 +233,26 @@ fn levels(ui: &Ui, answer: &SearchResultView, report: &SearchReport) -> Html {
     let row = |of: &SearchLevel| {
         html! {
             <li data-faults={of.faults.to_string()} data-done={of.is_done.to_string()}>
-                <b>{ faults(ui.lang, of.faults) }</b>
-                <span class="num">{ level(ui.lang, &answer.promise, of) }</span>
+                <b>{ fault_count_label(ui.lang, of.faults) }</b>
+                <span class="num">{ describe_level(ui.lang, &answer.promise, of) }</span>
                 if !of.is_done && answer.is_running {
-                    <progress value={of.tally.tried().to_string()} max={of.cases.max(1).to_string()} aria-label={faults(ui.lang, of.faults)} />
+                    <progress value={of.tally.tried_count().to_string()} max={of.cases.max(1).to_string()} aria-label={fault_count_label(ui.lang, of.faults)} />
                 }
             </li>
         }
     };
     html! {
-        <ol class="search-levels" aria-label={ui.say(Word::Tried)}>
+        <ol class="search-levels" aria-label={ui.translate(Word::Tried)}>
             { for report.levels.iter().map(row) }
             if report.random.run > 0 {
-                <li><b>{ ui.say(Word::AtRandom) }</b><span class="num">{ at_random(ui.lang, &answer.promise, &report.random) }</span></li>
+                <li><b>{ ui.translate(Word::AtRandom) }</b><span class="num">{ describe_random_runs(ui.lang, &answer.promise, &report.random) }</span></li>
             }
         </ol>
     }
 }
 
 fn button(ui: &Ui, word: Word, act: SearchAct) -> Html {
-    html! { <button type="button" class="button" onclick={ui.act(Act::Search(act))}>{ ui.say(word) }</button> }
+    html! { <button type="button" class="button" onclick={ui.callback(Act::Search(act))}>{ ui.translate(word) }</button> }
 }
 
 fn buttons(ui: &Ui, answer: &SearchResultView) -> Html {
@@ -265,29 +267,29 @@ fn buttons(ui: &Ui, answer: &SearchResultView) -> Html {
                 { button(ui, Word::AskSomethingElse, SearchAct::AskAgain) }
             </div>
             if answer.is_running {
-                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left(ui.lang, time))) }{ ui.say(Word::SearchGoesOn) }</p>
+                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left_label(ui.lang, time))) }{ ui.translate(Word::SearchGoesOn) }</p>
             }
         </>
     }
 }
 
-/// Describes one line of the search's traffic in the same words as the form. Each partition has two lines; the second, which starts with
-/// `after`, is skipped.
+/// Describes a `send` command of the search's traffic, in the same words as the form. Returns `None` for other commands, including the
+/// delayed second send to each partition.
 fn sends(ui: &Ui, command: &Command) -> Option<Html> {
     let Command::Send { producer, send } = command else { return None };
-    Some(html! { <div>{ rich(&sends_meanwhile(ui.lang, producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
+    Some(html! { <div>{ rich(&describe_search_traffic(ui.lang, producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
 }
 
-/// Renders the search's coverage: the cases that were tried, and buttons for those that weren't.
+/// Renders the search's coverage: a summary of the cases that were tried, and buttons that extend the search to other cases.
 fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -> Html {
     let question = &report.question;
-    // The search stops at the first level that breaks the promise.
+    // The search stops at the smallest number of faults that breaks the promise.
     let most = report.levels.last().map_or(0, |level| level.faults);
     let times: BTreeSet<Micros> = report.squares.iter().map(|square| square.at).collect();
     let ends = [times.first(), times.last()].map(|at| clock(at.copied().unwrap_or_default()));
-    let pair = |word: Word, value: Html| html! { <div><dt>{ ui.say(word) }</dt><dd>{ value }</dd></div> };
+    let pair = |word: Word, value: Html| html! { <div><dt>{ ui.translate(word) }</dt><dd>{ value }</dd></div> };
     let next = |words: String, act: SearchAct| {
-        html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.act(Act::Search(act))}>{ words }</button></li> }
+        html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.callback(Act::Search(act))}>{ words }</button></li> }
     };
     let more = |change: &dyn Fn(&mut SearchForm)| {
         let mut more = asked.clone();
@@ -295,43 +297,43 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
         SearchAct::Next(more)
     };
     let meanwhile = match &question.meanwhile[..] {
-        [] => html! { ui.say(Word::NobodySends) },
+        [] => html! { ui.translate(Word::NobodySends) },
         commands => commands.iter().filter_map(|command| sends(ui, command)).collect(),
     };
     let others = FaultKind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {
         <>
-            <h3>{ ui.say(Word::Tried) }</h3>
+            <h3>{ ui.translate(Word::Tried) }</h3>
             <dl class="search-tried">
-                { pair(Word::SearchFaults, html! { tried_faults(ui.lang, &question.kinds, question.lasts.unwrap_or_default()) }) }
-                { pair(Word::SearchWho, html! { list(asked.roles.iter().map(|of| role(ui.lang, *of))) }) }
-                { pair(Word::SearchMany, html! { up_to(ui.lang, most) }) }
-                { pair(Word::SearchWhen, html! { instants(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
+                { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &question.kinds, question.lasts.unwrap_or_default()) }) }
+                { pair(Word::SearchWho, html! { list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
+                { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
+                { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
                 { pair(Word::SearchMeanwhile, meanwhile) }
             </dl>
-            <h3>{ ui.say(Word::NotTried) }</h3>
-            <ul class="search-next" aria-label={ui.say(Word::NotTried)}>
-                { for others.map(|(_, of)| next(kind(ui.lang, *of).to_owned(), more(&|asked| asked.kinds.push(*of)))) }
+            <h3>{ ui.translate(Word::NotTried) }</h3>
+            <ul class="search-next" aria-label={ui.translate(Word::NotTried)}>
+                { for others.map(|(_, of)| next(fault_kind_label(ui.lang, *of).to_owned(), more(&|asked| asked.kinds.push(*of)))) }
                 for of in &report.other_roles {
-                    { next(faults_of(ui.lang, role(ui.lang, *of)), more(&|asked| asked.roles.push(*of))) }
+                    { next(untried_faults_label(ui.lang, node_class_label(ui.lang, *of)), more(&|asked| asked.roles.push(*of))) }
                 }
                 if !question.spared.is_empty() {
-                    { next(faults_of(ui.lang, &list(&question.spared)), more(&|asked| asked.spared.clear())) }
+                    { next(untried_faults_label(ui.lang, &list(&question.spared)), more(&|asked| asked.spared.clear())) }
                 }
                 for topic in report.other_topics.iter().take(MAX_TOPIC_BUTTONS) {
-                    { next(writes_to(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }
+                    { next(untried_topic_label(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }
                 }
                 if report.other_topics.len() > MAX_TOPIC_BUTTONS {
-                    { next(writes_to_more(ui.lang, report.other_topics.len() - MAX_TOPIC_BUTTONS), SearchAct::AskAgain) }
+                    { next(more_untried_topics_label(ui.lang, report.other_topics.len() - MAX_TOPIC_BUTTONS), SearchAct::AskAgain) }
                 }
                 if report.found.is_none() {
-                    { next(faults(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
+                    { next(fault_count_label(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
                     if report.random.run == 0 {
-                        { next(ui.say(Word::MoreAtRandom).to_owned(), SearchAct::AtRandom) }
+                        { next(ui.translate(Word::MoreAtRandom).to_owned(), SearchAct::AtRandom) }
                     }
                 }
             </ul>
-            <p class="dim">{ ui.say(Word::NotTriedWhy) }</p>
+            <p class="dim">{ ui.translate(Word::NotTriedWhy) }</p>
         </>
     }
 }

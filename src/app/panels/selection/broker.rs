@@ -1,10 +1,10 @@
-//! A broker's panel: its state, its session with the controller, its partitions, and its links.
+//! A broker's panel: its state, its session with the controller, its partitions, and its network links.
 
 use super::faults::{CROSS_ICON, FaultButton, FaultParameter, process_faults};
 use super::link::{self, LinkStatus};
-use super::pieces::{number, partitions};
+use super::pieces::{labelled_value, partition_buttons};
 use crate::app::act::{Act, OddsAct};
-use crate::app::ui::{Ui, label, pair};
+use crate::app::ui::{Ui, description_entry, label};
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::kafka::zookeeper::ZOOKEEPER;
 use kafka_playground::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
@@ -29,7 +29,7 @@ pub(crate) const SLOW_DISK_DELAY: Micros = 50 * MILLISECOND;
 #[derive(Debug, PartialEq)]
 pub(crate) struct BrokerPanel {
     view: BrokerView,
-    /// Its broker epoch, once it is registered.
+    /// The broker epoch, or `None` until the broker has registered.
     epoch: Option<i64>,
     /// The time until the broker's session expires, formatted for display.
     session: Option<String>,
@@ -38,10 +38,10 @@ pub(crate) struct BrokerPanel {
     follows: Vec<TopicPartition>,
     /// The log directories that are online.
     directories: Vec<Rc<str>>,
-    /// The broker's links, each with the name of the node at the other end.
+    /// The broker's network links, each with the name of the node at the other end.
     links: Vec<(Rc<str>, LinkStatus)>,
     rolling_restart: Routine,
-    /// The routine for an outage of the broker's rack. `None` if the broker is down or has no rack.
+    /// The commands that take down the broker's whole rack. `None` if the broker is down or has no rack.
     rack_outage: Option<Routine>,
 }
 
@@ -51,11 +51,11 @@ impl BrokerPanel {
     }
 }
 
-pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, id: i32) -> Option<BrokerPanel> {
+pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, id: i32) -> Option<BrokerPanel> {
     let view = cluster.broker(id)?.clone();
     let broker = world.brokers.get(&id)?;
     let node = NodeId(id);
-    let follows = broker.replicas.values().filter(|r| r.leader().is_none() && !is_internal(&r.partition.topic));
+    let follows = broker.replicas.values().filter(|r| r.leader_state().is_none() && !is_internal(&r.partition.topic));
     let nodes = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
     let zookeeper = world.zookeeper.is_some().then_some(ZOOKEEPER);
     let outside = cluster.outside.iter().map(|outside| outside.node).filter(|node| cluster.consumer(*node).is_none());
@@ -78,13 +78,13 @@ pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, id: i32) ->
 pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
     let view = &panel.view;
     let (state, why) = state_words(view.state);
-    let number_if = |label, value: Option<String>| number(ui.say(label), value.as_deref().unwrap_or("–"));
+    let number_if = |label, value: Option<String>| labelled_value(ui.translate(label), value.as_deref().unwrap_or("–"));
     html! {
         <>
-            { ui.heading(ui.say(Word::Broker), &format!("broker-{}", view.id), false) }
+            { ui.selection_header(ui.translate(Word::Broker), &format!("broker-{}", view.id), false) }
             <p>
-                <b class={(view.state == BrokerStatus::Down).then_some("bad")}>{ label(ui.say(state)) }</b>
-                <span class="dim">{ " · " }{ ui.say(why) }</span>
+                <b class={(view.state == BrokerStatus::Down).then_some("bad")}>{ label(ui.translate(state)) }</b>
+                <span class="dim">{ " · " }{ ui.translate(why) }</span>
             </p>
             <dl class="figures">
                 { number_if(Word::BrokerEpoch, panel.epoch.map(|epoch| epoch.to_string())) }
@@ -92,15 +92,15 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
                 { number_if(Word::SessionLeft, panel.session.clone()) }
             </dl>
             <dl class="pairs">
-                { pair(ui.say(Word::Leads), partitions(ui, &view.leads)) }
-                { pair(ui.say(Word::Follows), partitions(ui, &panel.follows)) }
+                { description_entry(ui.translate(Word::Leads), partition_buttons(ui, &view.leads)) }
+                { description_entry(ui.translate(Word::Follows), partition_buttons(ui, &panel.follows)) }
                 if let Some(rack) = &view.rack {
-                    { pair("broker.rack", html! { <code>{ &**rack }</code> }) }
+                    { description_entry("broker.rack", html! { <code>{ &**rack }</code> }) }
                 }
             </dl>
-            <h3>{ ui.say(Word::WhatCanHappen) }</h3>
+            <h3>{ ui.translate(Word::WhatCanHappen) }</h3>
             { faults(ui, panel) }
-            <h3>{ ui.say(Word::WithOthers) }</h3>
+            <h3>{ ui.translate(Word::WithOthers) }</h3>
             <ul class="actions">
                 if let Some(outage) = &panel.rack_outage {
                     { routine_fault(CROSS_ICON, Word::RackOutage, Word::RackOutageWhy, outage).row(ui) }
@@ -108,12 +108,12 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
                 { routine_fault(RESTART_ICON, Word::RollingRestart, Word::RollingRestartWhy, &panel.rolling_restart).row(ui) }
             </ul>
             <p>
-                <button type="button" class="link-button" onclick={ui.act(Act::Odds(OddsAct::Ask(Disruption::RollingRestart)))}>
-                    { ui.say(Word::HowLikelyRestart) }
+                <button type="button" class="link-button" onclick={ui.callback(Act::Odds(OddsAct::Ask(Disruption::RollingRestart)))}>
+                    { ui.translate(Word::HowLikelyRestart) }
                 </button>
             </p>
             if !panel.links.is_empty() {
-                <h3>{ ui.say(Word::Links) }</h3>
+                <h3>{ ui.translate(Word::Links) }</h3>
                 { link::list(ui, &panel.links) }
             }
         </>

@@ -1,30 +1,36 @@
 //! The panels of producers and consumers: their traffic, and the faults that the user can inject.
 
 use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON, PLAY_ICON};
-use super::pieces::{number, select};
+use super::pieces::{labelled_value, select_button};
 use crate::app::act::Selected;
 use crate::app::panels::forms::{FormsView, SendForm};
-use crate::app::stage::group_card::positions;
-use crate::app::stage::inside::crew::move_to;
+use crate::app::stage::group_card::positions_table;
+use crate::app::stage::inside::crew::move_to_group_selector;
 use crate::app::stage::producer_card::Outcomes;
-use crate::app::ui::{Ui, pair};
+use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
 use kafka_playground::kafka::record::RecordId;
 use kafka_playground::scene::view::{ConsumerView, OutcomeView, ProducerView};
-use kafka_playground::text::{Word, send_rate};
+use kafka_playground::text::{Word, send_rate_label};
 use kafka_playground::world::command::{Acknowledgement, Command, NodeName};
 use std::rc::Rc;
 use yew::prelude::*;
 
-pub(super) fn producer(ui: &Ui, producer: &ProducerView, sent: &[(RecordId, OutcomeView)], forms: &Rc<FormsView>, notes: Html) -> Html {
+pub(super) fn producer_panel(
+    ui: &Ui,
+    producer: &ProducerView,
+    sent: &[(RecordId, OutcomeView)],
+    forms: &Rc<FormsView>,
+    notes: Html,
+) -> Html {
     html! {
         <>
-            { ui.heading(ui.say(Word::Producer), &producer.name, false) }
+            { ui.selection_header(ui.translate(Word::Producer), &producer.name, false) }
             <dl class="figures">
-                { pair("acks", html! { <code>{ &*producer.acks }</code> }) }
-                { number(ui.say(Word::Waiting), producer.pending) }
+                { description_entry("acks", html! { <code>{ &*producer.acks }</code> }) }
+                { labelled_value(ui.translate(Word::Waiting), producer.pending) }
                 if let Some(rate) = producer.rate {
-                    { number(ui.say(Word::SendRate), send_rate(ui.lang, rate.count, rate.per)) }
+                    { labelled_value(ui.translate(Word::SendRate), send_rate_label(ui.lang, rate.count, rate.per)) }
                 }
             </dl>
             <Outcomes {ui} list={sent.to_vec()} />
@@ -34,32 +40,32 @@ pub(super) fn producer(ui: &Ui, producer: &ProducerView, sent: &[(RecordId, Outc
                 { transaction(ui, producer) }
                 { faults(ui, &producer.name, producer.paused, (Word::CloseProducerWhy, Word::KillProducerWhy), None) }
             } else {
-                <p class="dim">{ ui.say(Word::Down) }</p>
+                <p class="dim">{ ui.translate(Word::Down) }</p>
             }
         </>
     }
 }
 
-pub(super) fn consumer(ui: &Ui, consumer: &ConsumerView, group: Option<&Rc<str>>, others: &[Rc<str>], notes: Html) -> Html {
+pub(super) fn consumer_panel(ui: &Ui, consumer: &ConsumerView, group: Option<&Rc<str>>, others: &[Rc<str>], notes: Html) -> Html {
     html! {
         <>
-            { ui.heading(ui.say(Word::Consumer), &consumer.name, false) }
+            { ui.selection_header(ui.translate(Word::Consumer), &consumer.name, false) }
             <dl class="figures">
                 if let Some(group) = group {
-                    { pair(ui.say(Word::Group), select(ui, Selected::Group(group.clone()), "mono", html! { &**group })) }
+                    { description_entry(ui.translate(Word::Group), select_button(ui, Selected::Group(group.clone()), "mono", html! { &**group })) }
                 }
-                { number(ui.say(Word::ReadStep), consumer.received) }
+                { labelled_value(ui.translate(Word::ReadStep), consumer.received) }
             </dl>
-            { positions(ui, &consumer.positions) }
+            { positions_table(ui, &consumer.positions) }
             { notes }
             if consumer.up {
-                { move_to(ui, others, &consumer.name) }
+                { move_to_group_selector(ui, others, &consumer.name) }
                 if consumer.unanswered > 0 {
                     { acknowledgements(ui, consumer) }
                 }
                 { faults(ui, &consumer.name, consumer.paused, (Word::CloseConsumerWhy, Word::KillConsumerWhy), Some(consumer.polling)) }
             } else {
-                <p class="dim">{ ui.say(Word::Down) }</p>
+                <p class="dim">{ ui.translate(Word::Down) }</p>
             }
         </>
     }
@@ -90,7 +96,7 @@ fn transaction(ui: &Ui, producer: &ProducerView) -> Html {
     };
     html! {
         <>
-            <h3>{ ui.say(Word::Transaction) }</h3>
+            <h3>{ ui.translate(Word::Transaction) }</h3>
             <ul class="actions">{ for next.into_iter().map(|act| act.row(ui)) }</ul>
         </>
     }
@@ -103,7 +109,7 @@ fn acknowledgements(ui: &Ui, consumer: &ConsumerView) -> Html {
     };
     html! {
         <>
-            <h3>{ ui.say(Word::HeldRecords) }{ " " }<span class="num">{ consumer.unanswered }</span></h3>
+            <h3>{ ui.translate(Word::HeldRecords) }{ " " }<span class="num">{ consumer.unanswered }</span></h3>
             <ul class="actions">
                 { answer(DOWN_ARROW_ICON, Word::Accept, Word::AcceptWhy, Acknowledgement::Accept) }
                 { answer(PLAY_ICON, Word::Release, Word::ReleaseWhy, Acknowledgement::Release) }
@@ -129,7 +135,7 @@ fn faults(ui: &Ui, name: &Rc<str>, is_paused: bool, (close_why, kill_why): (Word
     });
     html! {
         <>
-            <h3>{ ui.say(Word::WhatCanHappen) }</h3>
+            <h3>{ ui.translate(Word::WhatCanHappen) }</h3>
             <ul class="actions">
                 { FaultButton::new(DOWN_ARROW_ICON, Word::Close, close_why, "", Command::Close { client: client() }).row(ui) }
                 { FaultButton::new(CROSS_ICON, Word::Kill, kill_why, "", Command::Kill { node: NodeName::Client(client()) }).row(ui) }

@@ -7,7 +7,7 @@ use crate::app::ui::{Ui, ViewProps};
 use kafka_playground::kafka::config::{self, Config, Configs as Pairs, Scope};
 use kafka_playground::kafka::metadata::ConfigResource;
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::{ConfigEffect, Word, config_effect};
+use kafka_playground::text::{ConfigEffect, Word, describe_config_effect};
 use kafka_playground::world::World;
 use std::rc::Rc;
 use web_sys::HtmlInputElement;
@@ -74,7 +74,7 @@ pub(super) fn of_topic(world: &World, topic: &Rc<str>) -> ConfigView {
 }
 
 pub(super) fn of_broker(world: &World, id: i32) -> ConfigView {
-    // The full list of cluster-wide configs is in the controller's panel. Keep only those that have a row here.
+    // Keep only the cluster-wide configs that this panel has a row for. The controller's panel lists all of them.
     let mut of_all = dynamic(world, &ConfigResource::Broker(None));
     of_all.retain(|(name, _)| BROKER_CONFIGS.contains(&&**name));
     let own = dynamic(world, &ConfigResource::Broker(Some(id)));
@@ -114,7 +114,7 @@ fn dynamic(world: &World, resource: &ConfigResource) -> Pairs {
 pub(crate) fn Configs(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     html! {
         <details class="configs">
-            <summary>{ ui.say(if view.of == ConfigTarget::Brokers { Word::ConfigurationOfAll } else { Word::Configuration }) }</summary>
+            <summary>{ ui.translate(if view.of == ConfigTarget::Brokers { Word::ConfigurationOfAll } else { Word::Configuration }) }</summary>
             { for view.rows.iter().map(|row| change(ui, &view.of, row)) }
             <OtherConfigForm {ui} {view} />
         </details>
@@ -123,19 +123,20 @@ pub(crate) fn Configs(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
 
 fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
     let (of, name) = (of.clone(), row.name.clone());
-    let onsubmit = ui.submit(move |fields| Some(Act::Configure { of: of.clone(), name: name.clone(), value: fields.text("value").into() }));
+    let onsubmit =
+        ui.submit_callback(move |fields| Some(Act::Configure { of: of.clone(), name: name.clone(), value: fields.text("value").into() }));
     html! {
         <form key={&*row.name} class="config" {onsubmit}>
             <label>
                 <code>{ &*row.name }</code>
                 <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={&*row.value} />
             </label>
-            <button class="button">{ ui.say(Word::Change) }</button>
+            <button class="button">{ ui.translate(Word::Change) }</button>
             <span class="dim">
                 if !row.is_set {
-                    { ui.say(Word::Default) }{ " · " }
+                    { ui.translate(Word::Default) }{ " · " }
                 }
-                { config_effect(ui.lang, row.effect) }
+                { describe_config_effect(ui.lang, row.effect) }
             </span>
         </form>
     }
@@ -146,8 +147,9 @@ fn change(ui: &Ui, of: &ConfigTarget, row: &ConfigRow) -> Html {
 fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     let name = use_state(String::new);
     let of = view.of.clone();
-    let onsubmit = ui
-        .submit(move |fields| Some(Act::Configure { of: of.clone(), name: fields.non_empty("name")?, value: fields.text("value").into() }));
+    let onsubmit = ui.submit_callback(move |fields| {
+        Some(Act::Configure { of: of.clone(), name: fields.non_empty("name")?, value: fields.text("value").into() })
+    });
     let typed = name.clone();
     let oninput = move |event: InputEvent| {
         if let Some(field) = event.target_dyn_into::<HtmlInputElement>() {
@@ -157,7 +159,7 @@ fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     html! {
         <form class="config" {onsubmit}>
             <label>
-                <span class="visually-hidden">{ ui.say(Word::ConfigName) }</span>
+                <span class="visually-hidden">{ ui.translate(Word::ConfigName) }</span>
                 <input
                     class="mono"
                     name="name"
@@ -166,17 +168,17 @@ fn OtherConfigForm(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
                     autocapitalize="off"
                     spellcheck="false"
                     required=true
-                    placeholder={ui.say(Word::ConfigName)}
+                    placeholder={ui.translate(Word::ConfigName)}
                     {oninput}
                 />
             </label>
             <label>
-                <span class="visually-hidden">{ ui.say(Word::Value) }</span>
-                <input class="mono" name="value" autocomplete="off" spellcheck="false" placeholder={ui.say(Word::Value)} />
+                <span class="visually-hidden">{ ui.translate(Word::Value) }</span>
+                <input class="mono" name="value" autocomplete="off" spellcheck="false" placeholder={ui.translate(Word::Value)} />
             </label>
-            <button class="button">{ ui.say(Word::Change) }</button>
+            <button class="button">{ ui.translate(Word::Change) }</button>
             if view.known.contains(&name.as_str()) {
-                <span class="dim">{ config_effect(ui.lang, effect(&view.of, &name)) }</span>
+                <span class="dim">{ describe_config_effect(ui.lang, effect(&view.of, &name)) }</span>
             }
             <datalist id="config-names">{ for view.known.iter().map(|name| html! { <option value={*name} /> }) }</datalist>
         </form>

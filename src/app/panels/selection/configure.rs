@@ -1,4 +1,4 @@
-//! Builds the commands that change a config, and that restart the brokers or reopen the client if required.
+//! Builds the commands that change a config, including any broker restart or client reopening that the change requires.
 
 use crate::app::act::ConfigTarget;
 use crate::app::screen::Screen;
@@ -40,7 +40,7 @@ pub(super) fn is_static(name: &str) -> bool {
 /// Returns the commands that close a client, if it is open, and reopen it with one config changed. An empty value resets the config.
 fn reopen(world: &World, client: &Rc<str>, name: &Rc<str>, value: &Rc<str>) -> Vec<Command> {
     let Some(node) = world.client(client) else { return Vec::new() };
-    let Some(mut open) = world.clients.get(&node).and_then(ClientNode::command) else { return Vec::new() };
+    let Some(mut open) = world.clients.get(&node).and_then(ClientNode::to_command) else { return Vec::new() };
     // A consumer's group is a separate command option, not a config.
     let is_group = &**name == "group.id";
     match &mut open {

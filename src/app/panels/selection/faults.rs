@@ -1,4 +1,4 @@
-//! The fault buttons of nodes and links. Each shows its scenario command and shortcut key, and an active fault can be undone.
+//! The fault buttons of nodes and network links. Each button shows its scenario command and shortcut key, and can undo its fault.
 
 use crate::app::act::Act;
 use crate::app::ui::Ui;
@@ -26,7 +26,8 @@ pub(super) struct FaultButton {
     pub(super) value: Option<FaultParameter>,
 }
 
-/// The editable parameter of an active fault. Submitting a new value runs the command line `before` + value + `after`.
+/// An editable parameter of an active fault, such as a delay. Submitting it runs the command formed by joining `before`, the new value and
+/// `after`.
 pub(super) struct FaultParameter {
     pub(super) before: String,
     pub(super) value: String,
@@ -40,17 +41,17 @@ impl FaultButton {
     }
 
     pub(super) fn row(self, ui: &Ui) -> Html {
-        let onclick = ui.act(self.act);
+        let onclick = ui.callback(self.act);
         html! {
             <li class={classes!("fault", self.is_on.then_some("is-on"))}>
                 <button type="button" class="action" aria-pressed={self.is_on.then_some("true")} onclick={&onclick}>
                     <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path class="icon-line" d={self.icon} /></svg>
-                    <b>{ ui.say(self.name) }</b>
+                    <b>{ ui.translate(self.name) }</b>
                     <code>{ self.line }</code>
                     if !self.key.is_empty() {
                         <kbd>{ self.key }</kbd>
                     }
-                    <span class="dim">{ ui.say(self.why) }</span>
+                    <span class="dim">{ ui.translate(self.why) }</span>
                 </button>
                 if let Some(value) = self.value {
                     { value_form(ui, value, onclick) }
@@ -61,7 +62,7 @@ impl FaultButton {
 }
 
 fn value_form(ui: &Ui, FaultParameter { before, value, after }: FaultParameter, back: Callback<MouseEvent>) -> Html {
-    let onsubmit = ui.submit(move |fields| Some(Act::Line(format!("{before}{}{after}", fields.text("value")).into())));
+    let onsubmit = ui.submit_callback(move |fields| Some(Act::Line(format!("{before}{}{after}", fields.text("value")).into())));
     html! {
         <form class="fault-value" {onsubmit}>
             <input
@@ -71,9 +72,9 @@ fn value_form(ui: &Ui, FaultParameter { before, value, after }: FaultParameter, 
                 autocapitalize="off"
                 spellcheck="false"
                 ~defaultValue={value}
-                aria-label={ui.say(Word::Value)}
+                aria-label={ui.translate(Word::Value)}
             />
-            <button type="button" class="button" onclick={back}>{ ui.say(Word::BackToNormal) }</button>
+            <button type="button" class="button" onclick={back}>{ ui.translate(Word::BackToNormal) }</button>
         </form>
     }
 }

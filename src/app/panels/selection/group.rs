@@ -1,24 +1,24 @@
 //! A consumer group's panel: its state, and what each member reads.
 
-use super::pieces::{broker, number, select};
-use crate::app::stage::group_card::{consumer_selection, positions};
-use crate::app::ui::{Ui, pair};
+use super::pieces::{broker_button, labelled_value, select_button};
+use crate::app::stage::group_card::{consumer_selection, positions_table};
+use crate::app::ui::{Ui, description_entry};
 use kafka_playground::scene::view::{ConsumerView, GroupView};
-use kafka_playground::text::{Word, group_state};
+use kafka_playground::text::{Word, group_state_label};
 use yew::prelude::*;
 
-/// In a larger group, the members are shown only in the group's expanded view.
+/// The most members that the panel lists. The members of a larger group are shown only in the group's inside view.
 const MAX_LISTED_MEMBERS: usize = 12;
 
 pub(super) fn panel(ui: &Ui, group: &GroupView, notes: Html) -> Html {
-    let coordinator = group.coordinator.map_or_else(|| html! { "–" }, |id| broker(ui, id));
+    let coordinator = group.coordinator.map_or_else(|| html! { "–" }, |id| broker_button(ui, id));
     html! {
         <>
-            { ui.heading(ui.say(Word::Group), &group.name, true) }
-            <p><b>{ ui.say(group_state(group.state)) }</b></p>
+            { ui.selection_header(ui.translate(Word::Group), &group.name, true) }
+            <p><b>{ ui.translate(group_state_label(group.state)) }</b></p>
             <dl class="figures">
-                { number(ui.say(Word::Generation), group.generation) }
-                { pair("coordinator", coordinator) }
+                { labelled_value(ui.translate(Word::Generation), group.generation) }
+                { description_entry("coordinator", coordinator) }
             </dl>
             { notes }
             if group.members.len() <= MAX_LISTED_MEMBERS {
@@ -31,8 +31,8 @@ pub(super) fn panel(ui: &Ui, group: &GroupView, notes: Html) -> Html {
 fn member_reads(ui: &Ui, member: &ConsumerView) -> Html {
     html! {
         <>
-            <h3>{ select(ui, consumer_selection(member), "", html! { &*member.name }) }</h3>
-            { positions(ui, &member.positions) }
+            <h3>{ select_button(ui, consumer_selection(member), "", html! { &*member.name }) }</h3>
+            { positions_table(ui, &member.positions) }
         </>
     }
 }

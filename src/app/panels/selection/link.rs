@@ -1,8 +1,8 @@
-//! A link's panel, with the state of both directions and the link's faults, and the list of a broker's links.
+//! The panel of a network link, which shows its faults and the state of each direction. Also renders the list of a broker's links.
 
 use super::faults::{FaultButton, FaultParameter};
 use super::link_faults;
-use super::pieces::{number, select};
+use super::pieces::{labelled_value, select_button};
 use crate::app::act::LinkFault;
 use crate::app::act::{Act, Selected};
 use crate::app::ui::Ui;
@@ -32,7 +32,7 @@ pub(crate) struct LinkStatus {
 }
 
 impl LinkStatus {
-    /// The link between two nodes, oriented the way the scene draws it.
+    /// Returns the status of the network link between two nodes, with its ends in the order in which the scene draws them.
     pub(super) fn between(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> LinkStatus {
         let is_drawn_back = cluster.links.iter().any(|link| (link.from, link.to) == (b, a));
         let (from, to) = if is_drawn_back { (b, a) } else { (a, b) };
@@ -73,16 +73,16 @@ pub(crate) struct LinkPanel {
     purpose: Word,
     /// The names of the two ends in the scenario language.
     names: (NodeName, NodeName),
-    /// The number of messages held back by a cut.
+    /// The number of messages that are held back because the link is cut.
     held: usize,
     /// For each fault, the scenario commands that toggle it.
     lines: Vec<(LinkFault, String)>,
 }
 
-pub(super) fn read(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> LinkPanel {
+pub(super) fn read_panel(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> LinkPanel {
     let link = LinkStatus::between(world, cluster, a, b);
     let line = |fault| {
-        let commands = link_faults::commands(world, link.from, link.to, fault);
+        let commands = link_faults::toggle_commands(world, link.from, link.to, fault);
         (fault, commands.iter().map(ToString::to_string).collect::<Vec<_>>().join(" · "))
     };
     LinkPanel {
@@ -117,16 +117,16 @@ pub(super) fn panel(ui: &Ui, panel: &LinkPanel) -> Html {
     let (from, to) = &panel.names;
     html! {
         <>
-            { ui.heading(ui.say(Word::Link), &format!("{from} ↔ {to}"), false) }
-            <p>{ ui.say(panel.purpose) }</p>
+            { ui.selection_header(ui.translate(Word::Link), &format!("{from} ↔ {to}"), false) }
+            <p>{ ui.translate(panel.purpose) }</p>
             <dl class="figures">
                 { direction(ui, from, to, panel.link.forward) }
                 { direction(ui, to, from, panel.link.backward) }
-                { number(ui.say(Word::Held), panel.held) }
+                { labelled_value(ui.translate(Word::Held), panel.held) }
             </dl>
-            <h3>{ ui.say(Word::WhatCanHappen) }</h3>
+            <h3>{ ui.translate(Word::WhatCanHappen) }</h3>
             <ul class="actions">{ for faults(panel).into_iter().map(|fault| fault.row(ui)) }</ul>
-            <div class="note"><b>{ ui.say(Word::CutIsSilent) }</b><p>{ ui.say(Word::CutIsSilentWhy) }</p></div>
+            <div class="note"><b>{ ui.translate(Word::CutIsSilent) }</b><p>{ ui.translate(Word::CutIsSilentWhy) }</p></div>
         </>
     }
 }
@@ -136,9 +136,9 @@ fn direction(ui: &Ui, from: &NodeName, to: &NodeName, way: LinkDirection) -> Htm
         <div>
             <dt>{ format!("{from} → {to}") }</dt>
             if way.cut {
-                <dd class="bad">{ ui.say(Word::CutState) }</dd>
+                <dd class="bad">{ ui.translate(Word::CutState) }</dd>
             } else {
-                <dd>{ ui.say(Word::Passes) }<span class="dim num">{ " " }{ span(ui.lang, way.latency) }</span></dd>
+                <dd>{ ui.translate(Word::Passes) }<span class="dim num">{ " " }{ span(ui.lang, way.latency) }</span></dd>
             }
         </div>
     }
@@ -180,20 +180,20 @@ fn faults(panel: &LinkPanel) -> [FaultButton; 4] {
     ]
 }
 
-/// Renders a broker's links by the name of the other end, with buttons to select, cut and heal each.
+/// Renders a broker's network links, each labelled with the node at the other end and with buttons to select, cut and heal it.
 pub(super) fn list(ui: &Ui, links: &[(Rc<str>, LinkStatus)]) -> Html {
     let row = |(name, link): &(Rc<str>, LinkStatus)| {
         let state = state_word(link);
-        let toggle = ui.say(if link.is_cut() { Word::Heal } else { Word::Cut });
+        let toggle = ui.translate(if link.is_cut() { Word::Heal } else { Word::Cut });
         html! {
             <li>
-                { select(ui, Selected::Link(link.from, link.to), "", html! { <>{ "↔ " }<b>{ &**name }</b></> }) }
-                <span class={if state == Word::UpState { "dim" } else { "bad" }}>{ ui.say(state) }</span>
+                { select_button(ui, Selected::Link(link.from, link.to), "", html! { <>{ "↔ " }<b>{ &**name }</b></> }) }
+                <span class={if state == Word::UpState { "dim" } else { "bad" }}>{ ui.translate(state) }</span>
                 <button
                     type="button"
                     class="button"
                     aria-label={format!("{toggle} {name}")}
-                    onclick={ui.act(Act::Link(link.from, link.to, LinkFault::Cut))}
+                    onclick={ui.callback(Act::Link(link.from, link.to, LinkFault::Cut))}
                 >
                     { toggle }
                 </button>

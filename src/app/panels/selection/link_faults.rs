@@ -1,4 +1,4 @@
-//! Builds the commands that toggle faults on a link.
+//! Builds the commands that toggle faults on a network link.
 
 use crate::app::act::LinkFault;
 use crate::app::run_view::RunView;
@@ -6,14 +6,15 @@ use kafka_playground::sim::{MILLISECOND, NodeId};
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, Fraction};
 
-/// Injects a fault on a link, or removes it if it is active.
+/// Injects a fault on a network link, or removes the fault if it is active.
 pub(crate) fn toggle(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {
-    let commands = commands(run.session.borrow().player.lab.world(), a, b, fault);
+    let commands = toggle_commands(run.session.borrow().player.lab.world(), a, b, fault);
     commands.iter().for_each(|command| _ = run.apply(command));
 }
 
-/// Returns whether a fault is active on any of a client's links to brokers, and the commands that toggle it on all of them.
-pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (bool, Vec<Command>) {
+/// Returns whether `fault` is active on any network link between the client and a broker, and the commands that toggle it on all those
+/// links.
+pub(super) fn client_toggle_commands(world: &World, client: NodeId, fault: LinkFault) -> (bool, Vec<Command>) {
     let brokers = || world.brokers.keys().map(|id| NodeId(*id));
     let is_there = |broker: &NodeId| {
         let (there, back) = (world.network.link(client, *broker), world.network.link(*broker, client));
@@ -25,11 +26,11 @@ pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (boo
     };
     let is_on = brokers().any(|broker| is_there(&broker));
     let changed = brokers().filter(|broker| is_there(broker) == is_on);
-    (is_on, changed.flat_map(|broker| commands(world, client, broker, fault)).collect())
+    (is_on, changed.flat_map(|broker| toggle_commands(world, client, broker, fault)).collect())
 }
 
-/// Returns the commands that inject a fault on a link, or remove it if it is active.
-pub(crate) fn commands(world: &World, a: NodeId, b: NodeId, fault: LinkFault) -> Vec<Command> {
+/// Returns the commands that inject a fault on a network link, or that remove the fault if it is active.
+pub(crate) fn toggle_commands(world: &World, a: NodeId, b: NodeId, fault: LinkFault) -> Vec<Command> {
     let (there, back) = (world.network.link(a, b), world.network.link(b, a));
     let usual = world.network.default_link(a, b);
     let (from, to) = (world.node_name(a), world.node_name(b));

@@ -1,9 +1,9 @@
-//! A message's panel, with its sender, receiver and contents, and the list of messages in flight.
+//! The panel of a message, which shows its sender, receiver and contents. Also renders the list of messages in flight.
 
 use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON};
-use super::pieces::number;
+use super::pieces::labelled_value;
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, clock_at, pair};
+use crate::app::ui::{Ui, clock_at, description_entry};
 use kafka_playground::kafka::protocol::{Request, Response};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
@@ -19,7 +19,7 @@ pub(crate) struct MessagePanel {
     to: Rc<str>,
     sent: Rc<str>,
     arrives: Rc<str>,
-    /// Whether a cut link is holding the message back.
+    /// Whether the message is held back because its network link is cut.
     is_held: bool,
     /// The message's contents, as lines of text.
     contents: Vec<String>,
@@ -27,7 +27,7 @@ pub(crate) struct MessagePanel {
     pub(super) fault_commands: Option<MessageFaultCommands>,
 }
 
-pub(super) fn read(world: &World, id: u64) -> Option<MessagePanel> {
+pub(super) fn read_panel(world: &World, id: u64) -> Option<MessagePanel> {
     let (flight, request, response) = world.messages().find(|(flight, ..)| flight.id == id)?;
     Some(MessagePanel {
         name: name(request, response),
@@ -106,22 +106,22 @@ fn response_lines(response: &Response) -> Vec<String> {
 pub(super) fn panel(ui: &Ui, panel: &MessagePanel) -> Html {
     html! {
         <>
-            { ui.heading(ui.say(Word::Message), &panel.name, true) }
+            { ui.selection_header(ui.translate(Word::Message), &panel.name, true) }
             if panel.is_held {
-                <p class="bad">{ ui.say(Word::FateDropped) }</p>
+                <p class="bad">{ ui.translate(Word::FateDropped) }</p>
             }
             <dl class="pairs">
-                { pair(ui.say(Word::From), html! { <b>{ &*panel.from }</b> }) }
-                { pair(ui.say(Word::To), html! { <b>{ &*panel.to }</b> }) }
-                { number(ui.say(Word::SentAt), &panel.sent) }
-                { number(ui.say(Word::ArrivesAt), &panel.arrives) }
+                { description_entry(ui.translate(Word::From), html! { <b>{ &*panel.from }</b> }) }
+                { description_entry(ui.translate(Word::To), html! { <b>{ &*panel.to }</b> }) }
+                { labelled_value(ui.translate(Word::SentAt), &panel.sent) }
+                { labelled_value(ui.translate(Word::ArrivesAt), &panel.arrives) }
             </dl>
             if !panel.contents.is_empty() {
-                <h3>{ ui.say(Word::Carries) }</h3>
+                <h3>{ ui.translate(Word::Carries) }</h3>
                 <ul class="message-records mono">{ for panel.contents.iter().map(|line| html! { <li>{ line }</li> }) }</ul>
             }
             if let Some(in_hand) = &panel.fault_commands {
-                <h3>{ ui.say(Word::WhatCanHappen) }</h3>
+                <h3>{ ui.translate(Word::WhatCanHappen) }</h3>
                 <ul class="actions">{ faults(ui, in_hand) }</ul>
             }
         </>
@@ -153,7 +153,7 @@ pub(crate) struct InFlightRow {
 const MAX_IN_FLIGHT_ROWS: usize = 12;
 
 /// The messages in flight that involve the selected item.
-pub(super) fn in_flight(world: &World, selected: Option<&Selected>) -> Vec<InFlightRow> {
+pub(super) fn in_flight_rows(world: &World, selected: Option<&Selected>) -> Vec<InFlightRow> {
     let concerned = world.messages().filter(|(flight, request, _)| concerns(selected, flight.from, flight.to, request));
     let rows = concerned.take(MAX_IN_FLIGHT_ROWS).map(|(flight, request, response)| InFlightRow {
         id: flight.id,
@@ -183,12 +183,12 @@ pub(super) fn list(ui: &Ui, messages: &[InFlightRow]) -> Html {
         return html! {};
     }
     let row = |message: &InFlightRow| {
-        let onclick = ui.act(Act::Select(Some(Selected::Message(message.id))));
+        let onclick = ui.callback(Act::Select(Some(Selected::Message(message.id))));
         html! { <li key={message.id}><button type="button" class="action" {onclick}>{ &message.label }</button></li> }
     };
     html! {
         <>
-            <h3>{ ui.say(Word::InFlight) }</h3>
+            <h3>{ ui.translate(Word::InFlight) }</h3>
             <ol class="flights">{ for messages.iter().map(row) }</ol>
         </>
     }

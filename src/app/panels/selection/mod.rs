@@ -30,7 +30,7 @@ use yew::{Html, html};
 #[derive(Default)]
 pub(crate) struct SelectionState {
     view: Rc<SelectionView>,
-    /// How the whole run affected its clients.
+    /// Tracks how the whole run has affected each client.
     account: ImpactTracker,
     /// The cluster data shared by all forms on the page.
     pub(crate) forms: Rc<FormsView>,
@@ -44,7 +44,7 @@ impl SelectionState {
             let twin = run.side_by_side.selected_twin();
             let (lab, cluster) = twin.unwrap_or((&player.lab, cluster));
             let read = view::read(ui.lang, lab, cluster, run.selected.as_ref(), run.inside.opened(), &mut self.account);
-            set_if_changed(&mut self.view, if twin.is_some() { read.of_twin() } else { read });
+            set_if_changed(&mut self.view, if twin.is_some() { read.without_actions() } else { read });
         }
         if open.has_send_form || matches!(open.page, RailPage::Selection | RailPage::Add) {
             set_if_changed(&mut self.forms, forms::forms_view(player.lab.world(), cluster));

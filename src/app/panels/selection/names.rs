@@ -1,4 +1,4 @@
-//! Names for selectable items, for use in data that outlives a world: a question's scenario and browser storage.
+//! Stable names for selectable items. Question scenarios and browser storage use them, because they outlive any one `World`.
 
 use crate::app::act::Selected;
 use kafka_playground::kafka::record::TopicPartition;
@@ -7,7 +7,8 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use kafka_playground::world::fate::OffsetAndEpoch;
 
-/// The name that [`find`] resolves to this item. `None` for links, messages and explanations, which have no stable name.
+/// Returns the item's stable name, which [`find`] accepts. Returns `None` for network links, messages and explanations, which have no such
+/// name.
 pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
     Some(match selected {
         Selected::Broker(id) | Selected::Controller(id) => world.name(NodeId(*id)).to_string(),
@@ -20,10 +21,10 @@ pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
 }
 
 pub(crate) fn find(name: &str, world: &World) -> Option<Selected> {
-    SceneObject::find(world, name).map(|thing| selected(&thing, world))
+    SceneObject::find(world, name).map(|thing| to_selected(&thing, world))
 }
 
-pub(crate) fn selected(thing: &SceneObject, world: &World) -> Selected {
+pub(crate) fn to_selected(thing: &SceneObject, world: &World) -> Selected {
     match thing {
         SceneObject::Node(node) if world.brokers.contains_key(&node.0) => Selected::Broker(node.0),
         SceneObject::Node(node) if world.controllers.contains_key(&node.0) => Selected::Controller(node.0),
@@ -39,7 +40,7 @@ pub(crate) fn selected(thing: &SceneObject, world: &World) -> Selected {
 
 /// The record that was lost at `offset` if there is one, otherwise the record that is stored there.
 fn record_at(world: &World, partition: &TopicPartition, offset: i64) -> OffsetAndEpoch {
-    let lost = world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
+    let lost = world.ledger.lost_after_ack().find(|(of, position)| *of == partition && position.offset == offset);
     let in_a_log = || world.brokers.values().find_map(|broker| broker.log(partition)?.epochs.epoch_for_offset(offset));
     let epoch = lost.map(|(_, position)| position.epoch).or_else(in_a_log);
     OffsetAndEpoch { epoch: epoch.unwrap_or(0), offset }

@@ -3,11 +3,11 @@
 use super::faults::FaultButton;
 use super::link::{CUT_ICON, DASHES_ICON, DOTS_ICON, LINE_ICON};
 use super::link_faults;
-use super::pieces::select;
+use super::pieces::select_button;
 use crate::app::act::{Act, LinkFault, Selected};
-use crate::app::stage::group_card::positions;
-use crate::app::stage::outside_card::writes;
-use crate::app::ui::{Ui, pair};
+use crate::app::stage::group_card::positions_table;
+use crate::app::stage::outside_card::write_outcomes;
+use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::routine::Routine;
@@ -27,7 +27,7 @@ pub(crate) struct OutsidePanel {
     library: Option<String>,
     is_up: bool,
     group: Option<Rc<str>>,
-    /// The `acks` of the client's latest write, and its acknowledged records per second.
+    /// The `acks` setting of the client's latest write, and the number of records acknowledged per second.
     sends: Option<(i16, i64)>,
     ack: AckView,
     writes: Vec<WriteView>,
@@ -37,16 +37,16 @@ pub(crate) struct OutsidePanel {
 }
 
 impl OutsidePanel {
-    /// Whether the client is waiting for acks and has received none.
+    /// Whether the client is waiting for write acknowledgements that are not arriving.
     pub(super) fn is_missing_acks(&self) -> bool {
         matches!(self.ack, AckView::Missing(_))
     }
 }
 
-pub(super) fn read(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<OutsidePanel> {
+pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<OutsidePanel> {
     let world = lab.world();
     let client = world.outside_client(node)?;
-    let (writer, reader) = (cluster.outside(node), cluster.consumer(node));
+    let (writer, reader) = (cluster.outside_client(node), cluster.consumer(node));
     let records = |fact: &Fact| match fact {
         Fact::BatchAcknowledged { base_offset, last_offset, .. } => last_offset - base_offset + 1,
         _ => 0,
@@ -55,7 +55,7 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<Out
         lab.facts().newest_first().take_while(|entry| entry.at > world.now - RATE_WINDOW_DURATION).filter(|entry| entry.node == node);
     let per_second = (lately.map(|entry| records(&entry.fact)).sum::<i64>() + 2) / (RATE_WINDOW_DURATION / SECOND);
     let fault = |fault| {
-        let (is_on, commands) = link_faults::of_client(world, node, fault);
+        let (is_on, commands) = link_faults::client_toggle_commands(world, node, fault);
         (fault, is_on, commands.into_iter().collect())
     };
     Some(OutsidePanel {
@@ -72,34 +72,34 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<Out
     })
 }
 
-/// Renders the panel. `why` explains why no ack arrives, or what happened last.
+/// Renders the panel. `why` explains why writes are not being acknowledged, or else what happened last.
 pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
-    let group = |name: &Rc<str>| select(ui, Selected::Group(name.clone()), "mono", html! { &**name });
+    let group = |name: &Rc<str>| select_button(ui, Selected::Group(name.clone()), "mono", html! { &**name });
     html! {
         <>
-            { ui.heading(ui.say(Word::YourApplication), &panel.name, false) }
+            { ui.selection_header(ui.translate(Word::YourApplication), &panel.name, false) }
             <dl class="pairs">
-                { pair(ui.say(Word::ClientLibrary), html! { panel.library.as_deref().unwrap_or("–") }) }
+                { description_entry(ui.translate(Word::ClientLibrary), html! { panel.library.as_deref().unwrap_or("–") }) }
                 if let Some((acks, per_second)) = panel.sends {
-                    { pair(ui.say(Word::Writes), html! { outside::sends(ui.lang, acks, per_second) }) }
+                    { description_entry(ui.translate(Word::Writes), html! { outside::acks_and_rate_label(ui.lang, acks, per_second) }) }
                 }
-                if let Some((label, time)) = outside::ack(ui.lang, panel.ack) {
-                    { pair(label, html! { <b class={panel.is_missing_acks().then_some("bad")}>{ time }</b> }) }
+                if let Some((label, time)) = outside::ack_status_label(ui.lang, panel.ack) {
+                    { description_entry(label, html! { <b class={panel.is_missing_acks().then_some("bad")}>{ time }</b> }) }
                 }
                 if let Some(name) = &panel.group {
-                    { pair(ui.say(Word::Group), group(name)) }
+                    { description_entry(ui.translate(Word::Group), group(name)) }
                 }
             </dl>
-            { writes(ui, panel.node, &panel.writes, usize::MAX) }
+            { write_outcomes(ui, panel.node, &panel.writes, usize::MAX) }
             if !panel.reads.is_empty() {
-                { positions(ui, &panel.reads) }
+                { positions_table(ui, &panel.reads) }
             }
             { why }
             if panel.is_up {
-                <h3>{ ui.say(Word::FaultsForClient) }</h3>
+                <h3>{ ui.translate(Word::FaultsForClient) }</h3>
                 <ul class="actions">{ for panel.faults.iter().map(|fault| row(ui, fault)) }</ul>
             } else {
-                <p class="dim">{ ui.say(Word::EndedWhy) }</p>
+                <p class="dim">{ ui.translate(Word::EndedWhy) }</p>
             }
         </>
     }

@@ -1,14 +1,17 @@
-//! A partition's panel: its leader candidates, every replica's log, and what it is waiting for if it has no leader.
+//! A partition's panel. It shows the leader candidates and every replica's log. For a leaderless partition, it also says which broker must
+//! return.
 
-use super::pieces::{action, broker, number};
+use super::pieces::{broker_button, command_button, labelled_value};
 use crate::app::act::{Act, Selected};
-use crate::app::stage::pieces::marker;
-use crate::app::ui::{Ui, explained, icon, label, pair, rich};
+use crate::app::stage::pieces::transaction_marker_symbol;
+use crate::app::ui::{Ui, description_entry, icon, label, rich, rich_with_tooltips};
 use kafka_playground::kafka::protocol::ElectionType;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::view::{CellView, ClusterView, DisplayedRole, PartitionView, ReplicaListing, ReplicaView};
 use kafka_playground::scene::waiting::{self, WaitReason};
-use kafka_playground::text::{self, Lang, Rich, Word, follower_fetching, ids, min_isr_of, replica_listing, safe_records};
+use kafka_playground::text::{
+    self, Lang, Rich, Word, describe_safe_records, follower_fetching_label, ids, isr_size_label, replica_listing_label,
+};
 use kafka_playground::world::World;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::fate::OffsetAndEpoch;
@@ -19,36 +22,37 @@ pub(crate) struct PartitionPanel {
     view: PartitionView,
     /// The effective `min.insync.replicas`.
     min_insync_replicas: i32,
-    /// If the partition has no leader, a sentence on which broker it is waiting for.
+    /// A sentence that names the broker that the partition is waiting for, or `None` if the partition has a leader.
     waits: Option<Rich>,
-    /// A sentence on how many acknowledged records are safe.
+    /// A sentence that says how many acknowledged records are safe.
     safe: Rich,
     has_lost: bool,
 }
 
-pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, partition: &TopicPartition) -> Option<PartitionPanel> {
+pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, partition: &TopicPartition) -> Option<PartitionPanel> {
     let view = cluster.partition(partition)?;
-    let waits = waiting::partition(world, cluster, partition).into_iter().find(|one| matches!(one, WaitReason::Leader { .. }));
-    let (acknowledged, lost) = (world.ledger.acknowledged(partition) as i64, world.ledger.lost_count(partition));
+    let waits = waiting::partition_wait_reasons(world, cluster, partition).into_iter().find(|one| matches!(one, WaitReason::Leader { .. }));
+    let (acknowledged, lost) = (world.ledger.acknowledged_count(partition) as i64, world.ledger.lost_count(partition));
     Some(PartitionPanel {
         view: view.clone(),
         min_insync_replicas: cluster.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas),
-        waits: waits.map(|one| text::waiting(lang, &one)),
-        safe: safe_records(lang, acknowledged - lost as i64, acknowledged),
+        waits: waits.map(|one| text::describe_wait_reason(lang, &one)),
+        safe: describe_safe_records(lang, acknowledged - lost as i64, acknowledged),
         has_lost: lost > 0,
     })
 }
 
 pub(super) fn panel(ui: &Ui, panel: &PartitionPanel) -> Html {
     let view = &panel.view;
-    let leader = view.leader.map_or_else(|| html! { <span class="bad">{ ui.say(Word::NoLeader) }</span> }, |id| broker(ui, id));
+    let leader =
+        view.leader.map_or_else(|| html! { <span class="bad">{ ui.translate(Word::NoLeader) }</span> }, |id| broker_button(ui, id));
     html! {
         <>
-            { ui.heading(ui.say(Word::Partition), &view.partition.to_string(), true) }
+            { ui.selection_header(ui.translate(Word::Partition), &view.partition.to_string(), true) }
             <dl class="figures">
-                { pair(ui.say(Word::Leader), leader) }
-                { number(ui.say(Word::LeaderEpoch), view.leader_epoch) }
-                { number(ui.say(Word::PartitionEpoch), view.partition_epoch) }
+                { description_entry(ui.translate(Word::Leader), leader) }
+                { labelled_value(ui.translate(Word::LeaderEpoch), view.leader_epoch) }
+                { labelled_value(ui.translate(Word::PartitionEpoch), view.partition_epoch) }
             </dl>
             if let Some(waits) = &panel.waits {
                 { without_leader(ui, &view.partition, waits) }
@@ -56,9 +60,9 @@ pub(super) fn panel(ui: &Ui, panel: &PartitionPanel) -> Html {
             { registration(ui, panel) }
             <div class="partition-replicas">
                 <div class="partition-replica-log partition-replica-names">
-                    <span></span><span>{ label("LEO") }</span><span>{ label("HW") }</span><span>{ ui.say(Word::Epochs) }</span>
+                    <span></span><span>{ label("LEO") }</span><span>{ label("HW") }</span><span>{ ui.translate(Word::Epochs) }</span>
                 </div>
-                { for view.replicas.iter().filter_map(|id| view.log_on(*id)).map(|log| replica(ui, log)) }
+                { for view.replicas.iter().filter_map(|id| view.replica_on(*id)).map(|log| replica(ui, log)) }
             </div>
             <div class={classes!("note", if panel.has_lost { "is-bad" } else { "is-good" })}>
                 <b>{ icon("shield") }<span>{ rich(&panel.safe) }</span></b>
@@ -90,15 +94,15 @@ fn registration(ui: &Ui, panel: &PartitionPanel) -> Html {
         }
     };
     let plain = |_| None;
-    let remark = |list: &[i32], word| html! { if !list.is_empty() { { ui.say(word) } } };
-    let first = html! { <>{ ui.say(Word::Preferred) }{ " " }{ preferred }</> };
-    let in_sync = min_isr_of(ui.lang, view.isr.len(), panel.min_insync_replicas);
+    let remark = |list: &[i32], word| html! { if !list.is_empty() { { ui.translate(word) } } };
+    let first = html! { <>{ ui.translate(Word::Preferred) }{ " " }{ preferred }</> };
+    let in_sync = isr_size_label(ui.lang, view.isr.len(), panel.min_insync_replicas);
     let in_sync = html! { <span class={view.under_min_isr.then_some("bad")}>{ in_sync }</span> };
     html! {
         <dl class="registration">
             { row("replicas", &view.replicas, &|id| (id == preferred).then_some("is-preferred"), first) }
             { row("isr", &view.isr, &plain, in_sync) }
-            { row("elr", &view.elr, &plain, html! { ui.say(Word::EligibleLeaderReplicas) }) }
+            { row("elr", &view.elr, &plain, html! { ui.translate(Word::EligibleLeaderReplicas) }) }
             { row("lastKnownElr", &view.last_known_elr, &|_| Some("is-last"), remark(&view.last_known_elr, Word::LedLast)) }
             { row("adding", &view.adding, &plain, html! {}) }
             { row("removing", &view.removing, &plain, remark(&view.removing, Word::OnceInSync)) }
@@ -111,23 +115,23 @@ fn without_leader(ui: &Ui, partition: &TopicPartition, waits: &Rich) -> Html {
     let elect = Command::Elect { election: ElectionType::Unclean, partition: partition.clone() };
     html! {
         <div class="note is-bad">
-            <b>{ ui.say(Word::WaitsFor) }</b>
-            <p>{ explained(waits) }</p>
-            <ul class="actions">{ action(ui, Word::ElectUnclean, Word::ElectUncleanWhy, elect) }</ul>
+            <b>{ ui.translate(Word::WaitsFor) }</b>
+            <p>{ rich_with_tooltips(waits) }</p>
+            <ul class="actions">{ command_button(ui, Word::ElectUnclean, Word::ElectUncleanWhy, elect) }</ul>
         </div>
     }
 }
 
 fn reassign(ui: &Ui, view: &PartitionView) -> Html {
     let partition = view.partition.clone();
-    let onsubmit = ui.submit(move |fields| Some(Act::Line(format!("reassign {partition} {}", fields.text("value")).into())));
+    let onsubmit = ui.submit_callback(move |fields| Some(Act::Line(format!("reassign {partition} {}", fields.text("value")).into())));
     html! {
         <form class="reassign" {onsubmit}>
             <label class="field">
-                <span>{ ui.say(Word::Reassign) }</span>
+                <span>{ ui.translate(Word::Reassign) }</span>
                 <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={ids(&view.replicas)} required=true />
             </label>
-            <button class="button">{ ui.say(Word::Change) }</button>
+            <button class="button">{ ui.translate(Word::Change) }</button>
         </form>
     }
 }
@@ -140,10 +144,10 @@ fn actions(ui: &Ui, view: &PartitionView) -> Html {
     html! {
         <ul class="actions">
             if is_led_by_another {
-                { action(ui, Word::ElectPreferred, Word::ElectPreferredWhy, elect) }
+                { command_button(ui, Word::ElectPreferred, Word::ElectPreferredWhy, elect) }
             }
             if !view.adding.is_empty() || !view.removing.is_empty() {
-                { action(ui, Word::CancelReassignment, Word::CancelReassignmentWhy, cancel) }
+                { command_button(ui, Word::CancelReassignment, Word::CancelReassignmentWhy, cancel) }
             }
         </ul>
     }
@@ -151,10 +155,10 @@ fn actions(ui: &Ui, view: &PartitionView) -> Html {
 
 fn replica(ui: &Ui, log: &ReplicaView) -> Html {
     let (glyph, role) = match log.role {
-        DisplayedRole::Leader => ("role-sign is-leader", ui.say(Word::Leader).to_owned()),
-        DisplayedRole::Follower => ("role-sign is-follower", follower_fetching(ui.lang, log.end_offset)),
-        DisplayedRole::WasLeader | DisplayedRole::WasFollower => ("role-sign is-down", ui.say(Word::Down).to_owned()),
-        DisplayedRole::Unknown => ("role-sign is-follower", ui.say(Word::Starting).to_owned()),
+        DisplayedRole::Leader => ("role-sign is-leader", ui.translate(Word::Leader).to_owned()),
+        DisplayedRole::Follower => ("role-sign is-follower", follower_fetching_label(ui.lang, log.end_offset)),
+        DisplayedRole::WasLeader | DisplayedRole::WasFollower => ("role-sign is-down", ui.translate(Word::Down).to_owned()),
+        DisplayedRole::Unknown => ("role-sign is-follower", ui.translate(Word::Starting).to_owned()),
     };
     let class = match log.listing {
         ReplicaListing::InIsr => "replica-state",
@@ -167,9 +171,9 @@ fn replica(ui: &Ui, log: &ReplicaView) -> Html {
         <div key={log.broker} class="partition-replica">
             <div class="partition-replica-head">
                 <span class={glyph}></span>
-                { broker(ui, log.broker) }
+                { broker_button(ui, log.broker) }
                 <span class="partition-role">{ role }</span>
-                <span {class}>{ ui.say(replica_listing(log.listing)) }</span>
+                <span {class}>{ ui.translate(replica_listing_label(log.listing)) }</span>
             </div>
             <div class="partition-replica-log">
                 { last_records(ui, log) }
@@ -194,10 +198,10 @@ fn last_records(ui: &Ui, log: &ReplicaView) -> Html {
     let slot = |offset: i64, room: i64| (0..room).contains(&(offset - log.base)).then(|| 1 + 23 * (offset - log.base));
     let record = |cell: &CellView| {
         let x = slot(cell.offset, 7)?;
-        let marker = marker(cell.kind);
+        let marker = transaction_marker_symbol(cell.kind);
         let state = classes!(cell.pending.then_some("is-pending"), marker.map(|_| "is-marker"));
         let position = OffsetAndEpoch { epoch: cell.leader_epoch, offset: cell.offset };
-        let onclick = ui.act(Act::Select(Some(Selected::Record(log.partition.clone(), position))));
+        let onclick = ui.callback(Act::Select(Some(Selected::Record(log.partition.clone(), position))));
         Some(html! {
             <g key={cell.offset.to_string()} {onclick}>
                 <rect class={classes!("log-record", state.clone())} x={x.to_string()} {y} width="21.5" {height} {rx} />

@@ -1,29 +1,29 @@
 //! Elements shared by the selection panels: labelled numbers, clickable names, and command buttons.
 
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, pair};
+use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::text::Word;
 use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
 /// Renders a label above a number or other short value.
-pub(super) fn number(label: &'static str, number: impl ToString) -> Html {
-    pair(label, html! { <span class="num">{ number.to_string() }</span> })
+pub(super) fn labelled_value(label: &'static str, number: impl ToString) -> Html {
+    description_entry(label, html! { <span class="num">{ number.to_string() }</span> })
 }
 
 /// Renders a name as a button that selects the named item.
-pub(super) fn select(ui: &Ui, selected: Selected, class: &'static str, name: Html) -> Html {
-    html! { <button type="button" class={classes!("link-button", class)} onclick={ui.act(Act::Select(Some(selected)))}>{ name }</button> }
+pub(super) fn select_button(ui: &Ui, selected: Selected, class: &'static str, name: Html) -> Html {
+    html! { <button type="button" class={classes!("link-button", class)} onclick={ui.callback(Act::Select(Some(selected)))}>{ name }</button> }
 }
 
-pub(super) fn broker(ui: &Ui, id: i32) -> Html {
-    select(ui, Selected::Broker(id), "", html! { <b>{ format!("broker-{id}") }</b> })
+pub(super) fn broker_button(ui: &Ui, id: i32) -> Html {
+    select_button(ui, Selected::Broker(id), "", html! { <b>{ format!("broker-{id}") }</b> })
 }
 
-pub(super) fn partitions<'a>(ui: &Ui, list: impl IntoIterator<Item = &'a TopicPartition>) -> Html {
+pub(super) fn partition_buttons<'a>(ui: &Ui, list: impl IntoIterator<Item = &'a TopicPartition>) -> Html {
     let names: Vec<Html> =
-        list.into_iter().map(|partition| select(ui, Selected::Partition(partition.clone()), "mono", html! { partition })).collect();
+        list.into_iter().map(|partition| select_button(ui, Selected::Partition(partition.clone()), "mono", html! { partition })).collect();
     if names.is_empty() {
         html! { "∅" }
     } else {
@@ -32,13 +32,13 @@ pub(super) fn partitions<'a>(ui: &Ui, list: impl IntoIterator<Item = &'a TopicPa
 }
 
 /// Renders a button that applies `command`, with its description and its scenario line.
-pub(super) fn action(ui: &Ui, name: Word, why: Word, command: Command) -> Html {
+pub(super) fn command_button(ui: &Ui, name: Word, why: Word, command: Command) -> Html {
     let line = command.to_string();
     html! {
         <li>
-            <button type="button" class="action" onclick={ui.act(Act::Do(command))}>
-                <b>{ ui.say(name) }</b>
-                <span class="dim">{ ui.say(why) }</span>
+            <button type="button" class="action" onclick={ui.callback(Act::Do(command))}>
+                <b>{ ui.translate(name) }</b>
+                <span class="dim">{ ui.translate(why) }</span>
                 <code>{ line }</code>
             </button>
         </li>

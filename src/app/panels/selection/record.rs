@@ -7,7 +7,7 @@ use kafka_playground::kafka::record::{RecordId, RecordsUnavailable, TopicPartiti
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Word, stored_twice, unreadable_content, verdict, whereabouts};
+use kafka_playground::text::{Word, describe_record_locations, explain_stored_twice, explain_unreadable_content, record_verdict_label};
 use kafka_playground::world::fate::{Fate, OffsetAndEpoch, RecordVerdict};
 use kafka_playground::world::trace::TraceEntry;
 use std::collections::BTreeSet;
@@ -26,7 +26,7 @@ pub(crate) struct RecordPanel {
     /// The partition's leader, if it stores the record.
     leader: Option<i32>,
     key: Option<Rc<str>>,
-    /// Known only while some log contains the record.
+    /// The record's value, or `None` if no log contains the record any more.
     value: Option<Rc<str>>,
     /// Why the record's contents can't be shown.
     closed: Option<RecordsUnavailable>,
@@ -50,7 +50,7 @@ struct RecordLifecycle {
     acknowledged: Option<Micros>,
 }
 
-pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<RecordPanel> {
+pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<RecordPanel> {
     let world = lab.world();
     let OffsetAndEpoch { epoch, offset } = position;
     let column = cluster.partition(partition)?;
@@ -79,8 +79,8 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition,
 }
 
 impl RecordLifecycle {
-    /// Reconstructs the lifecycle of the record at a position from the facts. If `id` is `None` because no log contains the record, the id
-    /// is taken from the facts too.
+    /// Reconstructs the lifecycle of the record at a log position from the run's facts. `id` is `None` if no log contains the record any
+    /// more, and is then looked up in the facts too.
     fn of(
         lab: &Lab,
         partition: &TopicPartition,
@@ -104,7 +104,8 @@ impl RecordLifecycle {
                     life.sent = at;
                     life.key.clone_from(key);
                 }
-                // Prefer this send time, because the record may have waited for metadata before `RecordSent`.
+                // Prefer the send time in the acknowledgement, because the record may have waited for metadata before `RecordSent` was
+                // emitted.
                 Fact::RecordAcknowledged { record, sent_at, .. } if Some(*record) == id => {
                     (life.sent, life.acknowledged) = (Some(*sent_at), at);
                 }
@@ -137,18 +138,18 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
         <>
             <header>
                 <h2>
-                    <span class="kicker">{ ui.say(Word::Record) }</span>
+                    <span class="kicker">{ ui.translate(Word::Record) }</span>
                     <span class="mono">{ format!("{}@{}", panel.partition, panel.position.offset) }</span>
                     <span class="record-epoch mono">{ format!("e{} {}", panel.position.epoch, written.join("=")) }</span>
-                    { for panel.closed.map(|why| html! { <span class="record-epoch">{ unreadable_content(ui.lang, why) }</span> }) }
+                    { for panel.closed.map(|why| html! { <span class="record-epoch">{ explain_unreadable_content(ui.lang, why) }</span> }) }
                 </h2>
                 { ui.icon_button("x", Word::Close, Act::Select(None)) }
             </header>
             <div {class}>
-                <b>{ verdict(ui.lang, judged) }</b>
-                <p>{ rich(&whereabouts(ui.lang, &panel.stored_on, panel.leader, panel.fate.read)) }</p>
+                <b>{ record_verdict_label(ui.lang, judged) }</b>
+                <p>{ rich(&describe_record_locations(ui.lang, &panel.stored_on, panel.leader, panel.fate.read)) }</p>
                 if panel.fate.duplicated {
-                    <p>{ rich(&stored_twice(ui.lang)) }</p>
+                    <p>{ rich(&explain_stored_twice(ui.lang)) }</p>
                 }
             </div>
             { lifecycle(ui, panel) }
@@ -156,7 +157,8 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
     }
 }
 
-/// Renders the lifecycle stages. A pin marks where the producer got its ack, and a dimmed pin where `acks=all` would have put it.
+/// Renders the stages of the record's lifecycle. A pin marks the stage at which the producer got its acknowledgement. A dimmed pin marks
+/// where that would be with `acks=all`.
 fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
     let life = &panel.life;
     let acked_with = panel.acks.filter(|_| life.acknowledged.is_some());
@@ -164,7 +166,7 @@ fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
         // With `acks=0` there is no response.
         (Word::Sent, Some(0)) => html! { <span class="lifeline-pin dim">{ "acks=0" }</span> },
         (Word::Appended, Some(1)) | (Word::CommittedStep, Some(-1)) => {
-            html! { <span class="lifeline-pin">{ ui.say(Word::Acked) }</span> }
+            html! { <span class="lifeline-pin">{ ui.translate(Word::Acked) }</span> }
         }
         (Word::CommittedStep, Some(_)) => html! { <span class="lifeline-pin dim">{ "acks=all" }</span> },
         _ => Html::default(),
@@ -173,14 +175,15 @@ fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
         html! {
             <li class={is_reached.then_some("is-on")}>
                 { pin(word) }
-                <span>{ ui.say(word) }</span><span class="dim num">{ detail }</span>
+                <span>{ ui.translate(word) }</span><span class="dim num">{ detail }</span>
             </li>
         }
     };
-    // The time comes from the facts, but old facts are discarded, so the ledger decides whether the stage was reached.
+    // A stage can be reached yet have no time: times come from facts, and old facts are discarded. `is_so` says that the stage is known to
+    // be reached.
     let time = |word, at: Option<Micros>, is_so: bool| step(word, is_so || at.is_some(), &at.map(clock_at).unwrap_or_default());
     html! {
-        <ol class="lifeline" aria-label={ui.say(Word::Life)}>
+        <ol class="lifeline" aria-label={ui.translate(Word::Life)}>
             { time(Word::Sent, life.sent, false) }
             { time(Word::Appended, life.appended, true) }
             { step(Word::Copied, life.copies.len() > 1, &format!("{}/{}", life.copies.len(), panel.replicas)) }

@@ -1,4 +1,4 @@
-//! The selection panel, which dispatches on the kind of the selected item to read and render its data.
+//! The selection panel. It reads and renders different data for each kind of selected item.
 
 use super::broker::{self, BrokerPanel};
 use super::config::{self, ConfigView, Configs};
@@ -15,15 +15,15 @@ use crate::app::panels::forms::FormsView;
 use crate::app::stage::inside::can_open;
 use crate::app::stage::inside::crew::other_groups;
 use crate::app::stage::side_by_side::side::SideView;
-use crate::app::stage::why::{ChainLine, chain};
+use crate::app::stage::why::{ChainLine, render_chain};
 use crate::app::ui::still::{matches_or_contains, use_frozen};
-use crate::app::ui::{Ui, explained, rich};
+use crate::app::ui::{Ui, rich, rich_with_tooltips};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::scene::view::{ClusterView, ConsumerView, GroupView, ProducerView, TopicColumnsView};
 use kafka_playground::scene::waiting::{self, WaitReason};
-use kafka_playground::text::twin::letter_of;
+use kafka_playground::text::twin::side_letter;
 use kafka_playground::text::{self, Lang, Rich, Word};
 use kafka_playground::world::account::ReportedClient;
 use std::rc::Rc;
@@ -59,9 +59,9 @@ pub(crate) struct SelectionView {
     /// The selected item, if it has an inside view that isn't open yet.
     openable: Option<Selected>,
     configs: Option<Rc<ConfigView>>,
-    /// Sentences on what the selected item is waiting for.
+    /// Sentences that say what the selected item is waiting for.
     waits: Vec<Rich>,
-    /// A sentence on records that a group processed twice, and the number of the fact that shows it.
+    /// A sentence about records that a group processed twice, and the number of the fact that reported the reprocessing.
     reprocessed: Option<(Rich, u64)>,
     /// The messages in flight that involve the selected item, listed so that they can be reached by keyboard.
     in_flight: Vec<InFlightRow>,
@@ -70,8 +70,8 @@ pub(crate) struct SelectionView {
 }
 
 impl SelectionView {
-    /// Adapts the view for a twin by removing the actions, which would apply to the main run: only that run accepts commands.
-    pub(super) fn of_twin(mut self) -> SelectionView {
+    /// Adapts the view for a twin by removing its action buttons, because only the main run accepts commands.
+    pub(super) fn without_actions(mut self) -> SelectionView {
         (self.openable, self.offers_comparison) = (None, false);
         if let SelectionPanel::Message(message) = &mut self.panel {
             message.fault_commands = None;
@@ -99,53 +99,53 @@ pub(crate) fn read(
         _ => None,
     };
     let waits = match selected {
-        Some(Selected::Partition(partition) | Selected::Record(partition, _)) => waiting::partition(world, cluster, partition),
-        Some(Selected::Producer(node)) => waiting::producer(world, cluster, *node),
-        Some(Selected::Consumer(node)) => waiting::consumer(world, cluster, *node),
-        Some(Selected::Outside(node) | Selected::Why(WhyTarget::Ack(node))) => waiting::outside(world, cluster, *node),
-        Some(Selected::Why(WhyTarget::Send(record))) => waiting::record(world, cluster, *record),
+        Some(Selected::Partition(partition) | Selected::Record(partition, _)) => waiting::partition_wait_reasons(world, cluster, partition),
+        Some(Selected::Producer(node)) => waiting::producer_wait_reasons(world, cluster, *node),
+        Some(Selected::Consumer(node)) => waiting::consumer_wait_reasons(world, cluster, *node),
+        Some(Selected::Outside(node) | Selected::Why(WhyTarget::Ack(node))) => waiting::outside_client_wait_reasons(world, cluster, *node),
+        Some(Selected::Why(WhyTarget::Send(record))) => waiting::record_wait_reasons(world, cluster, *record),
         Some(Selected::Why(WhyTarget::Partition(partition) | WhyTarget::Refusal(partition))) => {
-            waiting::partition(world, cluster, partition)
+            waiting::partition_wait_reasons(world, cluster, partition)
         }
         _ => Vec::new(),
     };
     // A partition's panel already has a note about the missing leader, with an action.
     let is_told = |one: &&WaitReason| matches!(panel, SelectionPanel::Partition(_)) && matches!(one, WaitReason::Leader { .. });
-    let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::waiting(lang, one)).collect();
+    let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::describe_wait_reason(lang, one)).collect();
     let reader = match &panel {
         SelectionPanel::Consumer(consumer, Some(_), _) => Some(ReportedClient::Consumer(consumer.node)),
         SelectionPanel::Group(group) => Some(ReportedClient::Group(group.name.clone())),
         _ => None,
     };
-    let again = reader.and_then(|reader| account.follow(lab, 0)?.client(&reader)?.last_reread.clone());
-    let again = again.map(|again| (text::members::read_twice(lang, &again, |node| world.name(node)), again.fact));
+    let again = reader.and_then(|reader| account.updated_report(lab, 0)?.client(&reader)?.last_reread.clone());
+    let again = again.map(|again| (text::members::describe_reread(lang, &again, |node| world.name(node)), again.fact));
     let opens = selected.filter(|thing| panel != SelectionPanel::Nothing && opened != Some(thing) && can_open(world, thing)).cloned();
     let question = match selected {
         Some(Selected::Record(partition, position)) => Some(WhyTarget::Record(partition.clone(), *position)),
-        Some(Selected::Why(question)) => Some(question.clone().resolved(world)),
+        Some(Selected::Why(question)) => Some(question.clone().resolve_send_to_record(world)),
         _ => None,
     };
     let is_lost = matches!(question, Some(WhyTarget::Record(partition, position)) if world.ledger.fate(&partition, position).lost);
     SelectionView {
-        offers_comparison: is_lost && !cluster.has_outside(),
+        offers_comparison: is_lost && !cluster.has_outside_clients(),
         selected: selected.cloned(),
         panel,
         openable: opens,
         configs: configs.map(Rc::new),
         waits,
         reprocessed: again,
-        in_flight: message::in_flight(world, selected),
+        in_flight: message::in_flight_rows(world, selected),
     }
 }
 
 fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected) -> Option<SelectionPanel> {
     let world = lab.world();
     Some(match selected {
-        Selected::Broker(id) => SelectionPanel::Broker(broker::read(lang, world, cluster, *id)?),
-        Selected::Controller(id) => SelectionPanel::Controller(controller::read(lang, lab, cluster, *id)?),
-        Selected::Partition(partition) => SelectionPanel::Partition(partition::read(lang, world, cluster, partition)?),
+        Selected::Broker(id) => SelectionPanel::Broker(broker::read_panel(lang, world, cluster, *id)?),
+        Selected::Controller(id) => SelectionPanel::Controller(controller::read_panel(lang, lab, cluster, *id)?),
+        Selected::Partition(partition) => SelectionPanel::Partition(partition::read_panel(lang, world, cluster, partition)?),
         Selected::Topic(name) => SelectionPanel::Topic(cluster.topics.iter().find(|topic| topic.name == *name)?.clone()),
-        Selected::Record(partition, position) => SelectionPanel::Record(record::read(lab, cluster, partition, *position)?),
+        Selected::Record(partition, position) => SelectionPanel::Record(record::read_panel(lab, cluster, partition, *position)?),
         Selected::Producer(node) => SelectionPanel::Producer(cluster.producer(*node)?.clone()),
         Selected::Consumer(node) => {
             let group = world.consumer(*node).and_then(|consumer| consumer.group.clone());
@@ -153,10 +153,10 @@ fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected)
             let group = group.or_else(|| world.share_consumer(*node).map(|share| share.group.clone()));
             SelectionPanel::Consumer(cluster.consumer(*node)?.clone(), group, others)
         }
-        Selected::Outside(node) => SelectionPanel::Outside(outside::read(lab, cluster, *node)?),
+        Selected::Outside(node) => SelectionPanel::Outside(outside::read_panel(lab, cluster, *node)?),
         Selected::Group(name) => SelectionPanel::Group(cluster.groups.iter().find(|group| group.name == *name)?.clone()),
-        Selected::Link(from, to) => SelectionPanel::Link(link::read(world, cluster, *from, *to)),
-        Selected::Message(id) => SelectionPanel::Message(message::read(world, *id)?),
+        Selected::Link(from, to) => SelectionPanel::Link(link::read_panel(world, cluster, *from, *to)),
+        Selected::Message(id) => SelectionPanel::Message(message::read_panel(world, *id)?),
         Selected::Why(_) => SelectionPanel::Why,
     })
 }
@@ -164,7 +164,7 @@ fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected)
 #[derive(PartialEq, Properties)]
 pub(crate) struct SelectionProps {
     pub(crate) ui: Ui,
-    /// If two runs are shown side by side, the run that the panel describes.
+    /// The side-by-side run that the panel describes, or `None` if only one run is shown.
     pub(crate) side: Option<Rc<SideView>>,
     pub(crate) view: Rc<SelectionView>,
     /// The chain of causes for the selected item.
@@ -193,35 +193,35 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
         SelectionPanel::Topic(topic) => topic::panel(ui, topic),
         SelectionPanel::Record(panel) => record::panel(ui, panel),
         SelectionPanel::Producer(producer) => {
-            // Use the latest outcomes even while frozen: more outcomes don't make the list taller.
+            // Show the latest outcomes even while the panel is frozen. The list has a fixed height, so nothing moves under the pointer.
             let now = if let SelectionPanel::Producer(now) = &newest.panel { now } else { producer };
-            client::producer(ui, producer, &now.outcomes, forms, notes.clone())
+            client::producer_panel(ui, producer, &now.outcomes, forms, notes.clone())
         }
-        SelectionPanel::Consumer(consumer, group, others) => client::consumer(ui, consumer, group.as_ref(), others, notes.clone()),
+        SelectionPanel::Consumer(consumer, group, others) => client::consumer_panel(ui, consumer, group.as_ref(), others, notes.clone()),
         SelectionPanel::Outside(panel) => {
             let heading = if panel.is_missing_acks() { Word::WhyNoAck } else { Word::Why };
-            let chain = html! { if !why.is_empty() { <><h3>{ ui.say(heading) }</h3>{ chain(ui, why) }</> } };
+            let chain = html! { if !why.is_empty() { <><h3>{ ui.translate(heading) }</h3>{ render_chain(ui, why) }</> } };
             outside::panel(ui, panel, html! { <>{ chain }{ notes.clone() }</> })
         }
         SelectionPanel::Group(group) => group::panel(ui, group, notes.clone()),
         SelectionPanel::Link(panel) => link::panel(ui, panel),
         SelectionPanel::Message(panel) => message::panel(ui, panel),
-        SelectionPanel::Why => ui.heading("", ui.say(Word::Why), false),
+        SelectionPanel::Why => ui.selection_header("", ui.translate(Word::Why), false),
         SelectionPanel::Nothing if matches!(view.selected, Some(Selected::Message(_))) => html! {
-            <>{ ui.heading("", ui.say(Word::Message), false) }<p class="dim">{ ui.say(Word::MessageGone) }</p></>
+            <>{ ui.selection_header("", ui.translate(Word::Message), false) }<p class="dim">{ ui.translate(Word::MessageGone) }</p></>
         },
         // The item doesn't exist at this instant, but its chain of causes is still shown.
-        SelectionPanel::Nothing if !why.is_empty() => ui.heading("", ui.say(Word::Why), false),
-        SelectionPanel::Nothing => html! { <p class="dim">{ ui.say(Word::NothingSelected) }</p> },
+        SelectionPanel::Nothing if !why.is_empty() => ui.selection_header("", ui.translate(Word::Why), false),
+        SelectionPanel::Nothing => html! { <p class="dim">{ ui.translate(Word::NothingSelected) }</p> },
     };
     html! {
-        <section ref={place} class="panel selection" aria-label={ui.say(Word::Selected)}>
+        <section ref={place} class="panel selection" aria-label={ui.translate(Word::Selected)}>
             if let Some(side) = side {
-                <p class="selection-side"><b class="run-letter">{ letter_of(side.side) }</b><span>{ rich(&side.title) }</span></p>
+                <p class="selection-side"><b class="run-letter">{ side_letter(side.side) }</b><span>{ rich(&side.title) }</span></p>
             }
             if let Some(thing) = &view.openable {
-                <button type="button" class="button selection-open" onclick={ui.act(Act::OpenInside(Some(thing.clone())))}>
-                    { ui.say(Word::Open) }{ " " }<kbd aria-hidden="true">{ "Enter" }</kbd>
+                <button type="button" class="button selection-open" onclick={ui.callback(Act::OpenInside(Some(thing.clone())))}>
+                    { ui.translate(Word::Open) }{ " " }<kbd aria-hidden="true">{ "Enter" }</kbd>
                 </button>
             }
             { panel }
@@ -230,9 +230,9 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
             }
             if !why.is_empty() && !matches!(view.panel, SelectionPanel::Outside(_)) {
                 if !matches!(view.panel, SelectionPanel::Why | SelectionPanel::Nothing) || matches!(view.selected, Some(Selected::Message(_))) {
-                    <h3>{ ui.say(Word::Why) }</h3>
+                    <h3>{ ui.translate(Word::Why) }</h3>
                 }
-                { chain(ui, why) }
+                { render_chain(ui, why) }
             }
             if !is_client {
                 { notes }
@@ -251,17 +251,17 @@ fn notes(ui: &Ui, view: &SelectionView) -> Html {
         <>
             if let Some((words, fact)) = &view.reprocessed {
                 <div class="note">
-                    <b>{ ui.say(Word::WorkTwice) }</b>
+                    <b>{ ui.translate(Word::WorkTwice) }</b>
                     <p>{ rich(words) }</p>
-                    <button type="button" class="text-button bordered" onclick={ui.act(Act::Select(Some(Selected::Why(WhyTarget::Fact(*fact)))))}>
-                        { ui.say(Word::SeeHow) }
+                    <button type="button" class="text-button bordered" onclick={ui.callback(Act::Select(Some(Selected::Why(WhyTarget::Fact(*fact)))))}>
+                        { ui.translate(Word::SeeHow) }
                     </button>
                 </div>
             }
             if !view.waits.is_empty() {
                 <div class="note">
-                    <b>{ ui.say(Word::WaitsFor) }</b>
-                    { for view.waits.iter().map(|one| html! { <p>{ explained(one) }</p> }) }
+                    <b>{ ui.translate(Word::WaitsFor) }</b>
+                    { for view.waits.iter().map(|one| html! { <p>{ rich_with_tooltips(one) }</p> }) }
                 </div>
             }
         </>

@@ -1,10 +1,10 @@
-//! The report on whether a finished run kept its promises. Each broken promise links to its worst moment.
+//! The report on whether a finished run kept its promises. Each broken promise has a link to the time of its worst violation.
 
 use crate::app::act::{Act, RunAct, ShareFormat, TimeAct};
 use crate::app::ui::{Ui, clock_at, icon, rich};
 use kafka_playground::lab::review::Review;
 use kafka_playground::sim::Micros;
-use kafka_playground::text::promise::{broken, client_error, promise, proof};
+use kafka_playground::text::promise::{broken_count_label, describe_client_error, describe_evidence, describe_promise};
 use kafka_playground::text::{Lang, Rich, Word, span};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientWait;
@@ -18,7 +18,7 @@ pub(super) struct ReportView {
     about: AttrValue,
     /// The key figures: value, label, and whether the value indicates a problem.
     figures: [(AttrValue, Word, bool); 4],
-    /// Broken promises come first.
+    /// One row per promise, with the broken promises first.
     promises: Vec<PromiseRow>,
     /// Scenario lines whose trigger never fired.
     never_fired: Vec<String>,
@@ -33,37 +33,37 @@ struct PromiseRow {
     worst: Option<Micros>,
 }
 
-pub(super) fn read(lang: Lang, review: &Review, world: &World, name: &str) -> ReportView {
+pub(super) fn build_view(lang: Lang, review: &Review, world: &World, name: &str) -> ReportView {
     let report = &review.report;
     let promised = |verdict: &PromiseVerdict| PromiseRow {
-        promise: promise(lang, &verdict.promise),
-        proof: proof(lang, verdict, |node| world.name(node)),
+        promise: describe_promise(lang, &verdict.promise),
+        proof: describe_evidence(lang, verdict, |node| world.name(node)),
         is_kept: verdict.is_kept,
-        worst: verdict.at().filter(|_| !verdict.is_kept),
+        worst: verdict.worst_case_time().filter(|_| !verdict.is_kept),
     };
     let count = |count: u64, name: Word, is_trouble: bool| (count.to_string().into(), name, is_trouble && count > 0);
     let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
     ReportView {
-        title: broken(lang, review).into(),
+        title: broken_count_label(lang, review).into(),
         about: format!("{name} · {}", span(lang, report.until - report.since)).into(),
         figures: [
             count(report.total(|tally| tally.acknowledged), Word::FigureAcknowledged, false),
-            count(report.lost(), Word::FigureLost, true),
+            count(report.lost_count(), Word::FigureLost, true),
             count(report.total(|tally| tally.read_twice), Word::FigureReadTwice, true),
             (span(lang, still).into(), Word::FigureStill, still > 0),
         ],
         promises: review.verdicts.iter().map(promised).collect(),
         never_fired: review.never_fired.iter().map(|line| line.to_string()).collect(),
-        errors: report.errors.iter().map(|error| client_error(lang, error)).collect(),
+        errors: report.errors.iter().map(|error| describe_client_error(lang, error)).collect(),
     }
 }
 
 pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
     let figure = |(value, name, is_trouble): &(AttrValue, Word, bool)| {
-        html! { <div class={is_trouble.then_some("bad")}><dd class="num">{ value }</dd><dt>{ ui.say(*name) }</dt></div> }
+        html! { <div class={is_trouble.then_some("bad")}><dd class="num">{ value }</dd><dt>{ ui.translate(*name) }</dt></div> }
     };
     let button = |name: &'static str, word: Word, what: ShareFormat| {
-        html! { <button type="button" class="button" onclick={ui.act(Act::Run(RunAct::Share(what)))}>{ icon(name) }{ ui.say(word) }</button> }
+        html! { <button type="button" class="button" onclick={ui.callback(Act::Run(RunAct::Share(what)))}>{ icon(name) }{ ui.translate(word) }</button> }
     };
     html! {
         <div class="report">
@@ -71,11 +71,11 @@ pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
             <dl class="report-figures">{ for view.figures.iter().map(figure) }</dl>
             <ul class="report-promises">{ for view.promises.iter().map(|promised| line(ui, promised)) }</ul>
             if !view.never_fired.is_empty() {
-                <h3 class="bad">{ ui.say(Word::NeverSetOff) }</h3>
+                <h3 class="bad">{ ui.translate(Word::NeverSetOff) }</h3>
                 <ul class="report-errors">{ for view.never_fired.iter().map(|line| html! { <li><code>{ line }</code></li> }) }</ul>
             }
             if !view.errors.is_empty() {
-                <h3>{ ui.say(Word::ErrorsSeen) }</h3>
+                <h3>{ ui.translate(Word::ErrorsSeen) }</h3>
                 <ul class="report-errors">{ for view.errors.iter().map(|error| html! { <li>{ rich(error) }</li> }) }</ul>
             }
             <div class="report-tools">
@@ -91,10 +91,10 @@ fn line(ui: &Ui, promised: &PromiseRow) -> Html {
     let (sign, word) = if *is_kept { ("check", Word::Holds) } else { ("x", Word::Broken) };
     html! {
         <li class={if *is_kept { "is-kept" } else { "is-broken" }} data-kept={is_kept.to_string()}>
-            <span class="report-sign" role="img" aria-label={ui.say(word)}>{ icon(sign) }</span>
+            <span class="report-sign" role="img" aria-label={ui.translate(word)}>{ icon(sign) }</span>
             <div>
                 if let Some(at) = worst {
-                    <button type="button" class="report-worst" onclick={ui.act(Act::Time(TimeAct::At(*at)))}>
+                    <button type="button" class="report-worst" onclick={ui.callback(Act::Time(TimeAct::At(*at)))}>
                         <b>{ rich(promise) }</b>{ " " }<span class="num dim">{ clock_at(*at) }</span>
                     </button>
                 } else {

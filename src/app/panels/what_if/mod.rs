@@ -11,7 +11,7 @@ use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::lab::player::{PlaybackRate, Player, REAL_TIME};
 use kafka_playground::lab::what_if::{BrokerFailure, WhatIfRow, WhatIfTable};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
-use kafka_playground::search::traffic::{has_something_to_lose, has_stream, streams};
+use kafka_playground::search::traffic::{has_something_to_lose, has_stream, stream_commands};
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::ClientNode;
 use kafka_playground::world::command::Command;
@@ -23,14 +23,14 @@ use yew::{Html, html};
 const STEPS_PER_SLICE: usize = 500;
 /// The playback speed after the user applies a failure.
 const OUTAGE_SPEED: PlaybackRate = 10 * REAL_TIME;
-/// The rate that is assumed if no producer sends continuously. Without traffic, no wait can be measured.
+/// The send rate that is assumed if no producer sends continuously. Client wait times can't be measured without traffic.
 const ASSUMED_RECORDS_PER_SECOND: u32 = 5;
 
 #[derive(Default)]
 pub(crate) struct WhatIfState {
     failure: BrokerFailure,
     table: Option<WhatIfTable>,
-    /// The commands that start the traffic that the table assumes.
+    /// The commands that start the assumed traffic, if the run has no traffic of its own.
     assumed: Vec<Command>,
     /// The rows of the previous table, shown until they are recomputed.
     previous_rows: Vec<WhatIfRow>,
@@ -41,7 +41,7 @@ pub(crate) struct WhatIfState {
     view: Rc<WhatIfView>,
 }
 
-/// The state that the results depend on: each broker's state, and each partition's leader and ISR.
+/// The cluster state that the results depend on: each broker's status, and each partition's leader and ISR.
 type ReplicationState = (Vec<BrokerStatus>, Vec<(Option<i32>, Vec<i32>)>);
 
 impl WhatIfState {
@@ -58,14 +58,14 @@ impl WhatIfState {
         }
     }
 
-    /// Applies a row's failure to the actual run at the table's instant, and opens the summary so that the user can watch the effect on
-    /// clients.
+    /// Applies a row's failure to the real run, at the instant for which the table was computed. Then opens the summary, so that the user
+    /// can watch the effect on clients.
     pub(crate) fn apply_row(&self, row: usize, screen: &mut Screen) {
         let Some(table) = &self.table else { return };
         screen.notice = None;
         screen.open.show_page(RailPage::Summary);
         let run = &mut screen.run;
-        run.session.borrow_mut().branch_at(table.at());
+        run.session.borrow_mut().branch_at(table.start_time());
         let first = run.session.borrow().player.lab.commands().len();
         run.outage = Some(first);
         for command in self.assumed.iter().chain(&table.commands(row)) {
@@ -73,7 +73,7 @@ impl WhatIfState {
         }
         run.session.borrow_mut().player.lab.group_for_undo(first);
         // An outage lasts minutes, so play it at a fixed speed instead of record by record.
-        run.time(TimeAct::Fixed(OUTAGE_SPEED));
+        run.apply_time_act(TimeAct::Fixed(OUTAGE_SPEED));
         run.on_seek();
     }
 
@@ -91,12 +91,12 @@ impl WhatIfState {
         }
         let player = &screen.run.session.borrow().player;
         let world = player.lab.world();
-        // During playback, keep the table for one fixed instant. Restart only when paused.
-        if self.table.as_ref().is_some_and(|table| !player.playing && table.at() != world.now) {
+        // During playback, keep the existing table. Recompute it for the new playhead position only when paused.
+        if self.table.as_ref().is_some_and(|table| !player.playing && table.start_time() != world.now) {
             self.invalidate();
         }
         let table = self.table.get_or_insert_with(|| {
-            self.assumed = if has_stream(world) { Vec::new() } else { streams(world, ASSUMED_RECORDS_PER_SECOND) };
+            self.assumed = if has_stream(world) { Vec::new() } else { stream_commands(world, ASSUMED_RECORDS_PER_SECOND) };
             let mut base = world.clone();
             self.assumed.retain(|stream| base.apply(stream).is_ok());
             WhatIfTable::new(Rc::new(base), self.failure)
@@ -144,23 +144,24 @@ impl WhatIfState {
         let senders =
             self.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
         let view = WhatIfView {
-            at: clock_at(table.at()).into(),
+            at: clock_at(table.start_time()).into(),
             failure: self.failure,
             notes: rows.iter().map(|row| note(row).into()).collect(),
             rows,
             selected: self.selected,
             has_pairs: self.has_pairs,
-            assumed: (!self.assumed.is_empty()).then(|| text::assumed_traffic(lang, &text::list(senders), ASSUMED_RECORDS_PER_SECOND)),
+            assumed: (!self.assumed.is_empty())
+                .then(|| text::describe_assumed_traffic(lang, &text::list(senders), ASSUMED_RECORDS_PER_SECOND)),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),
-            is_stale: table.at() != player.lab.now(),
+            is_stale: table.start_time() != player.lab.now(),
         };
         set_if_changed(&mut self.view, view);
         let row = self.view.rows.get(self.selected?)?;
         let outcome = row.outcome.as_ref()?;
-        let impacts = cluster.partitions().map(|column| text::impact(lang, &outcome.report, &column.partition)).collect();
-        Some((WhatIfOverlay { brokers: row.brokers.clone(), impacts }, text::what_if(lang, self.failure, row)))
+        let impacts = cluster.partitions().map(|column| text::partition_impact(lang, &outcome.report, &column.partition)).collect();
+        Some((WhatIfOverlay { brokers: row.brokers.clone(), impacts }, text::what_if_caption(lang, self.failure, row)))
     }
 
     /// Renders the panel.

@@ -1,13 +1,14 @@
-//! Renders the "What if" panel: the failure's kind and duration, and a table of its effect on clients for each broker, rack or pair. The
-//! user can apply a row to the run.
+//! Renders the "What if" panel. The user chooses a kind of failure and its duration. A table shows the effect on clients if each broker,
+//! rack or pair of brokers failed, and the user can apply any row to the run.
 
 use crate::app::act::{self, Act};
-use crate::app::panels::summary::clients;
-use crate::app::ui::{Ui, ViewProps, aria, icon, rich};
+use crate::app::panels::summary::client_impacts;
+use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
 use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
-    MIN_REPORTED_WAIT_DURATION, Rich, Word, failure_lasts, inject_failure_label, measured_for, rows_counted, span, what_if_at, who_fails,
+    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_measured_duration, failing_brokers_label, failure_duration_label,
+    inject_failure_label, rows_measured_label, span, table_time_label,
 };
 use kafka_playground::world::account::{ClientStats, ClientWait};
 use std::ops::Range;
@@ -22,9 +23,9 @@ pub(crate) struct WhatIfView {
     /// The instant at which the failures are simulated.
     pub(crate) at: AttrValue,
     pub(crate) failure: BrokerFailure,
-    /// Single brokers, then whole racks, then pairs of brokers.
+    /// The table's rows: single brokers first, then whole racks, then pairs of brokers.
     pub(crate) rows: Vec<WhatIfRow>,
-    /// A note for each row: the racks of its brokers or, for a rack, its brokers.
+    /// A note for each row. A row of brokers lists their racks, and a rack's row lists its brokers.
     pub(crate) notes: Vec<AttrValue>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
@@ -32,7 +33,7 @@ pub(crate) struct WhatIfView {
     pub(crate) has_pairs: bool,
     /// A sentence about the assumed traffic, if the run has no traffic of its own.
     pub(crate) assumed: Option<Rich>,
-    /// Whether stock clients have connected. Forks can't simulate them.
+    /// Whether external applications have connected. The "What if" simulations can't include them.
     pub(crate) has_outside: bool,
     /// Whether there is nothing to lose: no client writes, and no records exist.
     pub(crate) is_empty: bool,
@@ -46,39 +47,39 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
     let singles = view.rows.iter().take_while(|row| row.rack.is_none() && row.brokers.len() == 1).count();
     let pairs = singles + view.rows.iter().filter(|row| row.rack.is_some()).count();
     let choice = |failure: BrokerFailure, words: String| {
-        let onclick = ui.act(Act::WhatIf(act::WhatIfAct::Fail(failure)));
-        html! { <button type="button" aria-pressed={aria(view.failure == failure)} {onclick}>{ words }</button> }
+        let onclick = ui.callback(Act::WhatIf(act::WhatIfAct::Fail(failure)));
+        html! { <button type="button" aria-pressed={aria_bool(view.failure == failure)} {onclick}>{ words }</button> }
     };
-    let mode = |mode: FailureMode, word: Word| choice(BrokerFailure { mode, ..view.failure }, ui.say(word).to_owned());
-    let lasts = |lasts: Option<Micros>| choice(BrokerFailure { duration: lasts, ..view.failure }, failure_lasts(ui.lang, lasts));
+    let mode = |mode: FailureMode, word: Word| choice(BrokerFailure { mode, ..view.failure }, ui.translate(word).to_owned());
+    let lasts = |lasts: Option<Micros>| choice(BrokerFailure { duration: lasts, ..view.failure }, failure_duration_label(ui.lang, lasts));
     html! {
         <section class="panel what-if">
-            { ui.title(Word::WhatIf, html! { <span class="kicker">{ what_if_at(ui.lang, &view.at) }</span> }) }
-            <div class="segmented" role="group" aria-label={ui.say(Word::HowTheyFail)}>
+            { ui.panel_header(Word::WhatIf, html! { <span class="kicker">{ table_time_label(ui.lang, &view.at) }</span> }) }
+            <div class="segmented" role="group" aria-label={ui.translate(Word::HowTheyFail)}>
                 { mode(FailureMode::Crash, Word::Crash) }
                 { mode(FailureMode::PowerLoss, Word::PowerLoss) }
                 { mode(FailureMode::DiskLoss, Word::DiskLost) }
                 { mode(FailureMode::CutOff, Word::CutOff) }
             </div>
-            <div class="segmented" role="group" aria-label={ui.say(Word::HowLong)}>
-                <span>{ ui.say(Word::HowLong) }</span>
+            <div class="segmented" role="group" aria-label={ui.translate(Word::HowLong)}>
+                <span>{ ui.translate(Word::HowLong) }</span>
                 { for FAILURE_DURATIONS.into_iter().map(lasts) }
             </div>
             if let Some(assumed) = &view.assumed {
                 <p class="dim">{ rich(assumed) }</p>
             }
             if view.has_outside {
-                <p class="note">{ ui.say(Word::WhatIfOutside) }</p>
+                <p class="note">{ ui.translate(Word::WhatIfOutside) }</p>
             } else if view.is_empty {
-                <p class="note">{ ui.say(Word::NothingToLose) }</p>
+                <p class="note">{ ui.translate(Word::NothingToLose) }</p>
             }
-            <table class={view.is_stale.then_some("is-old")} aria-busy={aria(view.is_counting)}>
+            <table class={view.is_stale.then_some("is-old")} aria-busy={aria_bool(view.is_counting)}>
                 <thead>
                     <tr>
-                        <th scope="col">{ ui.say(Word::Fails) }</th>
-                        <th scope="col" class="num">{ ui.say(Word::NoAck) }</th>
-                        <th scope="col" class="num">{ ui.say(Word::NoRead) }</th>
-                        <th scope="col" class="num">{ ui.say(Word::Lost) }</th>
+                        <th scope="col">{ ui.translate(Word::Fails) }</th>
+                        <th scope="col" class="num">{ ui.translate(Word::NoAck) }</th>
+                        <th scope="col" class="num">{ ui.translate(Word::NoRead) }</th>
+                        <th scope="col" class="num">{ ui.translate(Word::Lost) }</th>
                         <td />
                     </tr>
                 </thead>
@@ -89,9 +90,9 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
                 }
             </table>
             if pairs < view.rows.len() && !view.has_pairs {
-                <button type="button" onclick={ui.act(Act::WhatIf(act::WhatIfAct::Pairs(true)))}>{ ui.say(Word::ShowPairs) }</button>
+                <button type="button" onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Pairs(true)))}>{ ui.translate(Word::ShowPairs) }</button>
             }
-            <p class="dim">{ ui.say(Word::WhatIfHint) }</p>
+            <p class="dim">{ ui.translate(Word::WhatIfHint) }</p>
         </section>
     }
 }
@@ -105,9 +106,9 @@ fn group(ui: &Ui, view: &WhatIfView, word: Word, range: Range<usize>) -> Html {
         <tbody>
             <tr class="what-if-group">
                 <th scope="rowgroup" colspan="5">
-                    { ui.say(word) }
+                    { ui.translate(word) }
                     if counted < range.len() {
-                        <span class="dim">{ " · " }{ rows_counted(ui.lang, counted, range.len()) }</span>
+                        <span class="dim">{ " · " }{ rows_measured_label(ui.lang, counted, range.len()) }</span>
                     }
                 </th>
             </tr>
@@ -127,10 +128,10 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
                     <button
                         type="button"
                         class="what-if-who"
-                        aria-expanded={aria(is_open)}
-                        onclick={ui.act(Act::WhatIf(act::WhatIfAct::Select(Some(at))))}
+                        aria-expanded={aria_bool(is_open)}
+                        onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Select(Some(at))))}
                     >
-                        { who_fails(ui.lang, row) }
+                        { failing_brokers_label(ui.lang, row) }
                         if let Some(note) = note {
                             <span class="dim">{ " " }{ note }</span>
                         }
@@ -145,7 +146,7 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
                         class="icon-button"
                         aria-label={inject_failure_label(ui.lang, row)}
                         title={inject_failure_label(ui.lang, row)}
-                        onclick={ui.act(Act::WhatIf(act::WhatIfAct::Do(at)))}
+                        onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Do(at)))}
                     >
                         { icon("play") }
                     </button>
@@ -154,8 +155,8 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
             if let Some(outcome) = outcome.filter(|_| is_open) {
                 <tr class="is-selected">
                     <td colspan="5">
-                        { clients(ui, &outcome.report) }
-                        <p class="dim">{ rich(&measured_for(ui.lang, outcome)) }</p>
+                        { client_impacts(ui, &outcome.report) }
+                        <p class="dim">{ rich(&describe_measured_duration(ui.lang, outcome)) }</p>
                     </td>
                 </tr>
             }
@@ -166,22 +167,23 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
 /// Renders the longest wait of any client, or a dot while the row has no result yet.
 fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Option<&ClientWait>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let longest = outcome.report.independent().filter_map(|client| of(&client.tally)).map(ClientWait::duration).max().unwrap_or(0);
+    let longest = outcome.report.top_level_clients().filter_map(|client| of(&client.tally)).map(ClientWait::duration).max().unwrap_or(0);
     let class = if longest >= MIN_REPORTED_WAIT_DURATION { "bad" } else { "dim" };
     html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { span(ui.lang, longest) } }</span></td> }
 }
 
-/// Renders the number of lost acknowledged records, with a `+` if records were also given up, duplicated or reordered.
+/// Renders the number of acknowledged records that were lost. Appends `+` if a producer also gave up on records, or if records were
+/// duplicated or reordered.
 fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let harmed = |tally: &ClientStats| tally.given_up + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
-    let has_more = outcome.report.independent().any(|client| harmed(&client.tally));
-    let lost = outcome.report.lost();
+    let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally));
+    let lost = outcome.report.lost_count();
     html! {
         <td class="num">
             <span class={if lost > 0 { "what-if-lost" } else { "dim" }}>{ lost }</span>
             if has_more {
-                <span class="bad" title={ui.say(Word::OtherHarm)} role="img" aria-label={ui.say(Word::OtherHarm)}>{ " +" }</span>
+                <span class="bad" title={ui.translate(Word::OtherHarm)} role="img" aria-label={ui.translate(Word::OtherHarm)}>{ " +" }</span>
             }
         </td>
     }

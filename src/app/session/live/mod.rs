@@ -86,7 +86,7 @@ impl ServerConnection {
     }
 
     /// Sets the callback that is notified of each new event.
-    pub(crate) fn listen(&self, on_news: Callback<()>) {
+    pub(crate) fn set_event_callback(&self, on_news: Callback<()>) {
         self.inbox.on_event.replace(on_news);
     }
 }
@@ -103,7 +103,7 @@ fn addresses(text: &str) -> BTreeMap<i32, SocketAddr> {
 /// The server's live cluster.
 pub(crate) struct RemoteCluster {
     connection: Rc<ServerConnection>,
-    /// The server's run, while another run is displayed.
+    /// The player of the server's run, kept here while another run is displayed.
     background_player: Option<Player>,
     /// Whether the connection to the server is lost.
     is_disconnected: bool,
@@ -145,9 +145,9 @@ impl RemoteCluster {
         answer
     }
 
-    /// Keeps `player` in the background if it follows the server, because another run is about to be displayed.
+    /// Keeps `player` in the background if it plays the server's live run. Called before another run is displayed.
     pub(super) fn set_aside(&mut self, player: Player) {
-        if player.lab.is_followed() {
+        if player.lab.is_remote() {
             self.background_player = Some(player);
         }
     }
@@ -156,8 +156,8 @@ impl RemoteCluster {
         self.background_player.as_mut()
     }
 
-    /// Takes the server's run out of the background, positioned at the live edge.
-    pub(super) fn take_back(&mut self) -> Option<Player> {
+    /// Takes the player of the server's run out of the background, with its playhead at the newest instant.
+    pub(super) fn take_background_player(&mut self) -> Option<Player> {
         let mut player = self.background_player.take()?;
         player.go_live();
         Some(player)

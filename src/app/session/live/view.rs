@@ -1,4 +1,5 @@
-//! The banner above the scene that says how the displayed run differs from the server's live cluster. The live view itself has no banner.
+//! The banner above the scene that says how the displayed run differs from the server's live cluster. No banner is shown if they are the
+//! same.
 
 use crate::app::act::{Act, RunAct, TimeAct};
 use crate::app::session::Session;
@@ -10,7 +11,7 @@ use yew::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum LiveDeviation {
-    /// The playhead is `ago` behind the live cluster, whose time is `now`.
+    /// The playhead is in the past. `now` is the live cluster's time, and `ago` is how far the playhead is behind it.
     Past { ago: Micros, now: Micros },
     /// Another run is displayed. `live` is the id of the server's run.
     Simulation { live: RunId },
@@ -25,14 +26,14 @@ impl Session {
     pub(crate) fn live_deviation(&self) -> Option<LiveDeviation> {
         let (live, lab) = (self.live.as_ref()?, &self.player.lab);
         let now = lab.end_at();
-        if !lab.is_followed() {
+        if !lab.is_remote() {
             return self
                 .runs
-                .live()
+                .live_run_id()
                 .map(|live| LiveDeviation::Simulation { live })
                 .or(live.is_disconnected.then_some(LiveDeviation::Lost { since: now }));
         }
-        if let Some(since) = lab.differs_since() {
+        if let Some(since) = lab.diverged_at() {
             return Some(LiveDeviation::Differs { since });
         }
         if !self.player.is_live() {
@@ -47,13 +48,17 @@ impl Session {
         let address = self.live.as_ref().map(|live| live.address()).unwrap_or_default();
         let (name, headline, because) = match apart {
             LiveDeviation::Past { ago, now } => {
-                ("again", text::ago(lang, &span(lang, ago)), text::live_is_at(lang, &clock_short(now - EPOCH)))
+                ("again", text::time_ago_label(lang, &span(lang, ago)), text::describe_live_time(lang, &clock_short(now - EPOCH)))
             }
-            LiveDeviation::Simulation { .. } => ("fork", ui.say(Word::Simulation).to_owned(), text::live_unaffected(lang, &address)),
+            LiveDeviation::Simulation { .. } => {
+                ("fork", ui.translate(Word::Simulation).to_owned(), text::live_unaffected_note(lang, &address))
+            }
             LiveDeviation::Lost { since } => {
-                ("x", text::server_unreachable(lang, &address), text::last_received_at(lang, &clock_short(since - EPOCH)))
+                ("x", text::unreachable_headline(lang, &address), text::last_received_note(lang, &clock_short(since - EPOCH)))
             }
-            LiveDeviation::Differs { since } => ("x", text::differs_since(lang, &clock_short(since - EPOCH)), text::reload_to_follow(lang)),
+            LiveDeviation::Differs { since } => {
+                ("x", text::divergence_headline(lang, &clock_short(since - EPOCH)), text::reload_hint(lang))
+            }
         };
         let back = match apart {
             LiveDeviation::Past { .. } => Some(Act::Time(TimeAct::Last)),
@@ -67,8 +72,8 @@ impl Session {
                 <b class="num">{ headline }</b>
                 <span class="grow">{ rich(&because) }</span>
                 if let Some(back) = back {
-                    <button type="button" class="live-back" onclick={ui.act(back)}>
-                        <i class="live-dot" aria-hidden="true" />{ ui.say(Word::BackToLive) }
+                    <button type="button" class="live-back" onclick={ui.callback(back)}>
+                        <i class="live-dot" aria-hidden="true" />{ ui.translate(Word::BackToLive) }
                         if is_past {
                             <kbd aria-hidden="true">{ "End" }</kbd>
                         }

@@ -8,11 +8,11 @@ use crate::app::browser::{panic_report, storage};
 use crate::app::ui::{clock_at, set_if_changed};
 use js_sys::Date;
 use kafka_playground::lab::player::{PlaybackRate, Player};
-use kafka_playground::lab::{Lab, scenario_of};
+use kafka_playground::lab::{Lab, format_scenario};
 use kafka_playground::scene::timeline::TimelineLayout;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::twin::twin_name;
-use kafka_playground::text::{Lang, Rich, Word, branch_name, branched_at, from_incident, simulated};
+use kafka_playground::text::{Lang, Rich, Word, branch_name, empty_branch_name, incident_run_name, simulated_branch_name};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::command::When;
 use kafka_playground::world::error::ScenarioError;
@@ -23,13 +23,13 @@ use std::rc::Rc;
 use view::{Copied, RunRow, RunsView};
 
 const MAX_UNNAMED_RUNS: usize = 20;
-/// How many runs are kept that were opened from a link and never modified.
+/// The most runs to keep among those that were opened from a shared URL and never modified.
 const MAX_UNMODIFIED_LINK_RUNS: usize = 5;
 /// The minimum time between two saves of the playhead.
 const SAVE_INTERVAL_MS: f64 = 1_000.0;
-/// A run that has been open for this long without a panic is no longer suspected of crashing the program.
+/// How long a run must be open without a panic before it is no longer suspected of crashing the program.
 const CRASH_PROBATION_MS: f64 = 3_000.0;
-/// Storage keys: the prefix of each run's key, and the key that identifies the displayed run.
+/// The prefix of each saved run's key in browser storage.
 const RUN_KEY_PREFIX: &str = "run.";
 const CURRENT_RUN_KEY: &str = "present";
 
@@ -39,7 +39,7 @@ pub(crate) type RunId = u64;
 /// Where a run comes from.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Source {
-    /// The scene that the page opens with.
+    /// The default scenario, which the page opens with.
     #[default]
     Opening,
     /// A branch of another run from instant `at`. The two runs share their first `shared` commands.
@@ -51,8 +51,8 @@ pub(crate) enum Source {
     Live {
         address: Rc<str>,
     },
-    /// A simulated branch of the live cluster from instant `at`, without its applications. The two runs share their first `shared`
-    /// commands.
+    /// A simulated branch of the live cluster, starting at instant `at`, to which no applications are connected. The two runs have their
+    /// first `shared` commands in common.
     Simulation {
         at: Micros,
         shared: usize,
@@ -63,7 +63,7 @@ pub(crate) enum Source {
     Twin {
         change: String,
         shared: usize,
-        /// How many of the shared commands set up the scene.
+        /// How many of the first `shared` commands are the scenario's setup.
         #[serde(default)]
         opening: usize,
     },
@@ -90,7 +90,7 @@ struct SavedRun {
     source: Source,
     /// The name that the user gave the run.
     name: Option<String>,
-    /// The title in the link that opened the run, and the link's number of commands.
+    /// The title and the command count of the shared URL that opened this run.
     #[serde(default)]
     linked: (String, usize),
     /// The time and text of the first command that the user added to this run.
@@ -99,7 +99,7 @@ struct SavedRun {
     scenario: String,
     playhead: Micros,
     end: Micros,
-    /// When the run was last displayed, in milliseconds since the Unix epoch.
+    /// The time at which the run was last displayed, in milliseconds since the Unix epoch.
     used: f64,
     picture: RunThumbnail,
 }
@@ -121,21 +121,21 @@ pub(crate) struct RunsState {
     others: Vec<SavedRun>,
     /// Whether runs are saved to browser storage.
     is_persisted: bool,
-    /// Whether the browser refused to save. `is_refusal_reported` is whether the user has been notified.
+    /// Whether the browser refused to store the runs.
     is_refused: bool,
     is_refusal_reported: bool,
-    /// The text last copied from the current run, and whether copying succeeded.
+    /// The text that the user last copied to share the current run, and whether copying succeeded.
     pub(crate) shared: Option<Copied>,
-    /// When that text was copied, in milliseconds since the Unix epoch.
+    /// The time of the last copy to the clipboard, in milliseconds since the Unix epoch.
     pub(crate) copied_at: f64,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
-    /// Whether the run from the last visit was not restored because it crashed the program.
+    /// Whether restoring the last visit's run was skipped because that run crashed the program.
     pub(crate) is_held_back: bool,
-    /// The id and command count of the run as last saved. `saved_at` is the time of the last save.
+    /// The id and command count of the current run when it was last saved.
     saved: (RunId, usize),
     saved_at: f64,
-    /// When the current run was marked as a possible cause of a crash, if it still is.
+    /// The time at which the current run was marked as a possible cause of a crash, or `None` if it is not marked.
     suspect_since: Option<f64>,
     pub(crate) view: Rc<RunsView>,
 }
@@ -149,7 +149,7 @@ impl SavedRun {
     fn record(&mut self, lab: &Lab) {
         self.first = self.first_of(lab);
         if !self.is_live() {
-            self.scenario = scenario_of(lab.commands(), lab.sequential_len());
+            self.scenario = format_scenario(lab.commands(), lab.sequential_len());
         }
         self.playhead = lab.now();
         self.end = lab.end_at();
@@ -166,13 +166,13 @@ impl SavedRun {
             Source::Link => self.linked.1,
             Source::Cluster | Source::File(_) => 0,
         };
-        // "What if" starts some traffic before its failure, and the failure makes the better name.
+        // Prefer a command other than `rate`: "What if" starts traffic before its failure, but the failure is a better name for the run.
         let fault = lab.user_actions(shared).find(|(_, given)| !matches!(*given.command, Command::Rate { .. }));
         let (_, first) = fault.or_else(|| lab.user_actions(shared).next())?;
         Some((first.when.at, first.command.to_string()))
     }
 
-    /// Whether deleting the run would lose user input: its name or a command.
+    /// Whether the user has named the run or added a command to it.
     fn has_user_changes(&self, lab: &Lab) -> bool {
         self.name.is_some() || self.first_of(lab).is_some()
     }
@@ -185,7 +185,7 @@ impl SavedRun {
         }
     }
 
-    /// Whether the run came from a link and is unmodified, so that the link can restore it.
+    /// Whether the run came from a shared URL and is unmodified, so that the URL can restore it.
     fn is_unmodified_link(&self) -> bool {
         self.source == Source::Link && self.first.is_none()
     }
@@ -199,7 +199,7 @@ impl SavedRun {
         matches!(self.source, Source::Question { .. })
     }
 
-    /// The folder of the run's question, unless the user has modified the run.
+    /// The folder of the question that this run belongs to. `None` for other runs, and once the user has modified the run.
     fn question(&self) -> Option<&str> {
         match &self.source {
             Source::Question { folder, .. } if self.name.is_none() && self.first.is_none() => Some(folder),
@@ -216,9 +216,9 @@ impl SavedRun {
         match (&self.name, &self.source, first) {
             (Some(name), ..) => Rich::plain(name),
             (None, Source::Branch { .. }, Some((at, line))) => branch_name(lang, line, at - EPOCH),
-            (None, Source::Branch { at, .. }, None) => branched_at(lang, at - EPOCH),
-            (None, Source::Simulation { .. }, Some((at, line))) => simulated(lang, &branch_name(lang, line, at - EPOCH)),
-            (None, Source::Simulation { at, .. }, None) => simulated(lang, &branched_at(lang, at - EPOCH)),
+            (None, Source::Branch { at, .. }, None) => empty_branch_name(lang, at - EPOCH),
+            (None, Source::Simulation { .. }, Some((at, line))) => simulated_branch_name(lang, &branch_name(lang, line, at - EPOCH)),
+            (None, Source::Simulation { at, .. }, None) => simulated_branch_name(lang, &empty_branch_name(lang, at - EPOCH)),
             (None, Source::Live { address }, _) => Rich::plain(address),
             (None, Source::Opening, _) => Rich::plain(Word::OpeningScene.of(lang)),
             (None, Source::Question { title, .. }, _) => Rich::plain(lang.of(title)),
@@ -227,7 +227,7 @@ impl SavedRun {
             (None, Source::Link, _) => Rich::plain(Word::FromLink.of(lang)),
             (None, Source::Cluster, _) => Rich::plain(Word::NewCluster.of(lang)),
             (None, Source::Twin { change, .. }, _) => twin_name(lang, change),
-            (None, Source::Incident { time }, _) => from_incident(lang, *time),
+            (None, Source::Incident { time }, _) => incident_run_name(lang, *time),
         }
     }
 
@@ -242,15 +242,15 @@ impl SavedRun {
 }
 
 impl RunsState {
-    /// Creates the state with the opening scene as the current run.
+    /// Creates the state with the default scenario as the current run.
     pub(crate) fn new() -> RunsState {
         RunsState { present: SavedRun::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
     }
 
-    /// Replaces the current run, which `lab` has recorded, with a new one. The old run is saved if it is worth keeping.
-    pub(crate) fn leave(&mut self, lab: &Lab, source: Source) {
+    /// Makes a new run from `source` the current run. `lab` holds the old run, which is saved if it is worth keeping.
+    pub(crate) fn start_new_run(&mut self, lab: &Lab, source: Source) {
         let is_branch = matches!(source, Source::Branch { .. } | Source::Simulation { .. });
-        // The user didn't choose the opening scene that was shown before the live cluster connected, so it needn't be kept.
+        // The default scenario that is shown until the live cluster connects needn't be kept, because the user didn't choose it.
         let is_same = source == self.present.source || matches!(source, Source::Live { .. });
         let mut next = SavedRun::new(self.new_id(), source);
         next.parent = is_branch.then_some(self.present.id);
@@ -262,9 +262,9 @@ impl RunsState {
         }
     }
 
-    /// Replaces the current run with the run of a link. A known run with the same title and commands is reused.
+    /// Replaces the current run with the run from a shared URL. If a saved run has the same title and commands, it is reused.
     pub(crate) fn open_link(&mut self, lab: &Lab, linked: &Lab, title: &str) {
-        let scenario = scenario_of(linked.commands(), linked.sequential_len());
+        let scenario = format_scenario(linked.commands(), linked.sequential_len());
         let is_same = |run: &&SavedRun| !run.is_question() && run.scenario == scenario && [run.given_title(), ""].contains(&title);
         self.present.record(lab);
         if is_same(&&self.present) {
@@ -273,19 +273,19 @@ impl RunsState {
         match self.others.iter().find(is_same).map(|run| run.id) {
             Some(known) => self.return_to(lab, known),
             None => {
-                self.leave(lab, Source::Link);
+                self.start_new_run(lab, Source::Link);
                 self.present.linked = (title.to_owned(), linked.commands().len());
             }
         }
     }
 
-    /// The title for links to the current run.
+    /// The title to put in shareable URLs of the current run.
     pub(crate) fn shared_title(&self) -> &str {
         self.present.given_title()
     }
 
     /// The id of the displayed run.
-    pub(crate) fn present(&self) -> RunId {
+    pub(crate) fn current_id(&self) -> RunId {
         self.present.id
     }
 
@@ -294,7 +294,7 @@ impl RunsState {
     pub(crate) fn undo(&mut self, lab: &Lab, branch: Source) {
         let mut undone = SavedRun::new(self.new_id(), branch.clone());
         undone.parent = Some(self.present.id);
-        let scenario = scenario_of(lab.commands(), lab.sequential_len());
+        let scenario = format_scenario(lab.commands(), lab.sequential_len());
         if !self.others.iter().any(|run| run.scenario.starts_with(&scenario)) {
             self.keep(undone, lab);
         }
@@ -306,8 +306,8 @@ impl RunsState {
         self.saved = (0, 0);
     }
 
-    /// Simulates a saved run. Because that may crash the program, the next visit doesn't restore the run unless it has been open for a
-    /// while.
+    /// Simulates a saved run and returns its player. The simulation might crash the program, so the run is marked as suspect for a while.
+    /// The next visit doesn't restore a suspect run.
     pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, ScenarioError> {
         let Some(run) = self.others.iter().find(|run| run.id == id) else { return Ok(None) };
         panic_report::mark_suspect();
@@ -336,21 +336,21 @@ impl RunsState {
     }
 
     /// The folder of a saved run's question, if that question is unfinished.
-    pub(crate) fn question(&self, id: RunId) -> Option<&str> {
+    pub(crate) fn unfinished_question(&self, id: RunId) -> Option<&str> {
         self.others.iter().find(|run| run.id == id && run.playhead < run.end)?.question()
     }
 
     /// The id of the server's run.
-    pub(crate) fn live(&self) -> Option<RunId> {
+    pub(crate) fn live_run_id(&self) -> Option<RunId> {
         [&self.present].into_iter().chain(&self.others).find(|run| run.is_live()).map(|run| run.id)
     }
 
-    /// Whether the current run derives from the opening scene, which shows hints for new users.
-    pub(crate) fn is_opening(&self) -> bool {
+    /// Whether the current run derives from the default scenario. Such runs show hints for new users.
+    pub(crate) fn is_from_default_scenario(&self) -> bool {
         self.root(&self.present).source == Source::Opening
     }
 
-    pub(crate) fn has(&self, id: RunId) -> bool {
+    pub(crate) fn contains(&self, id: RunId) -> bool {
         self.others.iter().any(|run| run.id == id)
     }
 
@@ -360,7 +360,7 @@ impl RunsState {
         self.write(&run);
         let (mut unnamed, mut only_seen) = (0, usize::from(run.is_unmodified_link()));
         self.others.retain(|other| {
-            // Questions and unmodified links can be reopened, so they don't count towards the limit for unnamed runs.
+            // Questions and unmodified runs from shared URLs can be reopened, so they don't count towards the limit for unnamed runs.
             let is_kept = match other.question() {
                 Some(question) => run.question() != Some(question),
                 None if other.name.is_some() || other.is_live() => true,
@@ -431,7 +431,7 @@ impl RunsState {
         Some((player, fixed))
     }
 
-    /// Saves new commands immediately, and the playhead periodically. Returns true the first time that the browser refuses.
+    /// Saves new commands immediately, and the playhead periodically. Returns true the first time that saving fails.
     pub(crate) fn save(&mut self, player: &Player, fixed: Option<PlaybackRate>, at_once: bool) -> bool {
         let (lab, now) = (&player.lab, Date::now());
         let state = (self.present.id, lab.commands().len());
@@ -440,7 +440,7 @@ impl RunsState {
             panic_report::clear_suspect();
         }
         let is_new = self.saved != state;
-        // Live runs and unmodified questions aren't saved as current, so a reload returns from a question to the previous run.
+        // Don't save a live run or an unmodified question as the current run. Reloading during a question then returns to the previous run.
         let is_passing = self.present.is_live() || self.present.is_question() && !self.present.has_user_changes(lab);
         if !self.is_persisted || is_passing || !(is_new || at_once || now > self.saved_at + SAVE_INTERVAL_MS) {
             return false;
@@ -489,7 +489,7 @@ impl RunsState {
         } else {
             Vec::new()
         };
-        // Show the "copied" state only briefly, because the link becomes outdated as the run continues.
+        // Show the "copied" state only briefly, because the copied URL becomes outdated as the run continues.
         self.shared.take_if(|shared| shared.is_copied && Date::now() - self.copied_at > 3_000.0);
         let (shared, error) = (self.shared.clone(), self.error.clone());
         let (is_live, is_refused, is_held_back) = (self.present.is_live(), self.is_refused, self.is_held_back);

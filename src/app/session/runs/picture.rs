@@ -6,7 +6,7 @@ use kafka_playground::sim::Micros;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
-/// The thumbnail's size in CSS pixels.
+/// The thumbnail's width in CSS pixels.
 const WIDTH: u32 = 284;
 const HEIGHT: u32 = 14;
 /// The minimum distance between marks of the same kind. Closer marks would overlap.
@@ -28,16 +28,16 @@ impl RunThumbnail {
     /// Builds the thumbnail of a whole run, starting at instant `from`.
     pub(super) fn of(lab: &Lab, from: Micros) -> RunThumbnail {
         let mut chronicle = TimelineBuilder::default();
-        chronicle.follow(lab.first_facts(usize::MAX));
+        chronicle.catch_up(lab.first_facts(usize::MAX));
         let brokers: Vec<i32> = lab.world().brokers.keys().copied().collect();
         let input = TimelineInput { lab, commands: lab.commands().len(), brokers: &brokers, end_at: lab.end_at(), close_up: None };
-        RunThumbnail::new(&chronicle.timeline(&input), from)
+        RunThumbnail::new(&chronicle.layout(&input), from)
     }
 
     /// Builds the thumbnail of a timeline, starting at instant `from`.
     pub(super) fn new(timeline: &TimelineLayout, from: Micros) -> RunThumbnail {
         let place = |x: u32| x * WIDTH / timeline::WIDTH;
-        let (from, end) = (timeline.axis.x(from), place(timeline.end));
+        let (from, end) = (timeline.axis.x_at(from), place(timeline.end));
         let mut picture =
             RunThumbnail { line: format!("M{} 7H{end}", place(from)), end: format!("M{end} 0v14"), ..RunThumbnail::default() };
         for down in timeline.brokers.iter().flat_map(|(_, downs)| downs).filter(|down| down.x.1 > from) {

@@ -5,15 +5,15 @@ use super::picture::RunThumbnail;
 use crate::app::act::{self, Act, RailPage, ShareFormat};
 use crate::app::browser::files;
 use crate::app::ui::still::{matches_or_contains, use_frozen};
-use crate::app::ui::{Ui, aria, icon, rich};
-use kafka_playground::text::{Rich, Word, run_refused};
+use crate::app::ui::{Ui, aria_bool, icon, rich};
+use kafka_playground::text::{Rich, Word, describe_open_error};
 use kafka_playground::world::error::ScenarioError;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
-/// Many chat and mail programs truncate links that are longer than this.
+/// The longest URL that is safe to share. Many chat and mail programs truncate longer ones.
 const MAX_SAFE_LINK_BYTES: usize = 8_000;
 
 /// One run in the list.
@@ -37,7 +37,7 @@ pub(crate) struct RunRow {
 pub(crate) struct Copied {
     pub(crate) what: ShareFormat,
     pub(crate) text: Rc<str>,
-    /// The formatted playhead time when the text was copied.
+    /// The formatted playhead time at which the text was copied.
     pub(crate) at: Rc<str>,
     /// Whether copying to the clipboard succeeded.
     pub(crate) is_copied: bool,
@@ -49,14 +49,14 @@ pub(crate) struct RunsView {
     pub(crate) name: AttrValue,
     /// Whether the current run is the server's live run.
     pub(crate) is_live: bool,
-    /// Empty while the list is closed.
+    /// The rows of the list of runs. Empty while the list is closed.
     pub(crate) rows: Vec<RunRow>,
     pub(crate) shared: Option<Copied>,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
     /// Whether the browser refuses to save runs.
     pub(crate) is_refused: bool,
-    /// Whether the run from the last visit was not restored because it crashed the program.
+    /// Whether restoring the last visit's run was skipped because that run crashed the program.
     pub(crate) is_held_back: bool,
 }
 
@@ -79,7 +79,8 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
         // Reset the input so that the same file can be chosen again.
         field.set_value("");
     };
-    // An opened run moves to the top, but the order is frozen while the list is hovered or focused.
+    // Opening a run moves it to the top of the list. Freeze the order while the list is hovered or focused, so that rows don't move under
+    // the user.
     let place = use_node_ref();
     let ids: Vec<RunId> = view.rows.iter().map(|row| row.id).collect();
     let order = use_frozen(&place, &ids, |list| matches_or_contains(list, ":hover, :focus-visible"), |_| false);
@@ -88,34 +89,34 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
     let kept = if view.is_refused { Word::RunsRefused } else { Word::RunsKept };
     html! {
         <section class="panel runs">
-            { ui.title(Word::Runs, Html::default()) }
+            { ui.panel_header(Word::Runs, Html::default()) }
             if view.is_held_back {
-                <p class="note">{ ui.say(Word::HeldBack) }</p>
+                <p class="note">{ ui.translate(Word::HeldBack) }</p>
             }
-            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::NewCluster))}>{ icon("plus") }{ ui.say(Word::NewCluster) }</button>
+            <button type="button" class="button" onclick={ui.callback(Act::Open(RailPage::NewCluster))}>{ icon("plus") }{ ui.translate(Word::NewCluster) }</button>
             <ol ref={place} class="runs-list">
                 for row in &rows {
                     <Item key={row.id} {ui} row={row.clone()} />
                 }
             </ol>
             if let Some(ScenarioError { line, cause: error }) = &view.error {
-                <p class="runs-error" role="alert">{ rich(&run_refused(ui.lang, *line, error)) }</p>
+                <p class="runs-error" role="alert">{ rich(&describe_open_error(ui.lang, *line, error)) }</p>
             }
-            <p class={classes!("small", if view.is_refused { "bad" } else { "dim" })}>{ ui.say(kept) }</p>
+            <p class={classes!("small", if view.is_refused { "bad" } else { "dim" })}>{ ui.translate(kept) }</p>
             if *has_incident {
-                <h3>{ ui.say(Word::ShareIncident) }</h3>
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Incident(act::IncidentAct::Copy))}>
-                    { icon("copy") }{ ui.say(Word::CopyMarkdown) }
+                <h3>{ ui.translate(Word::ShareIncident) }</h3>
+                <button type="button" class="button is-primary" onclick={ui.callback(Act::Incident(act::IncidentAct::Copy))}>
+                    { icon("copy") }{ ui.translate(Word::CopyMarkdown) }
                 </button>
-                <p class="small dim">{ ui.say(Word::IncidentStays) }</p>
+                <p class="small dim">{ ui.translate(Word::IncidentStays) }</p>
             } else {
                 { share(ui, view.shared.as_ref()) }
                 <div class="runs-files">
                     { button(ui, "save", Word::SaveFile, act::RunAct::Save) }
                     <label class="button">
-                        <input type="file" class="visually-hidden" accept=".txt,text/plain" {onchange} />{ icon("open") }{ ui.say(Word::OpenFile) }
+                        <input type="file" class="visually-hidden" accept=".txt,text/plain" {onchange} />{ icon("open") }{ ui.translate(Word::OpenFile) }
                     </label>
-                    { button(ui, "embed", Word::Embed, act::RunAct::Share(ShareFormat::Frame)) }
+                    { button(ui, "embed", Word::Embed, act::RunAct::Share(ShareFormat::EmbedHtml)) }
                     <button type="button" class="button" data-picture="svg">{ icon("save") }{ "SVG" }</button>
                     <button type="button" class="button" data-picture="png">{ icon("save") }{ "PNG" }</button>
                 </div>
@@ -125,24 +126,24 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
 }
 
 fn button(ui: &Ui, name: &'static str, word: Word, act: act::RunAct) -> Html {
-    html! { <button type="button" class="button" onclick={ui.act(Act::Run(act))}>{ icon(name) }{ ui.say(word) }</button> }
+    html! { <button type="button" class="button" onclick={ui.callback(Act::Run(act))}>{ icon(name) }{ ui.translate(word) }</button> }
 }
 
-/// Renders the button that copies the run's link. The text itself is shown below if copying failed or if it is embed HTML.
+/// Renders the button that copies the run's URL. The copied text is also shown below the button if it is embed HTML, or if copying failed.
 fn share(ui: &Ui, shared: Option<&Copied>) -> Html {
     let is_copied = shared.is_some_and(|shared| shared.what == ShareFormat::Link && shared.is_copied);
-    let text = shared.filter(|shared| shared.what == ShareFormat::Frame || !shared.is_copied).map(|shared| shared.text.clone());
+    let text = shared.filter(|shared| shared.what == ShareFormat::EmbedHtml || !shared.is_copied).map(|shared| shared.text.clone());
     let is_long = shared.is_some_and(|shared| shared.text.len() > MAX_SAFE_LINK_BYTES);
     html! {
         <>
-            <h3>{ ui.say(Word::ShareRun) }</h3>
-            <button type="button" class="button is-primary" onclick={ui.act(Act::Run(act::RunAct::Share(ShareFormat::Link)))}>
-                { icon(if is_copied { "check" } else { "link" }) }{ ui.say(if is_copied { Word::CopiedText } else { Word::CopyLink }) }
+            <h3>{ ui.translate(Word::ShareRun) }</h3>
+            <button type="button" class="button is-primary" onclick={ui.callback(Act::Run(act::RunAct::Share(ShareFormat::Link)))}>
+                { icon(if is_copied { "check" } else { "link" }) }{ ui.translate(if is_copied { Word::CopiedText } else { Word::CopyLink }) }
             </button>
             if let Some(text) = text {
                 <CopyField {ui} {text} />
             }
-            <p class={classes!("small", if is_long { "bad" } else { "dim" })}>{ ui.say(if is_long { Word::LongLink } else { Word::LinkHolds }) }</p>
+            <p class={classes!("small", if is_long { "bad" } else { "dim" })}>{ ui.translate(if is_long { Word::LongLink } else { Word::LinkHolds }) }</p>
         </>
     }
 }
@@ -164,7 +165,7 @@ fn CopyField(CopyFieldProps { ui, text }: &CopyFieldProps) -> Html {
             field.select();
         }
     });
-    html! { <textarea ref={field} class="mono" rows="4" readonly=true aria-label={ui.say(Word::TextToCopy)} value={text.to_string()} /> }
+    html! { <textarea ref={field} class="mono" rows="4" readonly=true aria-label={ui.translate(Word::TextToCopy)} value={text.to_string()} /> }
 }
 
 #[derive(PartialEq, Properties)]
@@ -205,12 +206,12 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
         }
     };
     let id = row.id;
-    let rename = ui.submit(move |fields| Some(Act::Run(act::RunAct::Rename(id, fields.text("name").into()))));
+    let rename = ui.submit_callback(move |fields| Some(Act::Run(act::RunAct::Rename(id, fields.text("name").into()))));
     let onsubmit = move |event: SubmitEvent| {
         rename.emit(event);
         close();
     };
-    let label = format!("{}: {}", ui.say(Word::Rename), row.title.text());
+    let label = format!("{}: {}", ui.translate(Word::Rename), row.title.text());
     html! {
         <li class={classes!(row.is_present.then_some("is-on"), row.is_branch.then_some("is-branch"))}>
             <div class="run-head">
@@ -219,7 +220,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                     class="run-open"
                     aria-current={row.is_present.then_some("true")}
                     title={row.title.text()}
-                    onclick={ui.act(Act::Run(act::RunAct::Return(id)))}
+                    onclick={ui.callback(Act::Run(act::RunAct::Return(id)))}
                 >
                     if row.is_branch {
                         { icon("fork") }
@@ -228,7 +229,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                         <i class="live-dot" aria-hidden="true" />
                     }
                     <span class={classes!("run-name", (!row.is_branch || !row.name.is_empty()).then_some("strong"))}>{ rich(&row.title) }</span>
-                    <span class="run-end num">{ if row.is_present { ui.say(Word::PresentRun) } else { &*row.end } }</span>
+                    <span class="run-end num">{ if row.is_present { ui.translate(Word::PresentRun) } else { &*row.end } }</span>
                 </button>
                 if !row.is_live {
                     <button
@@ -237,7 +238,7 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
                         class="icon-button"
                         aria-label={label.clone()}
                         title={label}
-                        aria-expanded={aria(*is_renamed)}
+                        aria-expanded={aria_bool(*is_renamed)}
                         onclick={toggle}
                     >
                         { icon("pen") }
@@ -246,10 +247,10 @@ fn Item(ItemProps { ui, row }: &ItemProps) -> Html {
             </div>
             if *is_renamed {
                 <form class="run-rename" {onsubmit} {onkeydown}>
-                    <input ref={field} name="name" ~defaultValue={&*row.name} maxlength="80" autocomplete="off" aria-label={ui.say(Word::RunName)} />
-                    <button class="button">{ ui.say(Word::Save) }</button>
+                    <input ref={field} name="name" ~defaultValue={&*row.name} maxlength="80" autocomplete="off" aria-label={ui.translate(Word::RunName)} />
+                    <button class="button">{ ui.translate(Word::Save) }</button>
                     if !row.is_present {
-                        <button type="button" class="button" onclick={ui.act(Act::Run(act::RunAct::Delete(id)))}>{ ui.say(Word::Delete) }</button>
+                        <button type="button" class="button" onclick={ui.callback(Act::Run(act::RunAct::Delete(id)))}>{ ui.translate(Word::Delete) }</button>
                     }
                 </form>
             }

@@ -38,34 +38,35 @@ pub(crate) fn other_groups(world: &World, group: &Rc<str>) -> Vec<Rc<str>> {
     groups.into_iter().filter(|other| *other != group).cloned().collect()
 }
 
-pub(super) fn tools(ui: &Ui, crew: &MembershipControls) -> Html {
+pub(super) fn render_controls(ui: &Ui, crew: &MembershipControls) -> Html {
     html! {
         <div class="crew">
-            <button type="button" class="button" onclick={ui.act(Act::Join(None, crew.group.clone()))}>
-                { icon("plus") }{ ui.say(Word::Consumer) }
+            <button type="button" class="button" onclick={ui.callback(Act::Join(None, crew.group.clone()))}>
+                { icon("plus") }{ ui.translate(Word::Consumer) }
             </button>
             if let Some((_, name)) = &crew.selected {
-                <span class="dim">{ ui.say(Word::Selected) }{ ": " }<b>{ &**name }</b></span>
-                <button type="button" class="button" onclick={ui.act(Act::Do(Command::Close { client: name.clone() }))}>
-                    { ui.say(Word::Close) }
+                <span class="dim">{ ui.translate(Word::Selected) }{ ": " }<b>{ &**name }</b></span>
+                <button type="button" class="button" onclick={ui.callback(Act::Do(Command::Close { client: name.clone() }))}>
+                    { ui.translate(Word::Close) }
                 </button>
-                { move_to(ui, &crew.others, name) }
+                { move_to_group_selector(ui, &crew.others, name) }
             }
         </div>
     }
 }
 
-pub(crate) fn move_to(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
+pub(crate) fn move_to_group_selector(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
     if groups.is_empty() {
         return Html::default();
     }
     let name = name.clone();
-    let onchange = ui
-        .act_of(move |event: Event| Some(Act::Join(Some(name.clone()), selected_value(&event).filter(|group| !group.is_empty())?.into())));
+    let onchange = ui.filter_callback(move |event: Event| {
+        Some(Act::Join(Some(name.clone()), selected_value(&event).filter(|group| !group.is_empty())?.into()))
+    });
     // The key resets the selector after a move, when the list of groups changes.
     html! {
-        <select key={groups.join(",")} class="crew-move" aria-label={ui.say(Word::MoveToGroup)} {onchange}>
-            <option value="" selected=true>{ ui.say(Word::MoveToGroup) }</option>
+        <select key={groups.join(",")} class="crew-move" aria-label={ui.translate(Word::MoveToGroup)} {onchange}>
+            <option value="" selected=true>{ ui.translate(Word::MoveToGroup) }</option>
             for group in groups {
                 <option value={group.to_string()}>{ &**group }</option>
             }
@@ -73,9 +74,9 @@ pub(crate) fn move_to(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
     }
 }
 
-/// The commands that make a consumer join `group` with the same settings as its last member. `consumer` names an existing consumer, which
-/// is closed first; `None` creates a new one.
-pub(crate) fn join(world: &World, consumer: Option<&Rc<str>>, group: &Rc<str>) -> Vec<Command> {
+/// Returns the commands that add a consumer to `group`, with the same settings as the group's last member. If `consumer` names an existing
+/// consumer, that consumer is closed first. If it is `None`, a new consumer is created.
+pub(crate) fn join_commands(world: &World, consumer: Option<&Rc<str>>, group: &Rc<str>) -> Vec<Command> {
     let Some(like) = members(world, group).last() else { return Vec::new() };
     let mut commands = Vec::new();
     if let Some(name) = consumer.filter(|name| world.client(name).is_some_and(|node| world.is_up(node))) {

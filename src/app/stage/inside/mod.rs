@@ -37,7 +37,7 @@ use std::rc::Rc;
 use view::{Opened, OpenedView};
 use yew::{Html, html};
 
-/// How many steps of twin runs are simulated per frame during playback.
+/// The number of simulation steps that twin runs may take per animation frame during playback.
 const TWIN_STEPS_PER_FRAME: usize = 4_000;
 /// A group with at least this many members opens on the members overview.
 const MIN_LARGE_GROUP_MEMBERS: usize = 7;
@@ -46,7 +46,7 @@ const MIN_LARGE_GROUP_MEMBERS: usize = 7;
 #[derive(Debug, Default, PartialEq)]
 enum InsideBody {
     Batches(ProducerInside),
-    /// The last field is the available width in CSS pixels.
+    /// The rebalance tab. The `f64` is the available width in CSS pixels.
     Rebalance(RebalanceInside, MembershipControls, f64),
     Members(MembersInside, MembershipControls, MemberOptions),
     Transactions(TransactionInside),
@@ -71,7 +71,7 @@ fn tabs(world: &World, thing: &Selected) -> &'static [InsideTab] {
     }
 }
 
-/// Reads the content of a tab that needs no twins. `window` is the window's width in CSS pixels.
+/// Reads the content of a tab that does not compare the run with twin runs. `window` is the window's width in CSS pixels.
 fn read(player: &Player, thing: &Selected, tab: InsideTab, selected: Option<&Selected>, window: f64) -> Option<InsideBody> {
     let world = player.lab.world();
     let room = pieces::cells_per_row(window);
@@ -100,7 +100,7 @@ pub(crate) struct InsideState {
     thing: Option<Selected>,
     tab: Option<InsideTab>,
     compared: ProtocolComparison,
-    /// The filter for the members that aren't dimmed.
+    /// The category of members to highlight by dimming all others, or `None` to dim no member.
     highlighted: Option<MemberCategory>,
     view: Rc<OpenedView>,
 }
@@ -111,7 +111,7 @@ impl InsideState {
         self.thing.as_ref()
     }
 
-    /// The twin with this change that the opened group is compared with.
+    /// Returns the twin run that applies `change`, if the opened group is being compared with such a twin.
     pub(crate) fn twin(&self, change: &Change) -> Option<&Twin> {
         let twins = self.compared.twins.iter().map(|(_, twin, _)| twin);
         twins.filter(|twin| twin.stopped.is_none()).find(|twin| twin.change == *change)
@@ -123,11 +123,11 @@ impl InsideState {
         }
     }
 
-    pub(crate) fn dim_all_but(&mut self, only: Option<MemberCategory>) {
+    pub(crate) fn highlight_category(&mut self, only: Option<MemberCategory>) {
         self.highlighted = only;
     }
 
-    pub(crate) fn tab(&mut self, tab: InsideTab) {
+    pub(crate) fn select_tab(&mut self, tab: InsideTab) {
         self.tab = Some(tab);
     }
 
@@ -144,7 +144,7 @@ impl InsideState {
             }
             (Some(InsideTab::Members), Selected::Group(group)) => {
                 let read = inside::members::read(&mut self.compared, &player.lab, group);
-                let options = MemberOptions { width: width(window), only: self.highlighted };
+                let options = MemberOptions { width: width(window), highlighted: self.highlighted };
                 read.map(|view| InsideBody::Members(view, crew::read(world, group, selected), options))
             }
             _ => tab.and_then(|tab| read(player, thing, tab, selected, window)),
@@ -154,7 +154,7 @@ impl InsideState {
         set_if_changed(&mut self.view, OpenedView { kind, name, tabs, tab, body });
     }
 
-    /// Advances the twins for one frame if the open tab compares the run with them. Returns true while there is work left.
+    /// If the open tab compares the run with twin runs, advances the twins for one frame. Returns true while there is work left.
     pub(crate) fn advance_twins(&mut self, player: &Player) -> bool {
         let Some(Selected::Group(group)) = &self.thing else { return false };
         let Some(own) = GroupProtocol::of(player.lab.world(), group) else { return false };
@@ -168,15 +168,17 @@ impl InsideState {
         self.compared.advance(&player.lab, group, &others, steps)
     }
 
-    /// Renders the opened item's extra content in the rail, above the selection panel.
+    /// Renders the opened item's extra content for the side panel, where it appears above the selection's details.
     pub(crate) fn rail_content(&self, ui: &Ui) -> Html {
         match &self.view.body {
-            InsideBody::Members(view, crew, options) if self.thing.is_some() => members::at_a_glance(ui, view, crew, options.only),
+            InsideBody::Members(view, crew, options) if self.thing.is_some() => {
+                members::render_summary(ui, view, crew, options.highlighted)
+            }
             _ => Html::default(),
         }
     }
 
-    /// The command that acknowledges the record which the opened share group shows in detail.
+    /// Builds the command that acknowledges the record selected in the opened share group's view.
     pub(crate) fn acknowledge_command(&self, answer: Acknowledgement) -> Option<Command> {
         let InsideBody::Records(ShareInside { selected_record: Some(story), .. }) = &self.view.body else { return None };
         let consumer = story.holder.as_ref()?.name.clone();

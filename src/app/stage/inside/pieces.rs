@@ -15,8 +15,8 @@ pub(super) fn cells_per_row(window: f64) -> usize {
     ((window - rail - names) / cell).max(4.0) as usize
 }
 
-/// A table whose cells are buttons. Arrow keys move the focus. W (why) acts like Enter, because selecting a cell already shows its
-/// explanation.
+/// Renders a table whose cells are buttons. Arrow keys move the focus. The W key ("Why?") acts like Enter, because selecting a cell already
+/// shows its explanation.
 pub(super) fn grid(class: &'static str, name: &'static str, rows: Html) -> Html {
     html! { <table class={classes!("cells", class)} aria-label={name} onkeydown={move_focus}><tbody>{ rows }</tbody></table> }
 }
@@ -77,7 +77,7 @@ fn vertical_neighbor(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     }
 }
 
-/// A row on a time axis where every step has the same width, so that 4 ms and 40 s are both readable.
+/// One row of a table with a column per event. All columns are equally wide, so that intervals of 4 ms and of 40 s are both readable.
 pub(super) struct StepRow {
     pub(super) name: Html,
     /// The row's accessible label, in one sentence.
@@ -87,7 +87,7 @@ pub(super) struct StepRow {
     pub(super) tail: Html,
 }
 
-/// A time interval, drawn as a bar from one step to another.
+/// A time interval, drawn as a bar from one event's column to another's.
 pub(super) struct Bar {
     pub(super) from: Micros,
     pub(super) to: Micros,
@@ -95,8 +95,8 @@ pub(super) struct Bar {
     pub(super) text: Html,
 }
 
-/// A table with one column per step. `heads` has the time and heading of each step. Columns after `now` are dimmed.
-pub(super) fn steps(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows: Vec<StepRow>) -> Html {
+/// Renders a table with one column per event. `heads` holds the time and heading of each column. Columns later than `now` are dimmed.
+pub(super) fn step_table(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows: Vec<StepRow>) -> Html {
     let column = |at: Micros| heads.partition_point(|(start, _)| *start < at);
     let passed = column(now).clamp(1, heads.len().max(1));
     let bars = |row: &StepRow| {

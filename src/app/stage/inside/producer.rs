@@ -1,15 +1,15 @@
 //! The inside of a producer: its batches, the requests in flight, and the timers of one batch.
 
-use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
+use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, aria, rich};
+use crate::app::ui::{Ui, aria_bool, rich};
 use kafka_playground::kafka::clients::producer::BatchState;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::inside::producer::{
     BatchEvent, BatchLifecycle, BatchTimer, BatchView, ConnectionView, PartitionBatches, ProducerInside,
 };
-use kafka_playground::text::{Word, inside as say, seconds_left, span};
+use kafka_playground::text::{Word, inside as say, session_time_left_label, span};
 use yew::prelude::*;
 
 /// The batch states listed in the legend.
@@ -33,26 +33,26 @@ fn class_of(state: BatchState) -> &'static str {
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &ProducerInside) -> Html {
+pub(super) fn render(ui: &Ui, view: &ProducerInside) -> Html {
     let rows = view.rows.iter().map(|row| batches(ui, row)).collect();
     let connections = view.connections.iter().map(|connection| slots(ui, connection, view.max_in_flight)).collect();
     html! {
         <>
             <div class="inside-columns">
                 <section class="inside-card">
-                    <h3>{ ui.say(Word::Batches) }<span class="kicker">{ ui.say(Word::InSequence) }</span></h3>
-                    { grid("batches", ui.say(Word::Batches), rows) }
+                    <h3>{ ui.translate(Word::Batches) }<span class="kicker">{ ui.translate(Word::InSequence) }</span></h3>
+                    { grid("batches", ui.translate(Word::Batches), rows) }
                     if view.others > 0 {
-                        <p class="dim">{ say::other_partitions(ui.lang, view.others as i64) }</p>
+                        <p class="dim">{ say::other_partitions_label(ui.lang, view.others as i64) }</p>
                     }
                     if view.blocked > 0 {
-                        <p class="bad">{ say::blocked(ui.lang, view.blocked as i64) }</p>
+                        <p class="bad">{ say::blocked_records_label(ui.lang, view.blocked as i64) }</p>
                     }
-                    <p class="dim">{ say::identity(ui.lang, view.identity) }{ " · " }{ rich(&say::memory(ui.lang, view.memory)) }</p>
+                    <p class="dim">{ say::producer_id_label(ui.lang, view.identity) }{ " · " }{ rich(&say::describe_buffer_memory(ui.lang, view.memory)) }</p>
                 </section>
                 <section class="inside-card">
-                    <h3>{ ui.say(Word::InFlight) }<span class="kicker">{ ui.say(Word::OneConnection) }</span></h3>
-                    { grid("slots", ui.say(Word::InFlight), connections) }
+                    <h3>{ ui.translate(Word::InFlight) }<span class="kicker">{ ui.translate(Word::OneConnection) }</span></h3>
+                    { grid("slots", ui.translate(Word::InFlight), connections) }
                 </section>
             </div>
             if let Some(life) = &view.selected_batch {
@@ -65,7 +65,7 @@ pub(super) fn inside(ui: &Ui, view: &ProducerInside) -> Html {
 /// A partition's batches, in order.
 fn batches(ui: &Ui, row: &PartitionBatches) -> Html {
     html! {
-        <tr key={row.partition.to_string()} aria-label={say::batches(ui.lang, row)}>
+        <tr key={row.partition.to_string()} aria-label={say::batch_row_label(ui.lang, row)}>
             <th scope="row">
                 <b class="mono">{ row.partition.to_string() }</b>
                 <span class="dim">{ leader(ui, row.leader) }</span>
@@ -86,12 +86,12 @@ fn batches(ui: &Ui, row: &PartitionBatches) -> Html {
 }
 
 fn leader(ui: &Ui, leader: Option<i32>) -> String {
-    leader.map_or_else(|| ui.say(Word::NoLeader).to_owned(), |id| format!("{} {id}", ui.say(Word::Leader)))
+    leader.map_or_else(|| ui.translate(Word::NoLeader).to_owned(), |id| format!("{} {id}", ui.translate(Word::Leader)))
 }
 
 fn batch(ui: &Ui, row: &PartitionBatches, batch: &BatchView) -> Html {
     let first = batch.records.first().map(|(record, _)| *record);
-    let act = first.map(|record| ui.act(Act::Select(Some(Selected::Why(WhyTarget::Send(record))))));
+    let act = first.map(|record| ui.callback(Act::Select(Some(Selected::Why(WhyTarget::Send(record))))));
     let tries = (batch.tries > 1).then(|| format!("{}×", batch.tries));
     let left = batch.left.map(|us| span(ui.lang, us));
     html! {
@@ -99,8 +99,8 @@ fn batch(ui: &Ui, row: &PartitionBatches, batch: &BatchView) -> Html {
             type="button"
             class={classes!("batch", class_of(batch.state))}
             tabindex={tab_index(&row.batches, batch)}
-            aria-pressed={aria(batch.is_picked)}
-            aria-label={say::batch(ui.lang, batch)}
+            aria-pressed={aria_bool(batch.is_picked)}
+            aria-label={say::batch_label(ui.lang, batch)}
             onclick={act}
         >
             <span class="batch-records" aria-hidden="true">
@@ -131,7 +131,7 @@ fn slots(ui: &Ui, connection: &ConnectionView, all: usize) -> Html {
         }
     };
     html! {
-        <tr key={connection.broker} aria-label={say::connection(ui.lang, connection, all)}>
+        <tr key={connection.broker} aria-label={say::connection_label(ui.lang, connection, all)}>
             <th scope="row"><b>{ format!("broker-{}", connection.broker) }</b><span class="dim num">{ taken }{ "/" }{ all }</span></th>
             <td>
                 <div class="cells-line">
@@ -139,7 +139,7 @@ fn slots(ui: &Ui, connection: &ConnectionView, all: usize) -> Html {
                         <span class="slot batch-in-flight">{ for request.iter().map(carries) }</span>
                     }
                     for _ in 0..connection.others {
-                        <span class="slot is-other" title={ui.say(Word::OtherRequest)}></span>
+                        <span class="slot is-other" title={ui.translate(Word::OtherRequest)}></span>
                     }
                     for _ in taken..all.min(8) {
                         <span class="slot"></span>
@@ -156,15 +156,15 @@ fn timers(ui: &Ui, life: &BatchLifecycle) -> Html {
     let head = |(at, step): &(i64, BatchEvent)| {
         let word = match step {
             BatchEvent::Created => "send()",
-            BatchEvent::Sent if std::mem::replace(&mut has_gone, true) => ui.say(Word::SentAgain),
-            BatchEvent::Sent => ui.say(Word::Sent),
-            BatchEvent::Refused => ui.say(Word::RefusedStep),
-            BatchEvent::Acknowledged => ui.say(Word::Acked),
-            BatchEvent::Failed => ui.say(Word::GivenUp),
-            BatchEvent::Now => ui.say(Word::PresentRun),
-            BatchEvent::WillGo => ui.say(Word::WillGo),
-            BatchEvent::WillTimeOut => ui.say(Word::WillTimeOut),
-            BatchEvent::WillFail => ui.say(Word::WillFail),
+            BatchEvent::Sent if std::mem::replace(&mut has_gone, true) => ui.translate(Word::SentAgain),
+            BatchEvent::Sent => ui.translate(Word::Sent),
+            BatchEvent::Refused => ui.translate(Word::RefusedStep),
+            BatchEvent::Acknowledged => ui.translate(Word::Acked),
+            BatchEvent::Failed => ui.translate(Word::GivenUp),
+            BatchEvent::Now => ui.translate(Word::PresentRun),
+            BatchEvent::WillGo => ui.translate(Word::WillGo),
+            BatchEvent::WillTimeOut => ui.translate(Word::WillTimeOut),
+            BatchEvent::WillFail => ui.translate(Word::WillFail),
         };
         let class = match step {
             BatchEvent::Refused | BatchEvent::Failed => Some("is-refused"),
@@ -177,7 +177,7 @@ fn timers(ui: &Ui, life: &BatchLifecycle) -> Html {
             html! { <span {class}>{ word }<small>{ if *at > life.created_at { span(ui.lang, at - life.created_at) } else { "0".to_owned() } }</small></span> },
         )
     };
-    // Two steps of one instant share a column, which shows the later.
+    // If two events happen at the same instant, they share a column, and its heading names the second event.
     let mut heads: Vec<(i64, Html)> = Vec::new();
     for (at, shown) in life.steps.iter().map(head) {
         heads.pop_if(|(before, _)| *before == at);
@@ -185,16 +185,16 @@ fn timers(ui: &Ui, life: &BatchLifecycle) -> Html {
     }
     let rows = life.timers.iter().map(|timer| row(ui, life, timer)).collect();
     let sequences = life.sequences.map(|(first, last)| if first == last { first.to_string() } else { format!("{first}–{last}") });
-    let (headline, because) = say::batch_status(ui.lang, life);
-    let legend = LEGEND_STATES.map(|state| (class_of(state), say::batch_state(ui.lang, state)));
+    let (headline, because) = say::describe_batch_status(ui.lang, life);
+    let legend = LEGEND_STATES.map(|state| (class_of(state), say::batch_state_label(ui.lang, state)));
     html! {
         <>
             <section class="inside-card">
                 <h3>
-                    { ui.say(Word::FromSend) }
+                    { ui.translate(Word::FromSend) }
                     <span class="kicker"><code>{ life.partition.to_string() }</code>{ " " }{ sequences }</span>
                 </h3>
-                { steps(ui.say(Word::FromSend).to_owned(), heads, life.until, rows) }
+                { step_table(ui.translate(Word::FromSend).to_owned(), heads, life.until, rows) }
             </section>
             { footer(&headline, &because, &legend) }
         </>
@@ -212,11 +212,11 @@ fn row(ui: &Ui, life: &BatchLifecycle, timer: &BatchTimer) -> StepRow {
     bars.extend(timer.ends_at.map(|at| Bar { from: life.until, to: at, class: "is-left", text: html! { span(ui.lang, at - life.until) } }));
     StepRow {
         name: html! { <><code>{ timer.name }</code><span class="dim">{ span(ui.lang, timer.length) }</span></> },
-        label: say::timer(ui.lang, timer, left),
+        label: say::timer_label(ui.lang, timer, left),
         bars,
         tail: left.map_or_else(
-            || html! { <span class="dim">{ ui.say(Word::NotRunning) }</span> },
-            |left| html! { <b>{ seconds_left(ui.lang, left) }</b> },
+            || html! { <span class="dim">{ ui.translate(Word::NotRunning) }</span> },
+            |left| html! { <b>{ session_time_left_label(ui.lang, left) }</b> },
         ),
     }
 }

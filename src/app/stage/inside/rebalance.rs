@@ -1,6 +1,6 @@
 //! The inside view of a rebalance: each member's partitions over time, in this run and in reruns with other protocols.
 
-use super::crew::{MembershipControls, tools};
+use super::crew::{MembershipControls, render_controls};
 use crate::app::act::{Act, Selected};
 use crate::app::stage::pieces::{hexagon, number_ranges};
 use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
@@ -10,7 +10,7 @@ use kafka_playground::lab::change::Change;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::inside::rebalance::{LineSegment, MemberRow, PartitionLine, ProtocolRebalance, RebalanceInside, SegmentKind};
 use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{Word, list, rebalance as say, span};
 use std::rc::Rc;
@@ -45,15 +45,15 @@ impl Axis {
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &RebalanceInside, crew: &MembershipControls, room: f64) -> Html {
+pub(super) fn render(ui: &Ui, view: &RebalanceInside, crew: &MembershipControls, room: f64) -> Html {
     let axis = Axis::new(view, room);
-    let (headline, because) = say::compared(ui.lang, &view.by_protocol);
+    let (headline, because) = say::describe_comparison(ui.lang, &view.by_protocol);
     // Tab reaches the first bar, and arrow keys the others.
     let first = view.by_protocol.iter().position(|one| one.is_this_run && !one.members.is_empty());
     html! {
         <div class="rebalance roam" onkeydown={move_focus_by_arrow_key}>
             <div class="rebalance-head">
-                { tools(ui, crew) }
+                { render_controls(ui, crew) }
                 <p>{ rich(&headline) }{ " " }<span class="caption-why">{ rich(&because) }</span></p>
             </div>
             { ruler(ui, &axis, view.began) }
@@ -73,9 +73,9 @@ fn ruler(ui: &Ui, axis: &Axis, began: Micros) -> Html {
     let step = steps.find(|step| (axis.to - began) as f64 / (*step as f64) <= fits).unwrap_or(1_000 * SECOND);
     let ticks = (0..).map(|tick| began + tick * step).take_while(|at| *at <= axis.to && axis.x(*at) + 18.0 < axis.width);
     html! {
-        <svg class="rebalance-time" viewBox={format!("0 0 {} 16", n(axis.width))} aria-hidden="true">
+        <svg class="rebalance-time" viewBox={format!("0 0 {} 16", svg_number(axis.width))} aria-hidden="true">
             for (tick, at) in ticks.enumerate() {
-                <text class="text-11 dim num" x={n(axis.x(at))} y="12" text-anchor="middle">
+                <text class="text-11 dim num" x={svg_number(axis.x(at))} y="12" text-anchor="middle">
                     if tick == 0 { { &*clock_at(at) } } else { { "+" }{ span(ui.lang, at - began) } }
                 </text>
             }
@@ -88,7 +88,7 @@ fn run_section(ui: &Ui, lived: &ProtocolRebalance, group: &Rc<str>, axis: &Axis,
     let is_measured = lived.stopped.is_none() && lived.progress == 100;
     let name = say::protocol_name(lived.protocol);
     let bad = |is_so: bool| if is_so { "num warn" } else { "num" };
-    let (reads, after) = say::reads_after(ui.lang, figures);
+    let (reads, after) = say::time_to_read_statistic(ui.lang, figures);
     html! {
         <section class="rebalance-run" aria-label={name}>
             <div class="rebalance-run-members">
@@ -96,31 +96,31 @@ fn run_section(ui: &Ui, lived: &ProtocolRebalance, group: &Rc<str>, axis: &Axis,
                     <h3>{ name }</h3>
                     <code class="dim">{ say::protocol_configs(lived.protocol) }</code>
                     if is_measured {
-                        <b class={classes!("rebalance-verdict", (!figures.stopped.is_empty()).then_some("warn"))}>{ say::verdict(ui.lang, figures) }</b>
+                        <b class={classes!("rebalance-verdict", (!figures.stopped.is_empty()).then_some("warn"))}>{ say::short_summary(ui.lang, figures) }</b>
                     }
                     if lived.is_this_run {
-                        <span class="rebalance-this-run">{ ui.say(Word::ThisRun) }</span>
+                        <span class="rebalance-this-run">{ ui.translate(Word::ThisRun) }</span>
                     } else if is_measured {
-                        <button type="button" class="text-button" onclick={ui.act(Act::OpenTwin(Change::Protocol { group: group.clone(), protocol: lived.protocol }))}>
-                            { ui.say(Word::OpenThisRun) }
+                        <button type="button" class="text-button" onclick={ui.callback(Act::OpenTwin(Change::Protocol { group: group.clone(), protocol: lived.protocol }))}>
+                            { ui.translate(Word::OpenThisRun) }
                         </button>
                     }
                 </header>
                 if is_measured {
                     { bars(ui, lived, axis, began, is_first) }
                 } else {
-                    <p class="dim">{ rich(&say::not_measured(ui.lang, lived.stopped.as_ref(), lived.progress)) }</p>
+                    <p class="dim">{ rich(&say::describe_missing_stats(ui.lang, lived.stopped.as_ref(), lived.progress)) }</p>
                 }
             </div>
             if is_measured {
                 <dl class="rebalance-figures">
                     <div>
-                        <dt>{ ui.say(Word::MembersStopped) }</dt>
-                        <dd class={bad(!figures.stopped.is_empty())}>{ say::stopped(ui.lang, figures) }</dd>
+                        <dt>{ ui.translate(Word::MembersStopped) }</dt>
+                        <dd class={bad(!figures.stopped.is_empty())}>{ say::stopped_members_label(ui.lang, figures) }</dd>
                     </div>
                     <div>
-                        <dt>{ ui.say(Word::PartitionsUnread) }</dt>
-                        <dd class={bad(figures.unread > 0)}>{ say::unread(ui.lang, figures) }</dd>
+                        <dt>{ ui.translate(Word::PartitionsUnread) }</dt>
+                        <dd class={bad(figures.unread > 0)}>{ say::unread_partitions_label(ui.lang, figures) }</dd>
                     </div>
                     <div><dt>{ reads }</dt><dd class="num">{ after }</dd></div>
                 </dl>
@@ -129,7 +129,7 @@ fn run_section(ui: &Ui, lived: &ProtocolRebalance, group: &Rc<str>, axis: &Axis,
     }
 }
 
-/// The y coordinate of each member's first line, followed by the total height.
+/// Returns the y coordinate of the top of each member's row. An extra last element holds the total height.
 fn member_tops(members: &[MemberRow]) -> Vec<f64> {
     let height = |row: &MemberRow| row.lines.len().max(1) as f64 * LINE_HEIGHT_PX + MEMBER_GAP_PX;
     let mut top = 4.0;
@@ -150,11 +150,11 @@ fn bars(ui: &Ui, lived: &ProtocolRebalance, axis: &Axis, began: Micros, is_first
         <>
             <svg
                 class="drawing rebalance-bars"
-                viewBox={format!("0 0 {} {}", n(axis.width), n(height))}
+                viewBox={format!("0 0 {} {}", svg_number(axis.width), svg_number(height))}
                 role="list"
-                aria-label={ui.say(Word::WhoReadsWhat)}
+                aria-label={ui.translate(Word::WhoReadsWhat)}
             >
-                <path class="hairline rebalance-start" d={format!("M{} 0V{}", n(axis.x(began)), n(height))} aria-hidden="true" />
+                <path class="hairline rebalance-start" d={format!("M{} 0V{}", svg_number(axis.x(began)), svg_number(height))} aria-hidden="true" />
                 for (at, row) in lived.members.iter().enumerate() {
                     { member(ui, row, lived, axis, y((at, 0)), (is_first && at == 0, is_wide)) }
                 }
@@ -165,13 +165,13 @@ fn bars(ui: &Ui, lived: &ProtocolRebalance, axis: &Axis, began: Micros, is_first
                 </g>
             </svg>
             if lived.others > 0 {
-                <p class="dim">{ say::other_members(ui.lang, lived.others) }</p>
+                <p class="dim">{ say::other_members_label(ui.lang, lived.others) }</p>
             }
         </>
     }
 }
 
-/// How many lines the member had at time `at`; at least one.
+/// The number of partition bars stacked in the member's row at time `at`. It is at least one.
 fn line_count_at(row: &MemberRow, at: Micros) -> f64 {
     let began = |line: &&PartitionLine| line.stretches.first().is_some_and(|first| first.from <= at);
     row.lines.iter().filter(began).count().max(1) as f64
@@ -182,8 +182,8 @@ fn handover_line(x: f64, from: f64, to: f64) -> Html {
     let (from, to) = if from < to { (from + BAR_HEIGHT_PX, to + BAR_HEIGHT_PX / 2.0) } else { (from, to + BAR_HEIGHT_PX / 2.0) };
     html! {
         <>
-            <path class="rebalance-handover" d={format!("M{} {}V{}", n(x), n(from), n(to))} />
-            <circle class="rebalance-handover-end" cx={n(x)} cy={n(to)} r="2.2" />
+            <path class="rebalance-handover" d={format!("M{} {}V{}", svg_number(x), svg_number(from), svg_number(to))} />
+            <circle class="rebalance-handover-end" cx={svg_number(x)} cy={svg_number(to)} r="2.2" />
         </>
     }
 }
@@ -191,7 +191,7 @@ fn handover_line(x: f64, from: f64, to: f64) -> Html {
 fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top: f64, (is_first, is_wide): (bool, bool)) -> Html {
     let newcomer = lived.stats.newcomers.iter().find(|newcomer| newcomer.name == row.name);
     let first_read = newcomer.and_then(|newcomer| newcomer.reads).map(|(first, _)| first);
-    let sentence = say::member(ui.lang, row, first_read);
+    let sentence = say::describe_member(ui.lang, row, first_read);
     let height = row.lines.len().max(1) as f64 * LINE_HEIGHT_PX;
     let state = match row {
         row if row.ended.is_some() => Some(Word::Closed),
@@ -206,7 +206,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
     html! {
         <g role="listitem" aria-label={sentence}>
             if top > 10.0 {
-                <path class="hairline" d={format!("M0 {}H{}", n(top - MEMBER_GAP_PX / 2.0 - 0.5), n(axis.width))} aria-hidden="true" />
+                <path class="hairline" d={format!("M0 {}H{}", svg_number(top - MEMBER_GAP_PX / 2.0 - 0.5), svg_number(axis.width))} aria-hidden="true" />
             }
             <g
                 class="rebalance-member"
@@ -214,14 +214,14 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
                 tabindex="-1"
                 data-roam="true"
                 aria-label={row.name.to_string()}
-                onclick={ui.act(select)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
+                onclick={ui.callback(select)}
+                onkeydown={ui.filter_callback(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
                 <title>{ &*row.name }</title>
-                <text class="text-12 strong" x="0" y={n(middle)}>{ truncate_to_width(&row.name, FontFace::Strong, 12.0, axis.left - 4.0) }</text>
+                <text class="text-12 strong" x="0" y={svg_number(middle)}>{ truncate_to_width(&row.name, FontFace::Strong, 12.0, axis.left - 4.0) }</text>
             </g>
-            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.say(state)).filter(|state| beside + width(state, FontFace::Sans, 11.0) < axis.left) {
-                <text class="text-11 dim" x={n(beside)} y={n(middle)} aria-hidden="true">{ state }</text>
+            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.translate(state)).filter(|state| beside + width(state, FontFace::Sans, 11.0) < axis.left) {
+                <text class="text-11 dim" x={svg_number(beside)} y={svg_number(middle)} aria-hidden="true">{ state }</text>
             }
             for (at, line) in row.lines.iter().enumerate() {
                 for (nth, stretch) in line.stretches.iter().filter(|stretch| stretch.to >= axis.from && stretch.from <= axis.to).enumerate() {
@@ -232,10 +232,10 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
                 for (from, to) in &row.busy {
                     <rect
                         class="rebalance-busy"
-                        x={n(axis.x(*from))}
-                        y={n(top)}
-                        width={n(axis.x(*to) - axis.x(*from))}
-                        height={n(line_count_at(row, *from) * LINE_HEIGHT_PX - 2.0)}
+                        x={svg_number(axis.x(*from))}
+                        y={svg_number(top)}
+                        width={svg_number(axis.x(*to) - axis.x(*from))}
+                        height={svg_number(line_count_at(row, *from) * LINE_HEIGHT_PX - 2.0)}
                     />
                 }
                 if let Some(at) = row.joined {
@@ -246,7 +246,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
     }
 }
 
-/// Whether the line above has an identical unread interval. Partitions that wait together are labelled only once.
+/// Whether the bar directly above `stretch` shows the same unread interval. Partitions that wait together are labelled only once.
 fn is_labelled_above(row: &MemberRow, at: usize, stretch: &LineSegment) -> bool {
     let above = at.checked_sub(1).and_then(|above| row.lines.get(above));
     let same = |one: &LineSegment| (one.from, one.to, &one.bar) == (stretch.from, stretch.to, &stretch.bar);
@@ -270,15 +270,15 @@ fn interval_bar(
     let (class, text) = match &stretch.bar {
         SegmentKind::Stays => ("rebalance-bar", names),
         SegmentKind::Moves => ("rebalance-bar is-moved", names),
-        SegmentKind::Unread(waits) => ("rebalance-bar is-unread", say::waits(ui.lang, waits)),
+        SegmentKind::Unread(waits) => ("rebalance-bar is-unread", say::unread_reason_label(ui.lang, waits)),
     };
     let fits = width(&text, FontFace::Sans, 10.5) + inset + 4.0 < wide;
-    let label = say::bar(ui.lang, &row.name, &list(&line.partitions), &stretch.bar, stretch.to - stretch.from);
+    let label = say::bar_label(ui.lang, &row.name, &list(&line.partitions), &stretch.bar, stretch.to - stretch.from);
     let shape = html! {
         <>
-            <rect class="rebalance-bar-ground" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR_HEIGHT_PX)} rx="2" />
+            <rect class="rebalance-bar-ground" x={svg_number(x)} y={svg_number(y)} width={svg_number(wide)} height={svg_number(BAR_HEIGHT_PX)} rx="2" />
             if fits && !is_told {
-                <text class="text-10" x={n(x + inset)} y={n(y + 10.0)} aria-hidden="true">{ text }</text>
+                <text class="text-10" x={svg_number(x + inset)} y={svg_number(y + 10.0)} aria-hidden="true">{ text }</text>
             }
         </>
     };
@@ -294,11 +294,11 @@ fn interval_bar(
             tabindex={if is_first { "0" } else { "-1" }}
             data-roam="true"
             aria-label={label}
-            onclick={ui.act(why)}
-            onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
+            onclick={ui.callback(why)}
+            onkeydown={ui.filter_callback(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
         >
             { shape }
-            <rect class="hit-area" x={n(x)} y={n(y)} width={n(wide)} height={n(BAR_HEIGHT_PX)} rx="2" />
+            <rect class="hit-area" x={svg_number(x)} y={svg_number(y)} width={svg_number(wide)} height={svg_number(BAR_HEIGHT_PX)} rx="2" />
         </g>
     }
 }
@@ -316,7 +316,7 @@ fn legend(ui: &Ui) -> Html {
                 <svg class="legend-sign" viewBox="0 0 16 16" aria-hidden="true">
                     <g class={class}><rect class="rebalance-bar-ground" x="1" y="4" width="14" height="8" rx="2" /></g>
                 </svg>
-                { ui.say(word) }
+                { ui.translate(word) }
             </li>
         }
     };
@@ -327,7 +327,7 @@ fn legend(ui: &Ui) -> Html {
             { entry(Word::ReadByNobody, "rebalance-bar is-unread") }
             <li class="legend-entry">
                 <svg class="legend-sign" viewBox="0 0 16 16" aria-hidden="true"><rect class="rebalance-busy" x="1" y="3" width="14" height="10" /></svg>
-                { ui.say(Word::DoesNotPoll) }
+                { ui.translate(Word::DoesNotPoll) }
             </li>
         </ul>
     }

@@ -1,8 +1,8 @@
 //! The inside view of a share group. A record is acquired by one member at a time, and is drawn in that member's row.
 
-use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
+use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, ConfigTarget, Selected};
-use crate::app::ui::{Ui, aria, clock_at, rich};
+use crate::app::ui::{Ui, aria_bool, clock_at, rich};
 use kafka_playground::kafka::record::share::RecordState;
 use kafka_playground::scene::inside::share::{
     AcquiredRange, DeliveryAttempt, DeliveryHistory, ShareCell, ShareInside, ShareMemberView, SharePartitionView,
@@ -28,29 +28,29 @@ fn class_of(state: Option<RecordState>) -> &'static str {
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &ShareInside) -> Html {
-    let legend = LEGEND_STATES.map(|state| (class_of(state), say::record_state(ui.lang, state)));
+pub(super) fn render(ui: &Ui, view: &ShareInside) -> Html {
+    let legend = LEGEND_STATES.map(|state| (class_of(state), say::record_state_label(ui.lang, state)));
     html! {
         <>
             <section class="inside-card">
-                <h3>{ ui.say(Word::SharedRecords) }<span class="kicker">{ ui.say(Word::ShareRows) }</span></h3>
+                <h3>{ ui.translate(Word::SharedRecords) }<span class="kicker">{ ui.translate(Word::ShareRows) }</span></h3>
                 { for view.partitions.iter().map(|one| partition(ui, view, one)) }
                 if view.others > 0 {
-                    <p class="dim">{ say::other_partitions(ui.lang, view.others as i64) }</p>
+                    <p class="dim">{ say::other_partitions_label(ui.lang, view.others as i64) }</p>
                 }
                 { for implicit_members(view).map(|name| explicit_mode_prompt(ui, name)) }
             </section>
             if let Some(story) = &view.selected_record {
                 { delivery_history(ui, view, story) }
             }
-            if let Some((headline, because)) = view.selected_record.as_ref().map(|story| say::shared_record_status(ui.lang, story, view.delivery_limit)) {
+            if let Some((headline, because)) = view.selected_record.as_ref().map(|story| say::describe_share_record(ui.lang, story, view.delivery_limit)) {
                 { footer(&headline, &because, &legend) }
             }
         </>
     }
 }
 
-/// The names of the members that use implicit acknowledgement, where the next poll accepts the records.
+/// The names of the members that use implicit acknowledgement, in which each poll accepts the records of the previous poll.
 fn implicit_members(view: &ShareInside) -> impl Iterator<Item = &Rc<str>> {
     let names = view.partitions.iter().flat_map(|one| &one.members).filter(|member| !member.explicit).map(|member| &member.name);
     names.collect::<BTreeSet<_>>().into_iter()
@@ -61,9 +61,9 @@ fn explicit_mode_prompt(ui: &Ui, name: &Rc<str>) -> Html {
         Act::Configure { of: ConfigTarget::Client(name.clone()), name: "share.acknowledgement.mode".into(), value: "explicit".into() };
     html! {
         <p class="share-by-hand">
-            <span>{ rich(&say::accepts_by_polling(ui.lang, name)) }</span>
-            <button type="button" class="button" title={ui.say(Word::AnswerByHandWhy)} onclick={ui.act(change)}>
-                { ui.say(Word::AnswerByHand) }<span class="visually-hidden">{ " (" }{ &**name }{ ")" }</span>
+            <span>{ rich(&say::implicit_ack_note(ui.lang, name)) }</span>
+            <button type="button" class="button" title={ui.translate(Word::AnswerByHandWhy)} onclick={ui.callback(change)}>
+                { ui.translate(Word::AnswerByHand) }<span class="visually-hidden">{ " (" }{ &**name }{ ")" }</span>
             </button>
         </p>
     }
@@ -75,10 +75,10 @@ fn partition(ui: &Ui, view: &ShareInside, one: &SharePartitionView) -> Html {
     let shown = one.members.iter().filter(|member| is_alone || !member.holds.is_empty());
     let rows = html! {
         <>
-            <tr class="offsets-log" aria-label={say::shared_log(ui.lang, one)}>
+            <tr class="offsets-log" aria-label={say::share_partition_label(ui.lang, one)}>
                 <th scope="row">
                     <b class="mono">{ one.partition.to_string() }</b>
-                    <span class="dim">{ ui.say(Word::Leader) }{ " " }{ one.leader }</span>
+                    <span class="dim">{ ui.translate(Word::Leader) }{ " " }{ one.leader }</span>
                 </th>
                 { for one.cells.iter().map(|cell| html! { <td>{ record(ui, view, one, cell) }</td> }) }
             </tr>
@@ -90,9 +90,9 @@ fn partition(ui: &Ui, view: &ShareInside, one: &SharePartitionView) -> Html {
     };
     html! {
         <div class="share-partition">
-            { grid("offsets", ui.say(Word::SharedRecords), rows) }
+            { grid("offsets", ui.translate(Word::SharedRecords), rows) }
             if one.idle > 0 && is_alone {
-                <p class="dim">{ say::idle_members(ui.lang, one.idle as i64) }</p>
+                <p class="dim">{ say::idle_members_label(ui.lang, one.idle as i64) }</p>
             }
         </div>
     }
@@ -111,9 +111,9 @@ fn record(ui: &Ui, view: &ShareInside, of: &SharePartitionView, cell: &ShareCell
             type="button"
             tabindex={tab_index(&of.cells, cell)}
             class={classes!("record", class_of(cell.state))}
-            aria-pressed={aria(is_picked)}
-            aria-label={say::shared_record(ui.lang, cell, view.delivery_limit)}
-            onclick={ui.act(Act::Select(Some(Selected::Record(of.partition.clone(), cell.at))))}
+            aria-pressed={aria_bool(is_picked)}
+            aria-label={say::share_record_label(ui.lang, cell, view.delivery_limit)}
+            onclick={ui.callback(Act::Select(Some(Selected::Record(of.partition.clone(), cell.at))))}
         >
             { cell.at.offset % 1_000 }<small>{ sign }</small>
             if view.delivery_limit <= 6 {
@@ -143,13 +143,13 @@ fn member(ui: &Ui, view: &ShareInside, of: &SharePartitionView, member: &ShareMe
         }
     }
     cells.push(gap(at, of.cells.len()));
-    let act = ui.act(Act::Select(Some(Selected::Consumer(member.node))));
+    let act = ui.callback(Act::Select(Some(Selected::Consumer(member.node))));
     let count: i64 = member.holds.iter().map(|held| held.last - held.first + 1).sum();
     html! {
-        <tr key={member.node.0} aria-label={say::shared_member(ui.lang, member)}>
+        <tr key={member.node.0} aria-label={say::share_member_label(ui.lang, member)}>
             <th scope="row">
                 <button type="button" class="link-button" onclick={act}>{ &*member.name }</button>
-                <span class="dim num">{ say::holds(ui.lang, count) }</span>
+                <span class="dim num">{ say::held_records_label(ui.lang, count) }</span>
             </th>
             { for cells }
         </tr>
@@ -170,26 +170,28 @@ fn dead_letters(ui: &Ui, of: &SharePartitionView, topic: &Rc<str>) -> Html {
     let sent = |cell: &ShareCell| html! { <td>if cell.is_dead_letter { <span class="record record-counts is-small">{ cell.at.offset % 1_000 }</span> }</td> };
     html! {
         <tr>
-            <th scope="row"><b class="mono">{ &**topic }</b><span class="dim">{ ui.say(Word::DeadLetters) }</span></th>
+            <th scope="row"><b class="mono">{ &**topic }</b><span class="dim">{ ui.translate(Word::DeadLetters) }</span></th>
             { for of.cells.iter().map(sent) }
         </tr>
     }
 }
 
-/// The deliveries of one record, and the acknowledgements that its current holder can send.
+/// Renders the delivery attempts of one record, and the acknowledgements that the member holding the record can send.
 fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Html {
     let now = story.now;
-    let title = ui.say(if story.deliveries.len() < 2 { Word::Deliveries } else { Word::WhyAgain });
+    let title = ui.translate(if story.deliveries.len() < 2 { Word::Deliveries } else { Word::WhyAgain });
     let mut heads: Vec<(Micros, Html)> = Vec::new();
     for one in &story.deliveries {
-        heads
-            .push((one.at, html! { <span>{ ui.say(Word::NthDelivery) }{ " " }{ one.number }<small>{ &*clock_at(one.at) }</small></span> }));
+        heads.push((
+            one.at,
+            html! { <span>{ ui.translate(Word::NthDelivery) }{ " " }{ one.number }<small>{ &*clock_at(one.at) }</small></span> },
+        ));
         if let Some((at, change)) = one.ended {
-            let end = html! { <span>{ say::delivery_end(ui.lang, change) }<small>{ &*clock_at(at) }</small></span> };
+            let end = html! { <span>{ say::delivery_end_label(ui.lang, change) }<small>{ &*clock_at(at) }</small></span> };
             heads.push((at, end));
         }
     }
-    // A record can be redelivered in the same instant in which it becomes available again.
+    // A record can be released and redelivered at the same instant.
     heads.dedup_by(|later, earlier| {
         later.0 == earlier.0 && {
             std::mem::swap(later, earlier);
@@ -208,7 +210,7 @@ fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Htm
                 { acknowledge_buttons(ui, story) }
             </h3>
             if !heads.is_empty() {
-                { steps(title.to_owned(), heads, now + 1, rows) }
+                { step_table(title.to_owned(), heads, now + 1, rows) }
             }
             <p class="dim">
                 <code>{ "share.record.lock.duration.ms" }</code>{ " " }{ span(ui.lang, view.lock_duration) }{ " · " }
@@ -219,7 +221,7 @@ fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Htm
 }
 
 fn member_deliveries(ui: &Ui, story: &DeliveryHistory, name: Option<&Rc<str>>) -> StepRow {
-    let word = name.map_or(ui.say(Word::FormerMember), |name| name);
+    let word = name.map_or(ui.translate(Word::FormerMember), |name| name);
     let own: Vec<&DeliveryAttempt> = story.deliveries.iter().filter(|one| one.member.as_ref() == name).collect();
     let bar = |one: &&DeliveryAttempt| {
         let to = one.ended.map_or(story.now, |(at, _)| at);
@@ -228,7 +230,7 @@ fn member_deliveries(ui: &Ui, story: &DeliveryHistory, name: Option<&Rc<str>>) -
     };
     StepRow {
         name: html! { <b>{ word }</b> },
-        label: say::deliveries(ui.lang, word, own.len() as i64),
+        label: say::delivery_row_label(ui.lang, word, own.len() as i64),
         bars: own.iter().map(bar).collect(),
         tail: Html::default(),
     }
@@ -239,8 +241,8 @@ fn acknowledge_buttons(ui: &Ui, story: &DeliveryHistory) -> Html {
     let Some(holder) = story.holder.as_ref().filter(|holder| holder.explicit) else { return Html::default() };
     let answer = |word: Word, why: Word, key: &'static str, answer: Acknowledgement| {
         html! {
-            <button type="button" class="button" title={ui.say(why)} onclick={ui.act(Act::Acknowledge(answer))}>
-                { ui.say(word) }
+            <button type="button" class="button" title={ui.translate(why)} onclick={ui.callback(Act::Acknowledge(answer))}>
+                { ui.translate(word) }
                 if !key.is_empty() {
                     <kbd aria-hidden="true">{ key }</kbd>
                 }

@@ -1,6 +1,6 @@
 //! The transaction view of a partition: transactions above the log, consumers below it, and one column per offset.
 
-use super::pieces::{Bar, StepRow, footer, grid, steps, tab_index};
+use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::kafka::record::coordinator::TransactionState;
@@ -12,21 +12,21 @@ use kafka_playground::sim::Micros;
 use kafka_playground::text::{Word, inside as say};
 use yew::prelude::*;
 
-pub(super) fn inside(ui: &Ui, view: &TransactionInside) -> Html {
+pub(super) fn render(ui: &Ui, view: &TransactionInside) -> Html {
     let (headline, because) = say::visibility_summary(ui.lang, view);
     let legend = [
-        ("record-counts", ui.say(Word::Counts)),
-        ("record-counts is-pending", ui.say(Word::FigureYet)),
-        ("record-undecided", ui.say(Word::Undecided)),
-        ("record-aborted", ui.say(Word::AbortedRecord)),
-        ("record-marker", ui.say(Word::Marker)),
-        ("read-passed", ui.say(Word::Passed)),
-        ("read-hidden", ui.say(Word::HiddenYet)),
+        ("record-counts", ui.translate(Word::Counts)),
+        ("record-counts is-pending", ui.translate(Word::FigureYet)),
+        ("record-undecided", ui.translate(Word::Undecided)),
+        ("record-aborted", ui.translate(Word::AbortedRecord)),
+        ("record-marker", ui.translate(Word::Marker)),
+        ("read-passed", ui.translate(Word::Passed)),
+        ("read-hidden", ui.translate(Word::HiddenYet)),
     ];
     html! {
         <>
             <section class="inside-card">
-                <h3>{ ui.say(Word::Transactions) }<span class="kicker">{ ui.say(Word::LogAndReaders) }</span></h3>
+                <h3>{ ui.translate(Word::Transactions) }<span class="kicker">{ ui.translate(Word::LogAndReaders) }</span></h3>
                 { log(ui, view) }
             </section>
             if let Some(writers) = &view.writers {
@@ -37,7 +37,7 @@ pub(super) fn inside(ui: &Ui, view: &TransactionInside) -> Html {
     }
 }
 
-/// The CSS classes that mark the high watermark, the last stable offset and the range between them in an offset's column.
+/// The CSS classes for the column of `offset`. They mark the high watermark, the last stable offset, and the offsets between the two.
 fn column_classes(view: &TransactionInside, offset: i64) -> Classes {
     let is_hidden = (view.last_stable_offset..view.high_watermark).contains(&offset);
     classes!(
@@ -51,10 +51,10 @@ fn log(ui: &Ui, view: &TransactionInside) -> Html {
     let rows = html! {
         <>
             { for view.rows.iter().map(|row| transactions(ui, view, row)) }
-            <tr class="offsets-log" aria-label={say::log(ui.lang, view)}>
+            <tr class="offsets-log" aria-label={say::log_row_label(ui.lang, view)}>
                 <th scope="row">
                     <b class="mono">{ view.partition.to_string() }</b>
-                    <span class="dim">{ ui.say(Word::Leader) }{ " " }{ view.leader }</span>
+                    <span class="dim">{ ui.translate(Word::Leader) }{ " " }{ view.leader }</span>
                 </th>
                 { for view.cells.iter().map(|cell| html! { <td class={column_classes(view, cell.at.offset)}>{ record(ui, view, cell) }</td> }) }
                 <td class={column_classes(view, view.end_offset)}><span class="record-next"></span></td>
@@ -63,7 +63,7 @@ fn log(ui: &Ui, view: &TransactionInside) -> Html {
             { offset_labels(view) }
         </>
     };
-    grid("offsets", ui.say(Word::Transactions), rows)
+    grid("offsets", ui.translate(Word::Transactions), rows)
 }
 
 fn record(ui: &Ui, view: &TransactionInside, cell: &TransactionCell) -> Html {
@@ -75,8 +75,8 @@ fn record(ui: &Ui, view: &TransactionInside, cell: &TransactionCell) -> Html {
         CellContent::AbortMarker => ("record-marker", "✕", Word::Marker),
     };
     let pending = (cell.at.offset >= view.high_watermark && !cell.content.is_marker()).then_some("is-pending");
-    let act = ui.act(Act::Select(Some(Selected::Record(view.partition.clone(), cell.at))));
-    let label = format!("{} {}{sign}", cell.at.offset, ui.say(word));
+    let act = ui.callback(Act::Select(Some(Selected::Record(view.partition.clone(), cell.at))));
+    let label = format!("{} {}{sign}", cell.at.offset, ui.translate(word));
     html! {
         <button
             type="button"
@@ -107,11 +107,11 @@ fn transactions(ui: &Ui, view: &TransactionInside, row: &TransactionRow) -> Html
     }
     cells.push(gap(at, view.cells.len() + 1));
     let producers = row.producers.iter().map(|(node, name)| {
-        let act = ui.act(Act::Select(Some(Selected::Producer(*node))));
+        let act = ui.callback(Act::Select(Some(Selected::Producer(*node))));
         html! { <button type="button" class="link-button" onclick={act}>{ &**name }</button> }
     });
     html! {
-        <tr key={&*row.id} aria-label={say::transactions(ui.lang, &row.id, &row.transactions)}>
+        <tr key={&*row.id} aria-label={say::transaction_row_label(ui.lang, &row.id, &row.transactions)}>
             <th scope="row"><b class="mono">{ &*row.id }</b><span class="dim">{ for producers }</span></th>
             { for cells }
         </tr>
@@ -125,10 +125,10 @@ fn transaction(ui: &Ui, one: &TransactionSpan, columns: usize) -> Html {
         TransactionPhase::Committed => ("transaction-committed", "✓"),
         TransactionPhase::Aborted => ("transaction-aborted", "✕"),
     };
-    let word = say::transaction_state(ui.lang, one.state);
+    let word = say::transaction_state_label(ui.lang, one.state);
     let text = match columns {
         0..3 => sign,
-        // The text after the colon only fits in a wider bar.
+        // In a short bar, show only the part of the label before the colon.
         3..6 => word.split(':').next().unwrap_or(word),
         _ => word,
     };
@@ -149,10 +149,10 @@ fn reader(ui: &Ui, view: &TransactionInside, reader: &PartitionReader) -> Html {
             _ => "read-next",
         }
     };
-    let act = ui.act(Act::Select(Some(Selected::Consumer(reader.node))));
+    let act = ui.callback(Act::Select(Some(Selected::Consumer(reader.node))));
     let isolation = if reader.reads_committed { "read_committed" } else { "read_uncommitted" };
     html! {
-        <tr key={reader.node.0} class="reader" aria-label={say::reader(ui.lang, reader)}>
+        <tr key={reader.node.0} class="reader" aria-label={say::reader_row_label(ui.lang, reader)}>
             <th scope="row"><button type="button" class="link-button" onclick={act}>{ &*reader.name }</button><span class="dim mono">{ isolation }</span></th>
             { for view.cells.iter().map(|cell| html! { <td class={column_classes(view, cell.at.offset)}><i class={seen(cell)}></i></td> }) }
             <td class={column_classes(view, view.end_offset)}></td>
@@ -193,7 +193,7 @@ fn writers_section(ui: &Ui, writers: &TransactionalIdHistory) -> Html {
     });
     let coordinator = StepRow {
         name: html! { <><b>{ format!("broker-{}", writers.coordinator) }</b><span class="dim">{ "coordinator" }</span></> },
-        label: say::transaction_coordinator(ui.lang, writers),
+        label: say::coordinator_row_label(ui.lang, writers),
         bars: states.collect(),
         tail: Html::default(),
     };
@@ -201,37 +201,37 @@ fn writers_section(ui: &Ui, writers: &TransactionalIdHistory) -> Html {
     html! {
         <section class="inside-card">
             <h3>
-                <span>{ ui.say(Word::WhoMayWrite) }{ " " }<span class="mono">{ &*writers.id }</span></span>
-                <span class="kicker">{ ui.say(Word::OneWriter) }</span>
+                <span>{ ui.translate(Word::WhoMayWrite) }{ " " }<span class="mono">{ &*writers.id }</span></span>
+                <span class="kicker">{ ui.translate(Word::OneWriter) }</span>
             </h3>
-            { steps(ui.say(Word::WhoMayWrite).to_owned(), heads, now + 1, rows) }
+            { step_table(ui.translate(Word::WhoMayWrite).to_owned(), heads, now + 1, rows) }
         </section>
     }
 }
 
 fn instance(ui: &Ui, writers: &TransactionalIdHistory, one: &ProducerInstance) -> StepRow {
-    let name = one.producer.as_ref().map_or_else(|| ui.say(Word::EarlierInstance).to_owned(), |(_, name)| name.to_string());
+    let name = one.producer.as_ref().map_or_else(|| ui.translate(Word::EarlierInstance).to_owned(), |(_, name)| name.to_string());
     let end = one.fenced_at.unwrap_or(writers.now + 1);
     let ends = |at: usize| one.epochs.get(at + 1).map_or(end, |(at, _)| *at);
     let epochs = one.epochs.iter().enumerate().map(|(at, (from, epoch))| {
-        let text = html! { <>{ ui.say(Word::Epoch) }{ " " }{ *epoch }</> };
+        let text = html! { <>{ ui.translate(Word::Epoch) }{ " " }{ *epoch }</> };
         Bar { from: *from, to: ends(at), class: "writer-may", text }
     });
     let fenced = one.fenced_at.filter(|at| *at < one.until).map(|from| Bar {
         from,
         to: if one.until == writers.now { writers.now + 1 } else { one.until },
         class: "writer-fenced",
-        text: rich(&say::fenced(ui.lang, one.error)),
+        text: rich(&say::fenced_label(ui.lang, one.error)),
     });
     StepRow {
         name: match &one.producer {
             Some((node, name)) => {
-                let act = ui.act(Act::Select(Some(Selected::Producer(*node))));
+                let act = ui.callback(Act::Select(Some(Selected::Producer(*node))));
                 html! { <button type="button" class="link-button" onclick={act}>{ &**name }</button> }
             }
             None => html! { <span class="dim">{ &name }</span> },
         },
-        label: say::instance(ui.lang, &name, one),
+        label: say::instance_row_label(ui.lang, &name, one),
         bars: epochs.chain(fenced).collect(),
         tail: Html::default(),
     }

@@ -35,31 +35,31 @@ fn tab_label(tab: InsideTab) -> Word {
 
 fn body(ui: &Ui, body: &InsideBody) -> Html {
     match body {
-        InsideBody::Batches(view) => producer::inside(ui, view),
-        InsideBody::Rebalance(view, crew, width) => rebalance::inside(ui, view, crew, *width),
-        InsideBody::Members(view, crew, options) => members::inside(ui, view, crew, *options),
-        InsideBody::Transactions(view) => transaction::inside(ui, view),
-        InsideBody::Records(view) => share::inside(ui, view),
-        InsideBody::Nothing => html! { <p class="dim">{ ui.say(Word::NotHereNow) }</p> },
+        InsideBody::Batches(view) => producer::render(ui, view),
+        InsideBody::Rebalance(view, crew, width) => rebalance::render(ui, view, crew, *width),
+        InsideBody::Members(view, crew, options) => members::render(ui, view, crew, *options),
+        InsideBody::Transactions(view) => transaction::render(ui, view),
+        InsideBody::Records(view) => share::render(ui, view),
+        InsideBody::Nothing => html! { <p class="dim">{ ui.translate(Word::NotHereNow) }</p> },
     }
 }
 
 #[function_component]
 pub(super) fn Opened(ViewProps { ui, view }: &ViewProps<OpenedView>) -> Html {
-    // The scene has been removed, including the focused element, so focus the back button.
+    // Opening this view removed the scene and with it the focused element, so focus the back button.
     let back = use_node_ref();
     let way = back.clone();
     use_effect_with((view.kind, view.name.clone()), move |_| focus(&way));
     // Radio buttons with the same name form one group across the whole document, so the name must be unique.
     let group = use_memo((), |()| js_sys::Math::random().to_string());
-    let name = format!("{} {}", ui.say(view.kind), view.name);
+    let name = format!("{} {}", ui.translate(view.kind), view.name);
     html! {
         <section class="inside" aria-label={name.clone()}>
             <header>
-                <button ref={back} type="button" class="button inside-back" onclick={ui.act(Act::OpenInside(None))}>
-                    { icon("back") }<span>{ ui.say(Word::Cluster) }</span><kbd aria-hidden="true">{ "Esc" }</kbd>
+                <button ref={back} type="button" class="button inside-back" onclick={ui.callback(Act::OpenInside(None))}>
+                    { icon("back") }<span>{ ui.translate(Word::Cluster) }</span><kbd aria-hidden="true">{ "Esc" }</kbd>
                 </button>
-                <h2><span class="kicker">{ ui.say(view.kind) }</span>{ " " }<span class="mono">{ &*view.name }</span></h2>
+                <h2><span class="kicker">{ ui.translate(view.kind) }</span>{ " " }<span class="mono">{ &*view.name }</span></h2>
                 if view.tabs.len() > 1 {
                     { tabs(ui, view, &group, name) }
                 }
@@ -74,8 +74,8 @@ fn tabs(ui: &Ui, view: &OpenedView, group: &str, label: String) -> Html {
         let is_on = view.tab == Some(*tab);
         html! {
             <label class={is_on.then_some("is-on")}>
-                <input type="radio" name={group.to_owned()} class="visually-hidden" checked={is_on} onchange={ui.act(Act::Inside(*tab))} />
-                { ui.say(tab_label(*tab)) }
+                <input type="radio" name={group.to_owned()} class="visually-hidden" checked={is_on} onchange={ui.callback(Act::Inside(*tab))} />
+                { ui.translate(tab_label(*tab)) }
             </label>
         }
     };

@@ -27,11 +27,11 @@ use std::rc::Rc;
 use view::{SideBySide, SideBySideView};
 use yew::{Callback, Html, html};
 
-/// How many twin steps, or facts to compare, are processed between two checks of the clock.
+/// The amount of work (simulation steps of the twin, or facts compared) done between two checks of the wall clock.
 const STEPS_PER_CLOCK_CHECK: usize = 500;
 /// During playback, the minimum time between two comparisons, in wall-clock microseconds.
 const COMPARE_INTERVAL_US: i64 = 1_000_000;
-/// In narrower windows the two runs are stacked. In CSS pixels.
+/// The minimum window width for showing the two runs side by side. In narrower windows they are stacked.
 const MIN_SIDE_BY_SIDE_WIDTH_PX: f64 = 1_000.0;
 
 /// A difference between the two runs, as text.
@@ -46,20 +46,20 @@ pub(crate) struct DifferenceView {
 /// The view model of the side panel that compares the two runs.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ComparisonView {
-    /// The twin's change, in the syntax of the console.
+    /// The change that distinguishes the twin from the original run, in console syntax.
     pub(crate) change: String,
-    /// Why the run cannot be repeated with this change.
-    pub(crate) stopped: Option<Rich>,
+    /// The reason why the run cannot be repeated with this change, or `None` if it can.
+    pub(crate) stop_reason: Option<Rich>,
     pub(crate) outcomes: Option<[RunMetrics; 2]>,
     pub(crate) first: Option<DifferenceView>,
-    /// The difference that explains why only one run lost a record, if it is known and is not the first difference.
-    pub(crate) led_to: Option<DifferenceView>,
+    /// The difference that explains why only one of the runs lost a record. `None` if it is unknown or is the same as the first difference.
+    pub(crate) loss_cause: Option<DifferenceView>,
     /// The total number of differences.
     pub(crate) count: usize,
     /// The number of differences at or before the playhead.
-    pub(crate) passed: usize,
+    pub(crate) passed_count: usize,
     /// The time of the next difference.
-    pub(crate) next: Option<Micros>,
+    pub(crate) next_difference_at: Option<Micros>,
 }
 
 pub(crate) struct SideBySideState {
@@ -73,7 +73,7 @@ pub(crate) struct SideBySideState {
     /// The language and the comparison for which `descriptions` is valid.
     descriptions_key: (Lang, Option<Rc<Comparison>>),
     sides: [Rc<SideView>; 2],
-    /// The side on which the selection was made. The selection panel reads that run.
+    /// The side on which the user selected an item. The selection panel shows data from that side's run.
     selected_side: Side,
     /// Receives the user's actions in the twin's scene.
     on_twin: Callback<Act>,
@@ -172,18 +172,19 @@ impl SideBySideState {
         self.scenes.iter_mut().for_each(Scene::apply_theme);
     }
 
-    pub(crate) fn rendered(&mut self) {
-        self.scenes.iter_mut().for_each(Scene::rendered);
+    pub(crate) fn on_rendered(&mut self) {
+        self.scenes.iter_mut().for_each(Scene::on_rendered);
     }
 
-    /// Advances the twin towards the playhead for one frame and compares the runs. Returns true if there was work to do.
+    /// Advances the twin towards the playhead and compares the runs. `real` is the wall-clock time since the last frame, in microseconds.
+    /// Returns true if there was work to do.
     pub(crate) fn advance(&mut self, player: &Player, real: i64) -> bool {
         let Some(pair) = &mut self.pair else { return false };
         self.since_compared_us += real;
         let is_due = !player.playing || self.since_compared_us >= COMPARE_INTERVAL_US;
         let mut is_compared = false;
         let was_busy = run_within_budget(|| {
-            let is_busy = pair.follow(&player.lab, STEPS_PER_CLOCK_CHECK) || is_due && pair.compare(&player.lab, STEPS_PER_CLOCK_CHECK);
+            let is_busy = pair.catch_up(&player.lab, STEPS_PER_CLOCK_CHECK) || is_due && pair.compare(&player.lab, STEPS_PER_CLOCK_CHECK);
             is_compared = !is_busy;
             is_busy
         });
@@ -198,8 +199,8 @@ impl SideBySideState {
         let Some(pair) = &mut self.pair else { return };
         let run = &player.lab;
         if pair.twin.lab.now() != run.now() {
-            // If the twin has already simulated this instant, it gets there immediately.
-            pair.follow(run, STEPS_PER_CLOCK_CHECK);
+            // Seeking is immediate if the twin has already been simulated up to the playhead.
+            pair.catch_up(run, STEPS_PER_CLOCK_CHECK);
         }
         self.draw(lang, run, selected, window >= MIN_SIDE_BY_SIDE_WIDTH_PX);
         self.describe(lang, run, window >= MIN_SIDE_BY_SIDE_WIDTH_PX);
@@ -228,7 +229,7 @@ impl SideBySideState {
         }
         let [a, b] = [0, 1].map(|side| WorldWithView { world: worlds[side], view: &self.scenes[side].view });
         let is_there = runs[0].now() == runs[1].now();
-        let titles = twin::sides(lang, &pair.twin.change, run.commands());
+        let titles = twin::side_headings(lang, &pair.twin.change, run.commands());
         for (kept, (title, (here, there))) in self.sides.iter_mut().zip(titles.into_iter().zip([(a, b), (b, a)])) {
             let (side, differs) = (kept.side, if is_there { difference::SceneDifference::new(here, there) } else { Default::default() });
             set_if_changed(kept, SideView { side, title, differs: Rc::new(differs) });
@@ -255,19 +256,19 @@ impl SideBySideState {
         let led_to = differences.iter().position(|difference| matches!(difference.kind, DifferenceKind::SentAgain(_))).filter(|at| *at > 0);
         let comparison = ComparisonView {
             change: pair.twin.change.to_string(),
-            stopped: pair.twin.stopped.as_ref().map(|stopped| twin::not_repeated(lang, stopped)),
+            stop_reason: pair.twin.stopped.as_ref().map(|stopped| twin::explain_twin_stop(lang, stopped)),
             outcomes: pair.comparison.as_ref().map(|comparison| comparison.metrics),
             first: tell(0),
-            led_to: led_to.and_then(&mut tell),
+            loss_cause: led_to.and_then(&mut tell),
             count: differences.len(),
-            passed,
-            next: pair.next_difference(now).map(|next| next.entry.at),
+            passed_count: passed,
+            next_difference_at: pair.next_difference(now).map(|next| next.entry.at),
         };
         let is_there = runs[1].now() == now && pair.comparison.is_some();
         let said = match passed.checked_sub(1).and_then(&mut tell) {
             Some(DifferenceView { headline, because, .. }) => (headline, because),
-            None if !is_there => (twin::repeated_until(lang, runs[1].now()), Rich::default()),
-            None => (twin::same_so_far(lang, self.sides.iter().all(|side| *side.differs == Default::default())), Rich::default()),
+            None if !is_there => (twin::describe_twin_progress(lang, runs[1].now()), Rich::default()),
+            None => (twin::same_so_far_caption(lang, self.sides.iter().all(|side| *side.differs == Default::default())), Rich::default()),
         };
         set_if_changed(&mut self.view, SideBySideView { is_side_by_side, caption: said });
         set_if_changed(&mut self.comparison, comparison);
@@ -286,21 +287,21 @@ impl SideBySideState {
     pub(crate) fn view(&self, ui: &Ui, selected: &Option<Selected>) -> Option<Html> {
         let uis = [ui.clone(), self.twin_ui(ui)];
         let sides = || self.scenes.iter().zip(&self.sides).zip(&uis);
-        let stages = || sides().map(|((scene, side), ui)| view::side(ui, scene, side, selected)).collect::<Html>();
+        let stages = || sides().map(|((scene, side), ui)| view::render_side(ui, scene, side, selected)).collect::<Html>();
         self.is_open().then(|| html! { <SideBySide {ui} view={&self.view}>{ stages() }</SideBySide> })
     }
 }
 
-/// Describes a difference. Its cause is only known once the runs have reached it, so for a future difference copies of the runs are
-/// advanced.
+/// Describes a difference and its cause. The cause is known only once the runs have reached the difference, so if it lies ahead, this
+/// advances copies of the runs to it.
 fn describe_difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> DifferenceView {
     let at = difference.entry.at;
     let (headline, because) = if runs[0].now() >= at {
-        twin::difference(lang, runs, difference)
+        twin::difference_caption(lang, runs, difference)
     } else {
         let [mut a, mut b] = runs.map(Lab::clone);
         [&mut a, &mut b].into_iter().for_each(|run| run.seek(at));
-        twin::difference(lang, [&a, &b], difference)
+        twin::difference_caption(lang, [&a, &b], difference)
     };
     DifferenceView { at, clock: clock_at(at), headline, because }
 }

@@ -4,7 +4,7 @@ use super::side::SideView;
 use crate::app::act::Selected;
 use crate::app::stage::Stage;
 use crate::app::stage::scene::Scene;
-use crate::app::ui::{Ui, explained};
+use crate::app::ui::{Ui, rich_with_tooltips};
 use kafka_playground::text::{Rich, Word};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -28,21 +28,21 @@ pub(super) struct SideBySideProps {
 pub(super) fn SideBySide(SideBySideProps { ui, view, children }: &SideBySideProps) -> Html {
     let (headline, because) = &view.caption;
     html! {
-        <section class={classes!("side-by-side", (!view.is_side_by_side).then_some("is-stacked"))} aria-label={ui.say(Word::TwoRuns)}>
+        <section class={classes!("side-by-side", (!view.is_side_by_side).then_some("is-stacked"))} aria-label={ui.translate(Word::TwoRuns)}>
             { for children.iter() }
             <div class="stage-foot">
-                <p class="caption" data-caption="true">{ explained(headline) }{ " " }<span class="caption-why">{ explained(because) }</span></p>
+                <p class="caption" data-caption="true">{ rich_with_tooltips(headline) }{ " " }<span class="caption-why">{ rich_with_tooltips(because) }</span></p>
                 <ul class="legend">
-                    <li class="legend-entry"><i class="side-by-side-sign is-only-here" />{ ui.say(Word::OnlyHere) }</li>
-                    <li class="legend-entry"><i class="side-by-side-sign is-different" />{ ui.say(Word::Differs) }</li>
-                    <li class="legend-entry"><i class="side-by-side-sign" />{ ui.say(Word::SameInBoth) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign is-only-here" />{ ui.translate(Word::OnlyHere) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign is-different" />{ ui.translate(Word::Differs) }</li>
+                    <li class="legend-entry"><i class="side-by-side-sign" />{ ui.translate(Word::SameInBoth) }</li>
                 </ul>
             </div>
         </section>
     }
 }
 
-pub(super) fn side(ui: &Ui, scene: &Scene, side: &Rc<SideView>, selected: &Option<Selected>) -> Html {
+pub(super) fn render_side(ui: &Ui, scene: &Scene, side: &Rc<SideView>, selected: &Option<Selected>) -> Html {
     html! {
         <div class="side-by-side-side">
             <Stage

@@ -6,14 +6,14 @@ mod view;
 
 use crate::app::act::{Act, MainView, Selected};
 use crate::app::stage::why::ChainLine;
-use crate::app::ui::{Ui, aria, set_if_changed};
+use crate::app::ui::{Ui, aria_bool, set_if_changed};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::lab::why::CauseStep;
 use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::scene::layout::LayoutMode;
-use kafka_playground::scene::space_time::{self, DiagramInput, SpaceTime, may_move_leader, stretches};
+use kafka_playground::scene::space_time::{self, DiagramInput, SpaceTime, may_move_leader, time_ranges_around};
 use kafka_playground::scene::timeline::{CloseUp, TimelineLayout, WIDTH};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
@@ -22,7 +22,7 @@ use std::rc::Rc;
 use view::Diagram;
 use yew::{Html, classes, html};
 
-/// Where the timeline's track begins, except in the narrow (phone) layout.
+/// The distance from the left edge to the start of the timeline's axis. It does not apply to the narrow (phone) layout.
 const LEFT_MARGIN_PX: f64 = 92.0;
 const RIGHT_MARGIN_PX: f64 = 24.0;
 
@@ -52,8 +52,7 @@ pub(crate) struct SpaceTimeState {
 }
 
 impl SpaceTimeState {
-    /// Rebuilds the diagram if the causal chain changed or if something that the diagram shows has happened. Nothing after `end_at` is
-    /// shown.
+    /// Rebuilds the diagram if the causal chain has changed or there are new events to draw. Events after `end_at` are left out.
     pub(crate) fn refresh(
         &mut self,
         lang: Lang,
@@ -70,15 +69,15 @@ impl SpaceTimeState {
             // Keep the time ranges and lanes when the user clicks a message in the diagram, so that nothing moves.
             let is_shown = |at: Micros| self.stretches.iter().any(|(from, to)| (*from..=*to).contains(&at));
             if !is_message || !instants.clone().all(is_shown) {
-                self.stretches = stretches(instants.collect());
+                self.stretches = time_ranges_around(instants.collect());
                 self.nodes.clear();
             } else {
                 self.nodes = self.shown.run.lanes.iter().map(|lane| lane.node).collect();
             }
-            self.partition = space_time::partition(&moments).cloned().or(self.partition.take());
+            self.partition = space_time::partition_of_chain(&moments).cloned().or(self.partition.take());
         }
         if self.stretches.is_empty() {
-            self.stretches = stretches(vec![end_at]);
+            self.stretches = time_ranges_around(vec![end_at]);
         }
         // The diagram grows until its last time range has ended and the last message in flight has arrived.
         let flying = self.shown.run.lines.iter().filter(|line| line.way == DeliveryStatus::Flying).map(|line| line.arrives_at);
@@ -92,14 +91,14 @@ impl SpaceTimeState {
         }
         (self.chain, self.lang, self.end_at) = (chain.clone(), lang, end_at);
         let run =
-            SpaceTime::read(&DiagramInput { lab, chain: &moments, partition, stretches: &self.stretches, nodes: &self.nodes, end_at });
+            SpaceTime::build(&DiagramInput { lab, chain: &moments, partition, stretches: &self.stretches, nodes: &self.nodes, end_at });
         let things = run.lanes.iter().map(|lane| lane_target(cluster, lane.node)).collect();
         let beside = moments.iter().map(|moment| text::space_time::step_label(lang, lab.world(), moment)).collect();
         set_if_changed(&mut self.shown, DiagramView { run, partition: self.partition.clone(), lane_targets: things, step_labels: beside });
     }
 
     /// The time ranges that the timeline magnifies to match the diagram. `window` and `stage` are widths in CSS pixels.
-    pub(crate) fn close_up(&self, window: f64, stage: f64) -> CloseUp {
+    pub(crate) fn magnified_ranges(&self, window: f64, stage: f64) -> CloseUp {
         let share = if LayoutMode::of_window(window) == LayoutMode::Narrow {
             0.96
         } else {
@@ -108,17 +107,17 @@ impl SpaceTimeState {
         CloseUp { stretches: self.stretches.clone(), width: (share.clamp(0.2, 0.96) * f64::from(WIDTH)) as u32 }
     }
 
-    /// The caption about a record that arrived too late, once the playhead has reached it.
-    pub(crate) fn too_late(&self, lab: &Lab) -> Option<(Rich, Rich)> {
+    /// The caption about a record that arrived too late, or `None` if there is no such record at or before the playhead.
+    pub(crate) fn late_record_caption(&self, lab: &Lab) -> Option<(Rich, Rich)> {
         self.shown
             .run
             .too_late
             .as_ref()
             .filter(|late| late.at <= lab.now())
-            .map(|late| text::space_time::too_late(self.lang, lab.world(), late))
+            .map(|late| text::space_time::late_record_caption(self.lang, lab.world(), late))
     }
 
-    /// `track` is the timeline's width in CSS pixels, and `head` the playhead.
+    /// Renders the diagram. `track` is the timeline's width in CSS pixels, and `head` is the position of the playhead.
     pub(crate) fn view(
         &self,
         ui: &Ui,
@@ -136,7 +135,7 @@ impl SpaceTimeState {
                 ticks={timeline.ticks.clone()}
                 folds={timeline.gaps.clone()}
                 {track}
-                head={timeline.axis.x(head)}
+                head={timeline.axis.x_at(head)}
                 end={timeline.end}
                 {message}
                 {is_down}
@@ -151,7 +150,7 @@ fn lane_target(cluster: &ClusterView, node: NodeId) -> Selected {
         Selected::Broker(node.0)
     } else if cluster.producer(node).is_some() {
         Selected::Producer(node)
-    } else if cluster.outside(node).is_some() {
+    } else if cluster.outside_client(node).is_some() {
         Selected::Outside(node)
     } else if cluster.consumer(node).is_some() {
         Selected::Consumer(node)
@@ -165,13 +164,13 @@ pub(crate) fn view_toggle(ui: &Ui, now: MainView) -> Html {
     let choice = |word: Word, main: MainView| {
         let is_on = now == main;
         html! {
-            <button type="button" class={classes!(is_on.then_some("is-on"))} aria-pressed={aria(is_on)} onclick={ui.act(Act::Go(main))}>
-                { ui.say(word) }
+            <button type="button" class={classes!(is_on.then_some("is-on"))} aria-pressed={aria_bool(is_on)} onclick={ui.callback(Act::ShowView(main))}>
+                { ui.translate(word) }
             </button>
         }
     };
     html! {
-        <div class="segmented scene-switch" role="group" aria-label={ui.say(Word::HowToSee)}>
+        <div class="segmented scene-switch" role="group" aria-label={ui.translate(Word::HowToSee)}>
             { choice(Word::RackView, MainView::Cluster) }
             { choice(Word::SpaceTime, MainView::SpaceTime) }
         </div>

@@ -1,16 +1,16 @@
 //! Renders the space-time diagram. In a wide window, lanes are horizontal and time uses the timeline's scale. On phones, lanes are vertical
 //! and time runs downwards.
 
-use super::labels::{clear_of_lines, labels};
+use super::labels::{leader_label_x, render_labels};
 use super::{DiagramView, LEFT_MARGIN_PX};
 use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::stage::pieces::cross;
 use crate::app::ui::arrow_keys::is_activation_key;
-use crate::app::ui::{Ui, aria, badge, icon};
+use crate::app::ui::{Ui, aria_bool, badge, icon};
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::scene::compose::MessageKind;
 use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
-use kafka_playground::scene::path::n;
+use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::space_time::{Leadership, MessageLine, NavigationDirection, SpaceTime, StepPosition};
 use kafka_playground::scene::timeline::{TimeAxis, TimelineSpan, WIDTH};
 use kafka_playground::sim::{EPOCH, Micros};
@@ -43,12 +43,12 @@ pub(super) struct DiagramProps {
 #[function_component]
 pub(super) fn Diagram(props: &DiagramProps) -> Html {
     let DiagramProps { ui, shown, head, end, .. } = props;
-    let plane = Plane::of(props);
+    let plane = Projection::of(props);
     // Hide the playhead position from `Lanes`, so that it is not re-rendered when only the playhead moves.
     let still = DiagramProps { head: 0, ..props.clone() };
-    let leads = shown.partition.as_ref().map(|partition| say::leader_of(ui.lang, partition));
+    let leads = shown.partition.as_ref().map(|partition| say::leader_bar_legend(ui.lang, partition));
     html! {
-        <section class={classes!("space-time", props.is_down.then_some("is-down"))} aria-label={ui.say(Word::SpaceTime)}>
+        <section class={classes!("space-time", props.is_down.then_some("is-down"))} aria-label={ui.translate(Word::SpaceTime)}>
             <svg class="drawing" width="100%" height="100%">
                 <Lanes ..still />
                 if end > head {
@@ -58,7 +58,7 @@ pub(super) fn Diagram(props: &DiagramProps) -> Html {
             </svg>
             <div class="space-time-foot">
                 { legend(ui, leads) }
-                <button type="button" class="text-button" data-picture="svg">{ icon("save") }{ ui.say(Word::SavePicture) }</button>
+                <button type="button" class="text-button" data-picture="svg">{ icon("save") }{ ui.translate(Word::SavePicture) }</button>
             </div>
         </section>
     }
@@ -70,44 +70,44 @@ const MIN_HEIGHT_PX: f64 = 400.0;
 
 /// Maps axis positions and lanes to SVG coordinates, for either orientation.
 #[derive(Clone, Copy)]
-pub(super) struct Plane {
+pub(super) struct Projection {
     pub(super) is_down: bool,
     pub(super) lanes: usize,
     track: u32,
 }
 
-impl Plane {
-    fn of(props: &DiagramProps) -> Plane {
-        Plane { is_down: props.is_down, lanes: props.shown.run.lanes.len().max(1), track: props.track }
+impl Projection {
+    fn of(props: &DiagramProps) -> Projection {
+        Projection { is_down: props.is_down, lanes: props.shown.run.lanes.len().max(1), track: props.track }
     }
 
-    /// Converts an axis position to CSS pixels, matching the timeline. On phones this assumes the minimum height; a taller diagram only has
-    /// more space.
-    pub(super) fn pixels(self, at: f64) -> f64 {
+    /// Converts an axis position to CSS pixels, at the same scale as the timeline. On phones, where time runs downwards, the conversion
+    /// assumes the diagram's minimum height.
+    pub(super) fn to_pixels(self, at: f64) -> f64 {
         let (start, length) = if self.is_down { (0.0, 0.9 * MIN_HEIGHT_PX) } else { (LEFT_MARGIN_PX, f64::from(self.track)) };
         start + at * length / f64::from(WIDTH)
     }
 
-    /// The distance between two lanes at the minimum width, in CSS pixels.
-    pub(super) fn column(self) -> f64 {
+    /// The distance between two lanes when the diagram is at its minimum width, in CSS pixels.
+    pub(super) fn lane_spacing(self) -> f64 {
         MIN_WIDTH_PX / self.lanes as f64
     }
 
     fn along(self, at: f64) -> String {
-        if self.is_down { format!("{}%", n(9.0 + at * 90.0 / f64::from(WIDTH))) } else { n(self.pixels(at)) }
+        if self.is_down { format!("{}%", svg_number(9.0 + at * 90.0 / f64::from(WIDTH))) } else { svg_number(self.to_pixels(at)) }
     }
 
     fn across(self, lane: f64) -> String {
         let share = (lane + 0.5) / self.lanes as f64;
-        format!("{}%", n(if self.is_down { 100.0 * share } else { 7.0 + 90.0 * share }))
+        format!("{}%", svg_number(if self.is_down { 100.0 * share } else { 7.0 + 90.0 * share }))
     }
 
     fn point(self, at: f64, lane: f64) -> (String, String) {
         if self.is_down { (self.across(lane), self.along(at)) } else { (self.along(at), self.across(lane)) }
     }
 
-    /// Draws `drawn` with its origin at the given axis position and lane.
-    pub(super) fn at(self, at: f64, lane: f64, drawn: Html) -> Html {
+    /// Places the markup `drawn` with its origin at the given axis position and lane.
+    pub(super) fn place_at(self, at: f64, lane: f64, drawn: Html) -> Html {
         let (x, y) = self.point(at, lane);
         html! { <svg {x} {y} overflow="visible">{ drawn }</svg> }
     }
@@ -131,9 +131,9 @@ impl Plane {
     fn block(self, class: &'static str, (from, to): (X, X)) -> Html {
         let (from, to) = (f64::from(from), f64::from(to));
         if self.is_down {
-            html! { <rect {class} x="0" width="100%" y={self.along(from)} height={format!("{}%", n((to - from) * 90.0 / f64::from(WIDTH)))} /> }
+            html! { <rect {class} x="0" width="100%" y={self.along(from)} height={format!("{}%", svg_number((to - from) * 90.0 / f64::from(WIDTH)))} /> }
         } else {
-            html! { <rect {class} y="5%" height="95%" x={self.along(from)} width={n(self.pixels(to) - self.pixels(from))} /> }
+            html! { <rect {class} y="5%" height="95%" x={self.along(from)} width={svg_number(self.to_pixels(to) - self.to_pixels(from))} /> }
         }
     }
 
@@ -152,7 +152,7 @@ enum LanesMsg {
 /// The static part of the diagram: everything that does not move with the playhead.
 struct Lanes {
     place: NodeRef,
-    /// The keyboard position as (lane, message index). Tab reaches this message, and arrow keys continue along this lane.
+    /// The keyboard cursor as (lane, message index). Tab focuses this message, and the arrow keys move along this lane.
     cursor: (usize, usize),
     /// Whether the message at `cursor` should be focused after the next render.
     needs_focus: bool,
@@ -215,10 +215,10 @@ impl Component for Lanes {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let props = ctx.props();
         let DiagramProps { ui, shown, ticks, folds, axis, .. } = props;
-        let (plane, run) = (Plane::of(props), &shown.run);
+        let (plane, run) = (Projection::of(props), &shown.run);
         let lines = || run.lines.iter().enumerate();
         html! {
-            <g ref={&self.place} role="group" aria-label={ui.say(Word::Messages)} onkeydown={ctx.link().callback(LanesMsg::Key)}>
+            <g ref={&self.place} role="group" aria-label={ui.translate(Word::Messages)} onkeydown={ctx.link().callback(LanesMsg::Key)}>
                 <defs>
                     for kind in MESSAGE_CLASSES {
                         <marker id={marker(kind)} viewBox="-8 -5 9 10" markerWidth="9" markerHeight="10" markerUnits="userSpaceOnUse" orient="auto">
@@ -250,7 +250,7 @@ impl Component for Lanes {
                 // Highlighted messages are drawn again in a layer on top, so that each message's button keeps its DOM position and focus.
                 <g class="space-time-over" aria-hidden="true">
                     { for lines().filter(|(_, line)| is_highlighted(props, line)).map(|(_, line)| message_line(props, plane, line)) }
-                    { labels(props, plane) }
+                    { render_labels(props, plane) }
                     { numbers(run, plane, axis) }
                 </g>
             </g>
@@ -259,10 +259,10 @@ impl Component for Lanes {
 }
 
 impl Lanes {
-    fn line(&self, ctx: &Context<Self>, plane: Plane, at: usize, line: &MessageLine) -> Html {
+    fn line(&self, ctx: &Context<Self>, plane: Projection, at: usize, line: &MessageLine) -> Html {
         let DiagramProps { ui, shown, message, .. } = ctx.props();
         let names = [line.lanes.0, line.lanes.1].map(|lane| &*shown.run.lanes[lane].name);
-        let label = say::message(ui.lang, line, names);
+        let label = say::describe_message(ui.lang, line, names);
         let is_selected = *message == Some(line.id);
         let on = ui.on.clone();
         // Move the playhead to the middle of the flight, where all actions on the message are available.
@@ -285,7 +285,7 @@ impl Lanes {
                 role="button"
                 tabindex={if self.cursor.1 == at { "0" } else { "-1" }}
                 aria-label={label.clone()}
-                aria-pressed={aria(is_selected)}
+                aria-pressed={aria_bool(is_selected)}
                 data-line={line.id.to_string()}
                 data-cause={line.is_cause.then_some("true")}
                 onclick={Callback::from(move |_: MouseEvent| select())}
@@ -309,19 +309,20 @@ fn is_highlighted(props: &DiagramProps, line: &MessageLine) -> bool {
 
 /// The (axis position, lane) of a message at time `at`.
 fn position_at(axis: &TimeAxis, line: &MessageLine, at: Micros) -> (f64, f64) {
-    (f64::from(axis.x(at)), line.lane_position(at))
+    (f64::from(axis.x_at(at)), line.lane_position(at))
 }
 
 /// The time range over which a message is drawn. A message sent before the axis starts enters at the edge.
 fn times(axis: &TimeAxis, line: &MessageLine) -> [Micros; 2] {
-    [line.sent_at.max(axis.at(0)), line.seen_at]
+    [line.sent_at.max(axis.time_at(0)), line.seen_at]
 }
 
-pub(super) fn ends(axis: &TimeAxis, line: &MessageLine) -> [(f64, f64); 2] {
+pub(super) fn endpoints(axis: &TimeAxis, line: &MessageLine) -> [(f64, f64); 2] {
     times(axis, line).map(|at| position_at(axis, line, at))
 }
 
-/// The straight segments of a message's line. The time scale changes in a fold, so the line bends at each edge of a fold.
+/// Splits a message's line into straight segments. The axis compresses idle periods, so the line bends wherever such a period starts or
+/// ends.
 fn legs(props: &DiagramProps, line: &MessageLine) -> Vec<[(f64, f64); 2]> {
     let [from, to] = times(&props.axis, line);
     let edges = props.folds.iter().flat_map(|fold| [fold.at.0, fold.at.1]).filter(|at| (from + 1..to).contains(at));
@@ -330,7 +331,7 @@ fn legs(props: &DiagramProps, line: &MessageLine) -> Vec<[(f64, f64); 2]> {
 }
 
 /// Draws a message's line, ending in an arrow if the receiver processed the message, or in a cross if it was lost or ignored.
-fn message_line(props: &DiagramProps, plane: Plane, line: &MessageLine) -> Html {
+fn message_line(props: &DiagramProps, plane: Projection, line: &MessageLine) -> Html {
     let kind = if is_highlighted(props, line) { class(line.kind) } else { "pale" };
     let is_selected = props.message == Some(line.id);
     let legs = legs(props, line);
@@ -341,7 +342,7 @@ fn message_line(props: &DiagramProps, plane: Plane, line: &MessageLine) -> Html 
         <g class={classes!("space-time-message", kind, is_selected.then_some("is-selected"))}>
             { for legs.iter().enumerate().map(|(at, leg)| plane.line("space-time-way", *leg, arrow(at))) }
             if !is_taken && line.way != DeliveryStatus::Flying {
-                { plane.at(end.0, end.1, cross(-4.0, -4.0, "space-time-lost")) }
+                { plane.place_at(end.0, end.1, cross(-4.0, -4.0, "space-time-lost")) }
             }
         </g>
     }
@@ -370,21 +371,21 @@ fn marker(class: &str) -> String {
     format!("arrow-{class}")
 }
 
-fn lane_line(plane: Plane, lane: usize) -> Html {
+fn lane_line(plane: Projection, lane: usize) -> Html {
     let across = plane.across(lane as f64);
     if plane.is_down {
         html! { <line class="space-time-lane" x1={across.clone()} x2={across} y1="9%" y2="100%" /> }
     } else {
-        html! { <line class="space-time-lane" x1={n(LEFT_MARGIN_PX)} x2="100%" y1={across.clone()} y2={across} /> }
+        html! { <line class="space-time-lane" x1={svg_number(LEFT_MARGIN_PX)} x2="100%" y1={across.clone()} y2={across} /> }
     }
 }
 
 /// A lane's name, as a button that selects its node.
-fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Html {
+fn name(ui: &Ui, plane: Projection, lane: usize, name: &str, thing: &Selected) -> Html {
     let act = Act::Select(Some(thing.clone()));
     let by_key = act.clone();
     let across = plane.across(lane as f64);
-    let room = if plane.is_down { plane.column() - 6.0 } else { LEFT_MARGIN_PX - 12.0 };
+    let room = if plane.is_down { plane.lane_spacing() - 6.0 } else { LEFT_MARGIN_PX - 12.0 };
     let (x, y, anchor) = if plane.is_down { (across, "5%".to_owned(), "middle") } else { ("12".to_owned(), across, "start") };
     let left = if plane.is_down { -room / 2.0 } else { 0.0 };
     // Node names differ at the end, so split a long name at its last dash instead of truncating it.
@@ -396,11 +397,11 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
                 role="button"
                 tabindex="0"
                 aria-label={parts.map_or_else(|| name.to_owned(), |(kind, id)| format!("{kind} {id}"))}
-                onclick={ui.act(act)}
-                onkeydown={ui.act_of(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
+                onclick={ui.callback(act)}
+                onkeydown={ui.filter_callback(move |event: KeyboardEvent| is_activation_key(&event).then(|| by_key.clone()))}
             >
                 <title>{ name }</title>
-                <rect class="hit-area" x={n(left)} y="-12" width={n(room)} height="24" rx="4" />
+                <rect class="hit-area" x={svg_number(left)} y="-12" width={svg_number(room)} height="24" rx="4" />
                 <text class="text-12 strong" y={if parts.is_some() { "-2" } else { "4" }} text-anchor={anchor}>
                     if let Some((kind, id)) = parts {
                         { kind }{ " " }<tspan class="text-11 dim" x="0" dy="14">{ id }</tspan>
@@ -413,42 +414,43 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
     }
 }
 
-fn leader(props: &DiagramProps, plane: Plane, lane: usize, term: &Leadership) -> Html {
+fn leader(props: &DiagramProps, plane: Projection, lane: usize, term: &Leadership) -> Html {
     let DiagramProps { ui, axis, end, .. } = props;
-    let (from, to) = (axis.x(term.from), axis.x(term.to).min(*end));
-    let words = say::leads(ui.lang, term.epoch);
-    let [start, stop] = [from, to].map(|at| plane.pixels(f64::from(at)));
+    let (from, to) = (axis.x_at(term.from), axis.x_at(term.to).min(*end));
+    let words = say::leader_bar_label(ui.lang, term.epoch);
+    let [start, stop] = [from, to].map(|at| plane.to_pixels(f64::from(at)));
     let room = width(&words, FontFace::Sans, 11.0) + 4.0;
-    let clear = clear_of_lines(props, plane, lane, start, room);
+    let clear = leader_label_x(props, plane, lane, start, room);
     let begins = [clear, start].into_iter().find(|begins| !plane.is_down && begins + room < stop);
     html! {
         <g role="img" aria-label={words.clone()}>
             <title>{ format!("{words}. {}", Term::LeaderEpoch.meaning(ui.lang)) }</title>
             { plane.bar((from, to), lane) }
             if let Some(begins) = begins {
-                { plane.at(f64::from(from), lane as f64, html! { <text class="text-11 leader-text" x={n(begins - start + 4.0)} y="-10">{ words }</text> }) }
+                { plane.place_at(f64::from(from), lane as f64, html! { <text class="text-11 leader-text" x={svg_number(begins - start + 4.0)} y="-10">{ words }</text> }) }
             }
         </g>
     }
 }
 
-/// The time label of a tick. In a wide window the timeline below already shows it, so it is only visible in an exported image.
-fn time(plane: Plane, x: X, at: Micros) -> Html {
+/// Renders the time label of an axis tick. In a wide window the label is visible only in exported images, because the timeline below
+/// already shows the time.
+fn time(plane: Projection, x: X, at: Micros) -> Html {
     let (class, along) = (classes!("text-10", "dim", "num", (!plane.is_down).then_some("space-time-saved")), plane.along(f64::from(x)));
     let (x, y) = if plane.is_down { ("2".to_owned(), along) } else { (along, "5%".to_owned()) };
     html! { <svg {x} {y} overflow="visible"><text {class} y="-3">{ clock_short(at - EPOCH) }</text></svg> }
 }
 
-fn fold_length(ui: &Ui, plane: Plane, fold: &TimelineSpan) -> Html {
+fn fold_length(ui: &Ui, plane: Projection, fold: &TimelineSpan) -> Html {
     let (middle, words) = (f64::from(fold.x.0 + fold.x.1) / 2.0, span(ui.lang, fold.at.1 - fold.at.0));
     let (x, y, anchor) =
         if plane.is_down { ("2".to_owned(), plane.along(middle), "start") } else { (plane.along(middle), "99%".to_owned(), "middle") };
     html! { <svg {x} {y} overflow="visible"><text class="text-11 dim num" text-anchor={anchor}>{ words }</text></svg> }
 }
 
-/// The position of each step number of the causal chain, as (axis position, lane, offset in CSS pixels). A number is placed on the message
+/// Returns where to draw each step number of the causal chain, as (axis position, lane, offset in CSS pixels). A number goes on the message
 /// that caused the step, or else where the step happened. The offset keeps simultaneous steps apart.
-pub(super) fn number_positions(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -> Vec<Option<(f64, f64, f64)>> {
+pub(super) fn number_positions(run: &SpaceTime, plane: Projection, axis: &TimeAxis) -> Vec<Option<(f64, f64, f64)>> {
     const NUMBER_SPACING_PX: f64 = 17.0;
     let mut taken = vec![f64::MIN; plane.lanes];
     let number = |place: &Option<StepPosition>| {
@@ -458,8 +460,8 @@ pub(super) fn number_positions(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -
             let (at, lane) = position_at(axis, line, (from + to) / 2);
             return Some((at, lane, 0.0));
         }
-        let x = f64::from(axis.x(place.at));
-        let at = plane.pixels(x);
+        let x = f64::from(axis.x_at(place.at));
+        let at = plane.to_pixels(x);
         let moved = (taken[place.lane] - at).max(0.0);
         taken[place.lane] = at + moved + NUMBER_SPACING_PX;
         Some((x, place.lane as f64, moved))
@@ -467,11 +469,11 @@ pub(super) fn number_positions(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -
     run.moments.iter().map(number).collect()
 }
 
-fn numbers(run: &SpaceTime, plane: Plane, axis: &TimeAxis) -> Html {
+fn numbers(run: &SpaceTime, plane: Projection, axis: &TimeAxis) -> Html {
     let number = |(index, spot): (usize, Option<(f64, f64, f64)>)| {
         let (at, lane, moved) = spot?;
         let (dx, dy) = if plane.is_down { (0.0, moved) } else { (moved, 0.0) };
-        Some(plane.at(at, lane, badge(index + 1, dx, dy, index + 1 == run.moments.len())))
+        Some(plane.place_at(at, lane, badge(index + 1, dx, dy, index + 1 == run.moments.len())))
     };
     number_positions(run, plane, axis).into_iter().enumerate().filter_map(number).collect()
 }
@@ -483,11 +485,11 @@ fn legend(ui: &Ui, leads: Option<String>) -> Html {
     let way = |class: &'static str| html! { <g class={classes!("space-time-message", class)}><path class="space-time-way" d="M2 15L17 5M11.500 5.500L17 5L14.500 10" /></g> };
     html! {
         <ul class="legend">
-            { entry(ui.say(Word::Record), way("is-record")) }
-            { entry(ui.say(Word::Ack), way("is-ack")) }
-            { entry(ui.say(Word::Fetch), way("is-fetch")) }
-            { entry(ui.say(Word::Metadata), way("is-control")) }
-            { entry(ui.say(Word::NeverTaken), cross(6.0, 6.0, "space-time-lost")) }
+            { entry(ui.translate(Word::Record), way("is-record")) }
+            { entry(ui.translate(Word::Ack), way("is-ack")) }
+            { entry(ui.translate(Word::Fetch), way("is-fetch")) }
+            { entry(ui.translate(Word::Metadata), way("is-control")) }
+            { entry(ui.translate(Word::NeverTaken), cross(6.0, 6.0, "space-time-lost")) }
             if let Some(leads) = leads {
                 { entry(&leads, html! { <line class="space-time-leader" x1="1" x2="19" y1="10" y2="10" /> }) }
             }

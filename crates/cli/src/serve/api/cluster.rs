@@ -1,12 +1,12 @@
 //! Handlers for cluster administration: brokers, log directories, the controller quorum, leader elections and reassignments.
 
 use super::metadata::{CLUSTER_ID, controller_id};
-use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, by_topic};
+use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, group_by_topic};
 use kafka_playground::kafka::controller::Controller;
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::log::Log;
 use kafka_playground::kafka::metadata::MetadataImage;
-use kafka_playground::kafka::protocol::{AdminRequest, ElectionType, Inquiry, Request, Response};
+use kafka_playground::kafka::protocol::{AdminRequest, ElectionType, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_wire as wire;
@@ -41,7 +41,7 @@ pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> Request
 }
 
 pub(super) fn describe_quorum(request: wire::DescribeQuorumRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeQuorum, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeQuorum, move |at| {
         let Some(controller) = at.world.active_controller() else {
             return wire::DescribeQuorumResponse { error_code: ErrorCode::NotLeaderOrFollower.code(), ..Default::default() };
         };
@@ -71,7 +71,8 @@ fn quorum(controller: &Controller, at: &RequestContext) -> PartitionData {
     };
     let leader = state(controller.id, controller.log().end_offset(), now);
     let others = controller.quorum.others.iter().map(|voter| state(voter.id, voter.end_offset, ms(voter.last_fetch_at)));
-    let live = at.world.brokers.values().filter(|broker| controller.committed().brokers.get(&broker.id).is_some_and(|known| !known.fenced));
+    let live =
+        at.world.brokers.values().filter(|broker| controller.committed_image().brokers.get(&broker.id).is_some_and(|known| !known.fenced));
     PartitionData {
         leader_id: controller.id,
         leader_epoch: controller.quorum.epoch,
@@ -83,7 +84,7 @@ fn quorum(controller: &Controller, at: &RequestContext) -> PartitionData {
 }
 
 pub(super) fn describe_log_dirs(request: wire::DescribeLogDirsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeLogDirs, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeLogDirs, move |at| {
         let Some(broker) = at.broker() else { return wire::DescribeLogDirsResponse::default() };
         let is_asked = |partition: &TopicPartition| {
             let mut topics = request.topics.iter().flatten();
@@ -102,7 +103,7 @@ pub(super) fn describe_log_dirs(request: wire::DescribeLogDirsRequest) -> Reques
                 };
                 (partition.clone(), described)
             });
-            let topics = by_topic(partitions).into_iter();
+            let topics = group_by_topic(partitions).into_iter();
             DescribeLogDirsResult {
                 error_code: if directory.online { ErrorCode::None } else { ErrorCode::KafkaStorageError }.code(),
                 log_dir: (&*directory.name).into(),
@@ -138,7 +139,7 @@ pub(super) fn elect_leaders(request: wire::ElectLeadersRequest, at: &RequestCont
             let result = PartitionResult { partition_id: partition.partition, error_code, error_message };
             (partition, result)
         });
-        let topics = by_topic(results).into_iter();
+        let topics = group_by_topic(results).into_iter();
         let results = topics.map(|(topic, partition_result)| ReplicaElectionResult { topic: (&*topic).into(), partition_result });
         wire::ElectLeadersResponse { replica_election_results: results.collect(), ..Default::default() }
     })
@@ -166,20 +167,20 @@ pub(super) fn alter_partition_reassignments(request: wire::AlterPartitionReassig
             let partition_index = partition.partition;
             (partition, ReassignablePartitionResponse { partition_index, error_code, error_message })
         });
-        let topics = by_topic(results).into_iter();
+        let topics = group_by_topic(results).into_iter();
         let responses = topics.map(|(topic, partitions)| ReassignableTopicResponse { name: (&*topic).into(), partitions }).collect();
         wire::AlterPartitionReassignmentsResponse { allow_replication_factor_change: may_change, responses, ..Default::default() }
     })
 }
 
 pub(super) fn list_partition_reassignments(request: wire::ListPartitionReassignmentsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::ListPartitionReassignments, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::ListPartitionReassignments, move |at| {
         let image = at.world.metadata().cloned().unwrap_or_default();
         let asked: Vec<TopicPartition> = match &request.topics {
             Some(topics) => topics.iter().flat_map(|topic| partitions(&(*topic.name).into(), &topic.partition_indexes)).collect(),
             None => image.topics.keys().flat_map(|topic| at.world.partitions(topic)).collect(),
         };
-        let topics = by_topic(asked.into_iter().filter_map(|partition| Some((partition.clone(), reassignment(&image, &partition)?))));
+        let topics = group_by_topic(asked.into_iter().filter_map(|partition| Some((partition.clone(), reassignment(&image, &partition)?))));
         let topics = topics.into_iter().map(|(topic, partitions)| OngoingTopicReassignment { name: (&*topic).into(), partitions });
         wire::ListPartitionReassignmentsResponse { topics: topics.collect(), ..Default::default() }
     })

@@ -5,7 +5,7 @@ use kafka_playground::kafka::broker::Broker;
 use kafka_playground::kafka::config::{self, Config, ConfigKey, ConfigType, Scope, UpdateMode};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::{ConfigResource, MetadataImage};
-use kafka_playground::kafka::protocol::{AdminRequest, AlterConfigOp, Inquiry};
+use kafka_playground::kafka::protocol::{AdminRequest, AlterConfigOp, ReadOnlyApi};
 use kafka_playground::kafka::record::Topic;
 use kafka_wire as wire;
 use kafka_wire::create_topics_response::CreatableTopicConfigs;
@@ -40,7 +40,7 @@ fn resource(kind: i8, name: &str, at: &RequestContext) -> Result<ConfigResource,
 // ---- describing
 
 pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeConfigs, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeConfigs, move |at| {
         let describe = |asked: wire::describe_configs_request::DescribeConfigsResource| {
             let found = resource(asked.resource_type, &asked.resource_name, at).and_then(|resource| describe(&resource, at));
             let (error, mut configs) = found.map_or_else(|error| (error, Vec::new()), |configs| (ErrorCode::None, configs));
@@ -69,7 +69,7 @@ fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<Descri
     match resource {
         ConfigResource::Topic(topic) if !broker.image.topics.contains_key(topic) => Err(ErrorCode::UnknownTopicOrPartition),
         ConfigResource::Topic(_) => {
-            let values = Config::of_topic(&own, &effective(&sources));
+            let values = Config::for_topic(&own, &effective(&sources));
             let describe = |key: &ConfigKey| {
                 let inherited = key.synonym.map_or_else(Vec::new, |synonym| synonyms(synonym, &sources));
                 entry(key, values.get(key.name), own.contains_key(key.name).then_some(TOPIC_CONFIG), inherited)
@@ -105,8 +105,8 @@ fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::KafkaVersions::All | config::KafkaVersions::Since42))
 }
 
-/// Builds one DescribeConfigs entry. `source` is given if the resource sets the value itself; otherwise the first synonym determines the
-/// source.
+/// Builds one DescribeConfigs entry. Pass `source` if the resource sets the value itself. If `source` is `None`, the entry takes the source
+/// of its first synonym.
 fn entry(
     key: &ConfigKey,
     value: Option<&str>,
@@ -140,7 +140,8 @@ fn entry(
     }
 }
 
-/// Returns a broker's configurations by source, highest precedence first (`DynamicBrokerConfig`).
+/// Returns a broker's configuration values, grouped by config source. The source with the highest precedence is first
+/// (`DynamicBrokerConfig`).
 fn sources(broker: &Broker) -> [(i8, Config); 3] {
     let mut server = (*broker.settings.server).clone();
     server.set.extend(["broker.id", "node.id"].map(|name| (name.into(), broker.id.to_string().into())));
@@ -185,11 +186,11 @@ fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym>
 }
 
 /// Returns a new topic's configuration for the CreateTopics response.
-pub(super) fn of_new_topic(topic: &Topic, at: &RequestContext) -> Vec<CreatableTopicConfigs> {
+pub(super) fn new_topic_configs(topic: &Topic, at: &RequestContext) -> Vec<CreatableTopicConfigs> {
     let Some(sources) = at.broker().map(sources) else { return Vec::new() };
     // Read the controller's metadata, because the broker does not know the topic yet.
     let own = at.world.metadata().and_then(|image| image.configs.get(&ConfigResource::Topic(topic.clone()))).cloned().unwrap_or_default();
-    let values = Config::of_topic(&own, &effective(&sources));
+    let values = Config::for_topic(&own, &effective(&sources));
     let config = |key: &ConfigKey| {
         let inherited = key.synonym.and_then(|synonym| synonyms(synonym, &sources).first().map(|synonym| synonym.source));
         CreatableTopicConfigs {
@@ -203,7 +204,7 @@ pub(super) fn of_new_topic(topic: &Topic, at: &RequestContext) -> Vec<CreatableT
 }
 
 pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeConfigs, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeConfigs, move |at| {
         // Version 0 lists only client metrics subscriptions, and the simulation has none.
         let is_asked = |kind: i8| at.version > 0 && (request.resource_types.is_empty() || request.resource_types.contains(&kind));
         let image: Rc<MetadataImage> = at.image();

@@ -1,6 +1,6 @@
 //! Handlers for consumers: Fetch, ListOffsets and OffsetForLeaderEpoch.
 
-use crate::serve::plan::{RequestContext, RequestPlan, by_topic};
+use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{
     FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
@@ -71,7 +71,7 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &RequestContext) -> Request
             _ => Vec::new(),
         };
         let data = |fetched: FetchedPartition| (fetched.partition.clone(), partition_data(fetched, lists_aborted, at));
-        let topics = by_topic(fetched.into_iter().map(data));
+        let topics = group_by_topic(fetched.into_iter().map(data));
         let leaders = topics.iter().flat_map(|(_, partitions)| partitions).map(|partition| partition.current_leader.leader_id);
         let endpoint = |(node_id, (host, port))| NodeEndpoint { node_id, host, port, rack: None };
         let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
@@ -101,12 +101,12 @@ fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &RequestCo
         current_leader: leader.map(|(leader_id, leader_epoch)| LeaderIdAndEpoch { leader_id, leader_epoch }).unwrap_or_default(),
         aborted_transactions: lists_aborted.then(|| aborted.collect()),
         preferred_read_replica: fetched.preferred_read_replica.unwrap_or(-1),
-        records: Some(records(&fetched.batches, at.world.outside_clock_offset_ms())),
+        records: Some(encode_batches(&fetched.batches, at.world.outside_clock_offset_ms())),
         ..Default::default()
     }
 }
 
-pub(super) fn records(batches: &[Rc<RecordBatch>], ahead_ms: i64) -> Bytes {
+pub(super) fn encode_batches(batches: &[Rc<RecordBatch>], ahead_ms: i64) -> Bytes {
     let mut bytes = Vec::with_capacity(batches.iter().map(|batch| batch.size_bytes() as usize).sum());
     for (first, rest) in batches.iter().filter_map(|batch| batch.to_bytes(ahead_ms)) {
         bytes.extend_from_slice(&first);
@@ -154,7 +154,7 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &RequestContex
             let found = ListOffsetsPartitionResponse { partition_index, error_code: error.code(), offset, leader_epoch, timestamp };
             (partition, found)
         });
-        let topics = by_topic(partitions);
+        let topics = group_by_topic(partitions);
         let topics = topics.into_iter().map(|(topic, partitions)| ListOffsetsTopicResponse { name: (&*topic).into(), partitions });
         wire::ListOffsetsResponse { topics: topics.collect(), ..Default::default() }
     })
@@ -172,7 +172,7 @@ pub(super) fn offset_for_leader_epoch(request: wire::OffsetForLeaderEpochRequest
             let end = EpochEndOffset { error_code: error.code(), partition: partition.partition, leader_epoch, end_offset };
             (partition, end)
         });
-        let topics = by_topic(partitions);
+        let topics = group_by_topic(partitions);
         let topics = topics.into_iter().map(|(topic, partitions)| OffsetForLeaderTopicResult { topic: (&*topic).into(), partitions });
         wire::OffsetForLeaderEpochResponse { topics: topics.collect(), ..Default::default() }
     })

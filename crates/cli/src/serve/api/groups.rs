@@ -1,13 +1,13 @@
 //! Handlers for consumer groups: coordinator lookup, membership under both group protocols, and committed offsets.
 
-use crate::serve::plan::{RequestContext, RequestPlan, by_topic, text, uuid};
+use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic, nullable_string, topic_uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::group::Group;
 use kafka_playground::kafka::protocol::group::{
     ConsumerGroupHeartbeat, GroupRequest, GroupResponse, JoinGroup, LeavingMember, OffsetAndMetadata,
 };
 use kafka_playground::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
-use kafka_playground::kafka::protocol::{Inquiry, Request, Response};
+use kafka_playground::kafka::protocol::{ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::coordinator::{CommittedOffset, MemberMetadata};
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_wire::delete_groups_response::DeletableGroupResult;
@@ -28,7 +28,7 @@ use std::rc::Rc;
 
 const TRANSACTION_KEY_TYPE: i8 = 1;
 
-/// Sends a request to the group coordinator, and builds the client's response with `answer`.
+/// Creates a plan that sends a request to the group coordinator. `answer` converts the coordinator's response into the client's response.
 pub(super) fn coordinator_plan<A: Into<wire::Response>>(
     request: GroupRequest,
     answer: impl FnOnce(GroupResponse, &RequestContext) -> A + 'static,
@@ -96,7 +96,7 @@ pub(super) fn join_group(request: wire::JoinGroupRequest, at: &RequestContext) -
     let join = JoinGroup {
         group: (*request.group_id).into(),
         member_id: (*request.member_id).into(),
-        instance_id: text(&request.group_instance_id),
+        instance_id: nullable_string(&request.group_instance_id),
         client_id: at.client_id.into(),
         session_timeout_ms: request.session_timeout_ms,
         rebalance_timeout_ms: request.rebalance_timeout_ms,
@@ -133,9 +133,9 @@ pub(super) fn sync_group(request: wire::SyncGroupRequest) -> RequestPlan {
         group: (*request.group_id).into(),
         generation: request.generation_id,
         member_id: (*request.member_id).into(),
-        instance_id: text(&request.group_instance_id),
-        protocol_type: text(&request.protocol_type),
-        protocol: text(&request.protocol_name),
+        instance_id: nullable_string(&request.group_instance_id),
+        protocol_type: nullable_string(&request.protocol_type),
+        protocol: nullable_string(&request.protocol_name),
         assignments: request.assignments.into_iter().map(|assigned| ((*assigned.member_id).into(), assigned.assignment)).collect(),
     };
     // The coordinator validates the protocol type and name, so a successful response can echo them.
@@ -153,7 +153,7 @@ pub(super) fn heartbeat(request: wire::HeartbeatRequest) -> RequestPlan {
         group: (*request.group_id).into(),
         generation: request.generation_id,
         member_id: (*request.member_id).into(),
-        instance_id: text(&request.group_instance_id),
+        instance_id: nullable_string(&request.group_instance_id),
     };
     coordinator_plan(heartbeat, |response, _| wire::HeartbeatResponse { error_code: error_of(&response).code(), ..Default::default() })
 }
@@ -165,8 +165,10 @@ pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &RequestContext)
         true => vec![MemberIdentity { member_id: request.member_id, ..Default::default() }],
         false => request.members,
     };
-    let leaving =
-        |member: &MemberIdentity| LeavingMember { member_id: (*member.member_id).into(), instance_id: text(&member.group_instance_id) };
+    let leaving = |member: &MemberIdentity| LeavingMember {
+        member_id: (*member.member_id).into(),
+        instance_id: nullable_string(&member.group_instance_id),
+    };
     let leave = GroupRequest::LeaveGroup { group: (*request.group_id).into(), members: members.iter().map(leaving).collect() };
     coordinator_plan(leave, move |response, _| {
         let GroupResponse::LeaveGroup { error, members } = response else {
@@ -190,8 +192,9 @@ pub(super) fn anchored_regex(regex: &str) -> Result<Regex, regex::Error> {
     Regex::new(&format!("^(?:{regex})$"))
 }
 
-/// Returns the topics that a member subscribes to by name and by regular expression, or `None` if this heartbeat does not change them.
-/// Kafka resolves the expression periodically (`group.consumer.regex.refresh.interval.ms`); this server does so on every heartbeat.
+/// Returns the topics that a member subscribes to by name and by regular expression, or `None` if this heartbeat does not change the
+/// subscription. This server resolves the expression on every heartbeat, whereas Kafka resolves it periodically
+/// (`group.consumer.regex.refresh.interval.ms`).
 fn subscribed_topics(
     at: &RequestContext,
     group: &str,
@@ -199,7 +202,7 @@ fn subscribed_topics(
     names: Option<Vec<Topic>>,
     regex: Option<&str>,
 ) -> Result<Option<Vec<Topic>>, regex::Error> {
-    let group = at.broker().and_then(|broker| broker.groups.group(group)?.consumer());
+    let group = at.broker().and_then(|broker| broker.groups.group(group)?.as_consumer_group());
     let known = group.and_then(|group| group.members().get(member)).map(|member| member.metadata());
     let former = known.and_then(|known| known.regex.as_deref());
     if names.is_none() && regex.is_none() && former.is_none() {
@@ -230,7 +233,7 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
     let topics = match subscribed_topics(at, &request.group_id, &member_id, names, request.subscribed_topic_regex.as_deref()) {
         Ok(topics) => topics,
         Err(error) => {
-            return RequestPlan::from_state(Inquiry::Other, move |_| wire::ConsumerGroupHeartbeatResponse {
+            return RequestPlan::from_state(ReadOnlyApi::Other, move |_| wire::ConsumerGroupHeartbeatResponse {
                 error_code: ErrorCode::InvalidRegularExpression.code(),
                 error_message: Some(error.to_string().into()),
                 ..Default::default()
@@ -241,12 +244,12 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
         group: (*request.group_id).into(),
         member_id: member_id.clone(),
         epoch: request.member_epoch,
-        instance_id: text(&request.instance_id),
+        instance_id: nullable_string(&request.instance_id),
         client_id: at.client_id.into(),
         rebalance_timeout_ms: Some(request.rebalance_timeout_ms).filter(|timeout| *timeout >= 0),
         topics,
-        regex: text(&request.subscribed_topic_regex),
-        assignor: text(&request.server_assignor),
+        regex: nullable_string(&request.subscribed_topic_regex),
+        assignor: nullable_string(&request.server_assignor),
         owned,
     };
     coordinator_plan(GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), move |response, at| {
@@ -255,9 +258,10 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
         };
         let image = at.image();
         let assignment = assignment.map(|assigned| {
-            let topics = by_topic(assigned.into_iter().map(|of| (of.clone(), of.partition))).into_iter();
+            let topics = group_by_topic(assigned.into_iter().map(|of| (of.clone(), of.partition))).into_iter();
             let known = topics.filter_map(|(topic, partitions)| Some((image.topics.get(&topic)?.id, partitions)));
-            let topic_partitions = known.map(|(id, partitions)| heartbeat::TopicPartitions { topic_id: uuid(id), partitions }).collect();
+            let topic_partitions =
+                known.map(|(id, partitions)| heartbeat::TopicPartitions { topic_id: topic_uuid(id), partitions }).collect();
             heartbeat::Assignment { topic_partitions }
         });
         wire::ConsumerGroupHeartbeatResponse {
@@ -273,9 +277,9 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
 
 // ---- offsets
 
-/// Converts the fields that a client commits for one partition.
+/// Builds an `OffsetAndMetadata` from the fields that a client commits for one partition.
 pub(super) fn offset_and_metadata(offset: i64, leader_epoch: i32, metadata: &Option<ByteString>) -> OffsetAndMetadata {
-    OffsetAndMetadata { offset, leader_epoch, metadata: text(metadata) }
+    OffsetAndMetadata { offset, leader_epoch, metadata: nullable_string(metadata) }
 }
 
 pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &RequestContext) -> RequestPlan {
@@ -300,7 +304,7 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &RequestCont
         group: (*request.group_id).into(),
         generation: request.generation_id_or_member_epoch,
         member_id: (*request.member_id).into(),
-        instance_id: text(&request.group_instance_id),
+        instance_id: nullable_string(&request.group_instance_id),
         retention_ms: Some(request.retention_time_ms).filter(|retention| *retention >= 0),
         offsets,
     };
@@ -309,7 +313,7 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &RequestCont
         let result = |(of, error): (TopicPartition, ErrorCode)| {
             (of.clone(), OffsetCommitResponsePartition { partition_index: of.partition, error_code: error.code() })
         };
-        let topics = by_topic(results.into_iter().map(result)).into_iter().map(|(topic, partitions)| OffsetCommitResponseTopic {
+        let topics = group_by_topic(results.into_iter().map(result)).into_iter().map(|(topic, partitions)| OffsetCommitResponseTopic {
             name: (&*topic).into(),
             topic_id: uuids.iter().find(|(name, _)| *name == topic).map_or(0, |(_, uuid)| *uuid),
             partitions,
@@ -339,7 +343,8 @@ pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &RequestContex
             let named = topics.iter().filter_map(|topic| Some((at.topic(&topic.name, topic.topic_id)?, &topic.partition_indexes)));
             named.flat_map(|(topic, partitions)| partitions.iter().map(move |p| TopicPartition::new(&topic, *p))).collect()
         });
-        let member = text(&group.member_id).map(|id| (id, group.member_epoch)).filter(|(id, epoch)| !id.is_empty() || *epoch >= 0);
+        let member =
+            nullable_string(&group.member_id).map(|id| (id, group.member_epoch)).filter(|(id, epoch)| !id.is_empty() || *epoch >= 0);
         let request = GroupRequest::OffsetFetch { group: (*group.group_id).into(), member, require_stable, partitions };
         (group, Request::Group(request))
     };
@@ -373,8 +378,8 @@ fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: 
             error_code,
         }
     };
-    // Per-partition errors are needed in the oldest version, which has no top-level error, and for unknown topic ids, which never reach the
-    // coordinator.
+    // Sets an error on each partition of a topic. This is needed in two cases: the oldest version has no top-level error, and unknown topic
+    // ids never reach the coordinator.
     let refuse = |error: ErrorCode, topic: &wire::offset_fetch_request::OffsetFetchRequestTopics| OffsetFetchResponseTopics {
         name: topic.name.clone(),
         topic_id: topic.topic_id,
@@ -392,9 +397,9 @@ fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: 
     };
     let image = at.image();
     let found = offsets.into_iter().map(|(of, committed)| (of.clone(), partition(of.partition, committed)));
-    let found = by_topic(found).into_iter().map(|(topic, partitions)| OffsetFetchResponseTopics {
+    let found = group_by_topic(found).into_iter().map(|(topic, partitions)| OffsetFetchResponseTopics {
         name: (&*topic).into(),
-        topic_id: image.topics.get(&topic).map_or(0, |topic| uuid(topic.id)),
+        topic_id: image.topics.get(&topic).map_or(0, |topic| topic_uuid(topic.id)),
         partitions,
     });
     let unknown = topics.iter().filter(|topic| at.topic(&topic.name, topic.topic_id).is_none());
@@ -415,7 +420,7 @@ pub(super) fn offset_delete(request: wire::OffsetDeleteRequest) -> RequestPlan {
         let result = |(of, error): (TopicPartition, ErrorCode)| {
             (of.clone(), OffsetDeleteResponsePartition { partition_index: of.partition, error_code: error.code() })
         };
-        let topics = by_topic(partitions.into_iter().map(result)).into_iter();
+        let topics = group_by_topic(partitions.into_iter().map(result)).into_iter();
         let topics = topics.map(|(topic, partitions)| OffsetDeleteResponseTopic { name: (&*topic).into(), partitions });
         wire::OffsetDeleteResponse { error_code: error.code(), topics: topics.collect(), ..Default::default() }
     })
@@ -428,7 +433,7 @@ pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &RequestCont
     let delete = |name: ByteString| {
         let group: Rc<str> = (*name).into();
         let is_shared = at.broker().is_some_and(|broker| broker.share.groups.get(&group).is_some());
-        (name, if is_shared { super::share::delete_group(group) } else { Request::Group(GroupRequest::DeleteGroup { group }) })
+        (name, if is_shared { super::share::delete_group_request(group) } else { Request::Group(GroupRequest::DeleteGroup { group }) })
     };
     RequestPlan::multiple(request.groups_names.into_iter().map(delete).collect(), |responses, _| {
         let results = responses.into_iter().map(|(group_id, response)| {
@@ -443,7 +448,7 @@ pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &RequestCont
 }
 
 pub(super) fn list_groups(request: wire::ListGroupsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::ListGroups, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::ListGroups, move |at| {
         let Some(broker) = at.broker() else { return wire::ListGroupsResponse::default() };
         let listed = |id: &str, protocol_type: &str, state: &str, kind: &str| wire::list_groups_response::ListedGroup {
             group_id: id.into(),
@@ -451,7 +456,7 @@ pub(super) fn list_groups(request: wire::ListGroupsRequest) -> RequestPlan {
             group_state: state.into(),
             group_type: kind.into(),
         };
-        let groups = broker.groups.groups().map(|(id, group)| match group.classic() {
+        let groups = broker.groups.groups().map(|(id, group)| match group.as_classic_group() {
             Some(classic) => listed(id, classic.protocol_type().map_or("", |name| name), group.state().name(), "classic"),
             None => listed(id, "consumer", group.state().name(), "consumer"),
         });
@@ -468,16 +473,17 @@ pub(super) fn list_groups(request: wire::ListGroupsRequest) -> RequestPlan {
 /// Returns the group, or an error code if this broker is not its coordinator or the group does not exist.
 fn find_group<'a>(at: &'a RequestContext, id: &str) -> Result<&'a Group, ErrorCode> {
     let groups = &at.broker().ok_or(ErrorCode::CoordinatorNotAvailable)?.groups;
-    groups.coordinates(id)?;
+    groups.check_is_coordinator(id)?;
     groups.group(id).ok_or(ErrorCode::GroupIdNotFound)
 }
 
 /// Handles DescribeGroups, which covers only groups that use the classic protocol.
 pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> RequestPlan {
     use wire::describe_groups_response::{DescribedGroup, DescribedGroupMember};
-    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
         let describe = |group_id: ByteString| {
-            let found = find_group(at, &group_id).and_then(|group| Ok((group, group.classic().ok_or(ErrorCode::GroupIdNotFound)?)));
+            let found =
+                find_group(at, &group_id).and_then(|group| Ok((group, group.as_classic_group().ok_or(ErrorCode::GroupIdNotFound)?)));
             let (group, classic) = match found {
                 Ok(found) => found,
                 // Before version 6, an unknown group is reported as dead, without an error.
@@ -517,23 +523,24 @@ pub(super) const MEMBER_HOST: &str = "/127.0.0.1";
 /// Handles ConsumerGroupDescribe, which covers only groups that use the consumer protocol.
 pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeRequest) -> RequestPlan {
     use wire::consumer_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
-    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
         let image = at.image();
         let assignment = |assigned: &mut dyn Iterator<Item = &TopicPartition>| {
-            let topics = by_topic(assigned.map(|of| (of.clone(), of.partition))).into_iter();
+            let topics = group_by_topic(assigned.map(|of| (of.clone(), of.partition))).into_iter();
             let known = topics.filter_map(|(topic, partitions)| {
-                Some(TopicPartitions { topic_id: uuid(image.topics.get(&topic)?.id), topic_name: (&*topic).into(), partitions })
+                Some(TopicPartitions { topic_id: topic_uuid(image.topics.get(&topic)?.id), topic_name: (&*topic).into(), partitions })
             });
             Assignment { topic_partitions: known.collect() }
         };
         let describe = |group_id: ByteString| {
-            let found = find_group(at, &group_id).and_then(|group| Ok((group, group.consumer().ok_or(ErrorCode::GroupIdNotFound)?)));
+            let found =
+                find_group(at, &group_id).and_then(|group| Ok((group, group.as_consumer_group().ok_or(ErrorCode::GroupIdNotFound)?)));
             let (group, consumers) = match found {
                 Ok(found) => found,
                 Err(error) => return DescribedGroup { group_id, error_code: error.code(), ..Default::default() },
             };
             let members = consumers.members().iter().map(|(id, member)| {
-                let (metadata, current) = (member.metadata(), member.current());
+                let (metadata, current) = (member.metadata(), member.current_assignment());
                 Member {
                     member_id: (&**id).into(),
                     instance_id: metadata.instance_id.as_deref().map(Into::into),
@@ -543,7 +550,7 @@ pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeReques
                     subscribed_topic_names: metadata.topics.iter().map(|topic| (&**topic).into()).collect(),
                     subscribed_topic_regex: metadata.regex.as_deref().map(Into::into),
                     assignment: assignment(&mut current.assigned.keys()),
-                    target_assignment: assignment(&mut consumers.target_of(id).iter()),
+                    target_assignment: assignment(&mut consumers.target_assignment(id).iter()),
                     member_type: i8::from(metadata.classic.is_none()),
                     ..Default::default()
                 }

@@ -1,8 +1,8 @@
 //! Handlers for the requests that clients send first: ApiVersions and Metadata.
 
-use crate::serve::plan::{RequestContext, RequestPlan, uuid};
+use crate::serve::plan::{RequestContext, RequestPlan, topic_uuid};
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::protocol::{Inquiry, MetadataResponse, Request, Response, TopicMetadata};
+use kafka_playground::kafka::protocol::{MetadataResponse, ReadOnlyApi, Request, Response, TopicMetadata};
 use kafka_playground::kafka::record::{Topic, is_internal};
 use kafka_wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use kafka_wire::metadata_response::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
@@ -16,11 +16,11 @@ pub(super) const CLUSTER_ID: &str = "kafka-playground-AAAAA";
 const FEATURES: [(&str, i16); 3] = [("transaction.version", 2), ("group.version", 1), ("share.version", 1)];
 
 pub(super) fn api_versions() -> RequestPlan {
-    RequestPlan::from_state(Inquiry::ApiVersions, |at| {
+    RequestPlan::from_state(ReadOnlyApi::ApiVersions, |at| {
         let is_known = ApiKey::ApiVersions.versions().contains(&at.version);
         let versions = |api: &ApiKey| {
             let versions = api.versions();
-            // librdkafka compresses only if Produce version 0 is listed, so brokers advertise the oldest versions although they reject them
+            // Brokers advertise Produce version 0 although they reject it, because librdkafka compresses only if that version is listed
             // (KAFKA-18659).
             let min_version = if *api == ApiKey::Produce { 0 } else { *versions.start() };
             ApiVersion { api_key: *api as i16, min_version, max_version: *versions.end() }
@@ -31,7 +31,7 @@ pub(super) fn api_versions() -> RequestPlan {
         wire::ApiVersionsResponse {
             error_code: if is_known { ErrorCode::None } else { ErrorCode::UnsupportedVersion }.code(),
             api_keys: ApiKey::ALL.iter().map(versions).collect(),
-            // Before version 4, clients reject a feature whose minimum is 0, so brokers leave those out (KAFKA-17011).
+            // Before version 4, clients reject a feature whose minimum level is 0, so brokers omit such features (KAFKA-17011).
             supported_features: if at.version >= 4 { FEATURES.map(supported).into() } else { Vec::new() },
             finalized_features_epoch: at.image().end_offset,
             finalized_features: FEATURES.map(finalized).into(),
@@ -97,7 +97,7 @@ fn topic_metadata(topic: &TopicMetadata, live: &[i32]) -> MetadataResponseTopic 
     MetadataResponseTopic {
         error_code: topic.error.code(),
         name: Some((&*topic.topic).into()),
-        topic_id: uuid(topic.topic_id),
+        topic_id: topic_uuid(topic.topic_id),
         is_internal: is_internal(&topic.topic),
         partitions: partitions.collect(),
         ..Default::default()

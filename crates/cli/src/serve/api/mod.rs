@@ -1,4 +1,4 @@
-//! Translates each Kafka API request into requests to the simulation, and their responses back into Kafka's messages.
+//! Translates each client request into requests to the simulation, and translates the simulation's responses into a Kafka response.
 
 mod cluster;
 mod configs;
@@ -15,7 +15,7 @@ use super::plan::{RequestContext, RequestPlan};
 use kafka_wire::Request;
 
 /// Dispatches a request to the handler of its API.
-pub(super) fn plan(request: Request, at: &RequestContext) -> RequestPlan {
+pub(super) fn plan_request(request: Request, at: &RequestContext) -> RequestPlan {
     match request {
         Request::ApiVersions(_) => metadata::api_versions(),
         Request::Metadata(request) => metadata::metadata(request, at),

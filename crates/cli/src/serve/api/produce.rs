@@ -1,6 +1,6 @@
 //! The handler for Produce.
 
-use crate::serve::plan::{RequestContext, RequestPlan, by_topic};
+use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
 use kafka_playground::kafka::record::{RecordBatch, TopicPartition};
@@ -48,7 +48,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &RequestContext) -> Req
         let leaders = produced.iter().filter_map(|produced| Some(produced.current_leader?.leader_id));
         let endpoint = |(node_id, (host, port))| NodeEndpoint { node_id, host, port, rack: None };
         let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
-        let topics = by_topic(produced.into_iter().map(|produced| (produced.partition.clone(), partition_response(produced, at))));
+        let topics = group_by_topic(produced.into_iter().map(|produced| (produced.partition.clone(), partition_response(produced, at))));
         let topics = topics.into_iter().map(|(topic, partition_responses)| TopicProduceResponse {
             name: (&*topic).into(),
             topic_id: uuids.get(&topic).copied().unwrap_or(0),

@@ -1,13 +1,13 @@
 //! Handlers for share groups (KIP-932): membership, fetching and acknowledging records, and the admin APIs.
 
-use super::fetch::records;
+use super::fetch::encode_batches;
 use super::groups::MEMBER_HOST;
-use crate::serve::plan::{RequestContext, RequestPlan, by_topic, uuid};
+use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic, topic_uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::share::{
-    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords,
+    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
 };
-use kafka_playground::kafka::protocol::{Inquiry, PartitionError, Request, Response};
+use kafka_playground::kafka::protocol::{PartitionError, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::share::{ShareKey, ShareState};
 use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
 use kafka_playground::sim::MILLISECOND;
@@ -23,7 +23,7 @@ use std::rc::Rc;
 const RECORD_LIMIT: i8 = 1;
 
 /// Builds the simulation request that deletes a share group.
-pub(super) fn delete_group(group: Rc<str>) -> Request {
+pub(super) fn delete_group_request(group: Rc<str>) -> Request {
     Request::Share(ShareRequest::DeleteOffsets { group, topic: None })
 }
 
@@ -61,9 +61,9 @@ pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &RequestC
             }
         };
         let image = at.image();
-        let topics = by_topic(assignment.into_iter().map(|of| (of.clone(), of.partition))).into_iter();
+        let topics = group_by_topic(assignment.into_iter().map(|of| (of.clone(), of.partition))).into_iter();
         let known = topics.filter_map(|(topic, partitions)| Some((image.topics.get(&topic)?.id, partitions)));
-        let topic_partitions = known.map(|(id, partitions)| TopicPartitions { topic_id: uuid(id), partitions }).collect();
+        let topic_partitions = known.map(|(id, partitions)| TopicPartitions { topic_id: topic_uuid(id), partitions }).collect();
         wire::ShareGroupHeartbeatResponse {
             member_id: Some(request.member_id),
             member_epoch: epoch,
@@ -177,8 +177,8 @@ pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &RequestContext)
         let leaders = data.iter().map(|(_, data)| data.current_leader.leader_id);
         let endpoint = |(node_id, (host, port))| fetch::NodeEndpoint { node_id, host, port, rack: None };
         let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
-        let topics = by_topic(data).into_iter().filter_map(|(topic, partitions)| {
-            Some(fetch::ShareFetchableTopicResponse { topic_id: uuid(image.topics.get(&topic)?.id), partitions })
+        let topics = group_by_topic(data).into_iter().filter_map(|(topic, partitions)| {
+            Some(fetch::ShareFetchableTopicResponse { topic_id: topic_uuid(image.topics.get(&topic)?.id), partitions })
         });
         let unknown = unknown.into_iter().map(|(topic_id, partition_index)| {
             let failed = fetch::PartitionData { partition_index, error_code: ErrorCode::UnknownTopicId.code(), ..Default::default() };
@@ -207,7 +207,7 @@ fn leader(partition: &TopicPartition, error: ErrorCode, at: &RequestContext) -> 
     at.image().partition(partition).filter(|_| is_elsewhere).map_or((-1, -1), |known| (known.leader, known.leader_epoch))
 }
 
-fn fetched(got: SharedRecords, at: &RequestContext) -> (TopicPartition, fetch::PartitionData) {
+fn fetched(got: ShareFetchedPartition, at: &RequestContext) -> (TopicPartition, fetch::PartitionData) {
     let acquired = got.acquired.iter().map(|acquired| fetch::AcquiredRecords {
         first_offset: acquired.first,
         last_offset: acquired.last,
@@ -218,7 +218,7 @@ fn fetched(got: SharedRecords, at: &RequestContext) -> (TopicPartition, fetch::P
         partition_index: got.partition.partition,
         error_code: got.error.code(),
         current_leader: fetch::LeaderIdAndEpoch { leader_id, leader_epoch },
-        records: records(&got.batches, at.world.outside_clock_offset_ms()),
+        records: encode_batches(&got.batches, at.world.outside_clock_offset_ms()),
         acquired_records: acquired.collect(),
         ..Default::default()
     };
@@ -256,8 +256,8 @@ pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Req
             };
             (partition, data)
         };
-        let topics = by_topic(results.into_iter().chain(refused).map(data)).into_iter().filter_map(|(topic, partitions)| {
-            Some(acknowledge::ShareAcknowledgeTopicResponse { topic_id: uuid(image.topics.get(&topic)?.id), partitions })
+        let topics = group_by_topic(results.into_iter().chain(refused).map(data)).into_iter().filter_map(|(topic, partitions)| {
+            Some(acknowledge::ShareAcknowledgeTopicResponse { topic_id: topic_uuid(image.topics.get(&topic)?.id), partitions })
         });
         wire::ShareAcknowledgeResponse {
             acquisition_lock_timeout_ms: lock_timeout_ms(&group, at),
@@ -271,11 +271,11 @@ pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Req
 
 pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan {
     use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
-    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
         let image = at.image();
         let describe = |group_id: ByteString| {
             let found = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| {
-                broker.groups.coordinates(&group_id)?;
+                broker.groups.check_is_coordinator(&group_id)?;
                 broker.share.groups.get(&group_id).ok_or(ErrorCode::GroupIdNotFound)
             });
             let group = match found {
@@ -283,9 +283,9 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan 
                 Err(error) => return DescribedGroup { group_id, error_code: error.code(), ..Default::default() },
             };
             let members = group.members().iter().map(|(id, member)| {
-                let topics = by_topic(member.assignment.iter().map(|of| (of.clone(), of.partition))).into_iter();
+                let topics = group_by_topic(member.assignment.iter().map(|of| (of.clone(), of.partition))).into_iter();
                 let known = topics.filter_map(|(topic, partitions)| {
-                    Some(TopicPartitions { topic_id: uuid(image.topics.get(&topic)?.id), topic_name: (&*topic).into(), partitions })
+                    Some(TopicPartitions { topic_id: topic_uuid(image.topics.get(&topic)?.id), topic_name: (&*topic).into(), partitions })
                 });
                 Member {
                     member_id: (&**id).into(),
@@ -314,14 +314,14 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan 
 /// Handles DescribeShareGroupOffsets. Start offsets come from the share coordinators, and the lag from each partition leader's high
 /// watermark.
 pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeGroups, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
         let describe = |group: wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup| {
             let brokers = || at.world.brokers.values();
             let states: Vec<(&ShareKey, &ShareState)> =
                 brokers().flat_map(|broker| broker.share.coordinator.states(&group.group_id)).collect();
             let partition = |of: &TopicPartition| {
                 let state = states.iter().find(|(key, _)| key.partition == *of).map(|(_, state)| *state);
-                let leader = brokers().filter_map(|broker| broker.replicas.get(of)).find(|replica| replica.leader().is_some());
+                let leader = brokers().filter_map(|broker| broker.replicas.get(of)).find(|replica| replica.leader_state().is_some());
                 let start_offset = state.map_or(-1, |state| state.start_offset);
                 let done = |state: &ShareState| -> i64 {
                     state.batches.iter().filter(|batch| batch.state.is_terminal()).map(|batch| batch.last - batch.first + 1).sum()
@@ -346,10 +346,10 @@ pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) 
                 None => states.iter().map(|(key, _)| key.partition.clone()).collect(),
             };
             let image = at.image();
-            let topics = by_topic(asked.iter().map(|of| (of.clone(), partition(of)))).into_iter();
+            let topics = group_by_topic(asked.iter().map(|of| (of.clone(), partition(of)))).into_iter();
             let topics = topics.map(|(topic, partitions)| DescribeShareGroupOffsetsResponseTopic {
                 topic_name: (&*topic).into(),
-                topic_id: image.topics.get(&topic).map_or(0, |topic| uuid(topic.id)),
+                topic_id: image.topics.get(&topic).map_or(0, |topic| topic_uuid(topic.id)),
                 partitions,
             });
             DescribeShareGroupOffsetsResponseGroup { topics: topics.collect(), group_id: group.group_id, ..Default::default() }
@@ -386,11 +386,12 @@ pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> Req
             };
             (partition, result)
         };
-        let topics = by_topic(errors.into_iter().map(result)).into_iter().map(|(topic, partitions)| AlterShareGroupOffsetsResponseTopic {
-            topic_name: (&*topic).into(),
-            topic_id: image.topics.get(&topic).map_or(0, |topic| uuid(topic.id)),
-            partitions,
-        });
+        let topics =
+            group_by_topic(errors.into_iter().map(result)).into_iter().map(|(topic, partitions)| AlterShareGroupOffsetsResponseTopic {
+                topic_name: (&*topic).into(),
+                topic_id: image.topics.get(&topic).map_or(0, |topic| topic_uuid(topic.id)),
+                partitions,
+            });
         let error_code = of_group.unwrap_or(ErrorCode::None).code();
         wire::AlterShareGroupOffsetsResponse { error_code, responses: topics.collect(), ..Default::default() }
     })
@@ -411,7 +412,7 @@ pub(super) fn delete_offsets(request: wire::DeleteShareGroupOffsetsRequest) -> R
         let of_group =
             errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
         let topics = errors.into_iter().map(|(topic_name, error)| DeleteShareGroupOffsetsResponseTopic {
-            topic_id: image.topics.get(&*topic_name).map_or(0, |topic| uuid(topic.id)),
+            topic_id: image.topics.get(&*topic_name).map_or(0, |topic| topic_uuid(topic.id)),
             topic_name,
             error_code: error.code(),
             ..Default::default()

@@ -1,10 +1,10 @@
 //! Handlers that create, describe and delete topics, add partitions, and delete records.
 
 use super::configs;
-use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, by_topic, uuid};
+use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan, group_by_topic, topic_uuid};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::metadata::TopicImage;
-use kafka_playground::kafka::protocol::{AdminRequest, CreatableTopic, Inquiry, Placement};
+use kafka_playground::kafka::protocol::{AdminRequest, CreatableTopic, Placement, ReadOnlyApi};
 use kafka_playground::kafka::record::{Topic, TopicPartition, is_internal, is_valid_topic_name};
 use kafka_wire as wire;
 use kafka_wire::create_partitions_response::CreatePartitionsTopicResult;
@@ -39,10 +39,10 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> RequestPlan {
             let created = at.world.metadata().and_then(|image| image.topics.get(&*result.name)).filter(|_| error_code == 0);
             let Some(TopicImage { id, partitions }) = created else { return result };
             CreatableTopicResult {
-                topic_id: uuid(*id),
+                topic_id: topic_uuid(*id),
                 num_partitions: partitions.len() as i32,
                 replication_factor: partitions.first().map_or(-1, |partition| partition.replicas.len() as i16),
-                configs: Some(configs::of_new_topic(&(&*result.name).into(), at)),
+                configs: Some(configs::new_topic_configs(&(&*result.name).into(), at)),
                 ..result
             }
         });
@@ -99,7 +99,7 @@ pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> RequestPlan
             let result = DeleteRecordsPartitionResult { partition_index: partition.partition, low_watermark, error_code };
             (partition, result)
         });
-        let topics = by_topic(partitions).into_iter();
+        let topics = group_by_topic(partitions).into_iter();
         let topics = topics.map(|(topic, partitions)| DeleteRecordsTopicResult { name: (&*topic).into(), partitions });
         wire::DeleteRecordsResponse { topics: topics.collect(), ..Default::default() }
     })
@@ -107,7 +107,7 @@ pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> RequestPlan
 
 /// Handles DescribeTopicPartitions. The response is paginated: the client continues from the returned cursor.
 pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeTopicPartitions, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeTopicPartitions, move |at| {
         let image = at.image();
         let named: BTreeSet<Topic> = request.topics.iter().map(|topic| (*topic.name).into()).collect();
         let all = if named.is_empty() { image.topics.keys().cloned().collect() } else { named };
@@ -129,7 +129,7 @@ pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRe
             if !partitions.is_empty() || topic.partitions.is_empty() {
                 response.topics.push(DescribeTopicPartitionsResponseTopic {
                     name: Some((&**name).into()),
-                    topic_id: uuid(topic.id),
+                    topic_id: topic_uuid(topic.id),
                     is_internal: is_internal(name),
                     partitions,
                     ..Default::default()

@@ -1,11 +1,11 @@
 //! Handlers for transactions: the APIs of transactional producers, and the admin APIs that inspect transactions.
 
 use super::groups::{self, anchored_regex};
-use crate::serve::plan::{RequestContext, RequestPlan, by_topic, text};
+use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic, nullable_string};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::group::{GroupRequest, GroupResponse};
 use kafka_playground::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
-use kafka_playground::kafka::protocol::{Inquiry, Request, Response};
+use kafka_playground::kafka::protocol::{ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::coordinator::{ProducerIdAndEpoch, TransactionState};
 use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::sim::MILLISECOND;
@@ -23,8 +23,8 @@ const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The producer id and epoch in a response that has no producer.
 const NO_PRODUCER: ProducerIdAndEpoch = ProducerIdAndEpoch { id: -1, epoch: -1 };
 
-/// Extracts the error code and the producer id and epoch from a response. With `is_old`, PRODUCER_FENCED becomes INVALID_PRODUCER_EPOCH,
-/// because older clients do not know it.
+/// Extracts the error code and the producer id and epoch from a response. If `is_old` is true, PRODUCER_FENCED is replaced with
+/// INVALID_PRODUCER_EPOCH, because older clients do not know PRODUCER_FENCED.
 fn error_and_producer(response: Response, is_old: bool) -> (ErrorCode, Option<ProducerIdAndEpoch>) {
     let (error, producer) = match response {
         Response::Transaction(TransactionResponse::Producer { error, producer }) => (error, producer),
@@ -38,7 +38,7 @@ pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> RequestP
     let timeout_ms = request.transaction_timeout_ms;
     let known = ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch };
     let known = Some(known).filter(|known| known.id >= 0);
-    let request = match text(&request.transactional_id) {
+    let request = match nullable_string(&request.transactional_id) {
         Some(id) => Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known }),
         None => Request::InitProducerId,
     };
@@ -52,7 +52,7 @@ pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> RequestP
     })
 }
 
-/// Handles AddPartitionsToTxn. Clients use versions up to 3, which have a single transaction.
+/// Handles AddPartitionsToTxn. Clients use versions up to 3, in which a request covers a single transaction.
 pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &RequestContext) -> RequestPlan {
     let transactions = match at.version {
         ..4 => vec![AddPartitionsToTxnTransaction {
@@ -79,7 +79,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Requ
             partitions: partitions.clone(),
         };
         // If any partition does not exist, none is added (`KafkaApis.handleAddPartitionsToTxnRequest`).
-        let request = if is_known { Request::Transaction(request) } else { Request::Inquiry(Inquiry::Other) };
+        let request = if is_known { Request::Transaction(request) } else { Request::Inquiry(ReadOnlyApi::Other) };
         ((transaction.transactional_id, partitions), request)
     };
     RequestPlan::multiple(transactions.into_iter().map(add).collect(), |responses, at| {
@@ -100,7 +100,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Requ
                 let partition_index = partition.partition;
                 (partition, AddPartitionsToTxnPartitionResult { partition_index, partition_error_code: error.code() })
             };
-            let topics = by_topic(partitions.into_iter().map(result)).into_iter();
+            let topics = group_by_topic(partitions.into_iter().map(result)).into_iter();
             let topic_results =
                 topics.map(|(topic, results_by_partition)| AddPartitionsToTxnTopicResult { name: (&*topic).into(), results_by_partition });
             AddPartitionsToTxnResult { transactional_id, topic_results: topic_results.collect() }
@@ -164,7 +164,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &RequestC
         group: (&*request.group_id).into(),
         generation: request.generation_id_or_member_epoch,
         member_id: (&*request.member_id).into(),
-        instance_id: text(&request.group_instance_id),
+        instance_id: nullable_string(&request.group_instance_id),
         adds_partition: at.version >= 5,
         offsets,
     };
@@ -179,7 +179,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &RequestC
             };
             (of.clone(), TxnOffsetCommitResponsePartition { partition_index: of.partition, error_code: error.code() })
         };
-        let topics = by_topic(results.into_iter().map(result)).into_iter().map(|(topic, partitions)| TxnOffsetCommitResponseTopic {
+        let topics = group_by_topic(results.into_iter().map(result)).into_iter().map(|(topic, partitions)| TxnOffsetCommitResponseTopic {
             name: (&*topic).into(),
             topic_id: uuids.iter().find(|(name, _)| *name == topic).map_or(0, |(_, uuid)| *uuid),
             partitions,
@@ -192,14 +192,14 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &RequestC
 
 pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) -> RequestPlan {
     use wire::describe_transactions_response::TransactionState;
-    RequestPlan::from_state(Inquiry::DescribeTransactions, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeTransactions, move |at| {
         let describe = |transactional_id: ByteString| {
             let known = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| broker.transactions.get(&transactional_id));
             let known = match known.and_then(|known| known.ok_or(ErrorCode::TransactionalIdNotFound)) {
                 Ok(known) => known,
                 Err(error) => return TransactionState { error_code: error.code(), transactional_id, ..Default::default() },
             };
-            let topics = by_topic(known.partitions.iter().map(|of| (of.clone(), of.partition))).into_iter();
+            let topics = group_by_topic(known.partitions.iter().map(|of| (of.clone(), of.partition))).into_iter();
             TransactionState {
                 error_code: 0,
                 transactional_id,
@@ -224,7 +224,7 @@ pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) 
 
 pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> RequestPlan {
     use wire::list_transactions_response::TransactionState as Listed;
-    RequestPlan::from_state(Inquiry::ListTransactions, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::ListTransactions, move |at| {
         let Ok(pattern) = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty()).map(anchored_regex).transpose()
         else {
             return wire::ListTransactionsResponse { error_code: ErrorCode::InvalidRegularExpression.code(), ..Default::default() };
@@ -251,11 +251,11 @@ pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Reque
 
 /// Handles DescribeProducers. Only a partition's leader returns its producers (`ReplicaManager.activeProducerState`).
 pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> RequestPlan {
-    RequestPlan::from_state(Inquiry::DescribeProducers, move |at| {
+    RequestPlan::from_state(ReadOnlyApi::DescribeProducers, move |at| {
         let describe = |partition: TopicPartition| {
             let replica = at.broker().and_then(|broker| broker.replicas.get(&partition));
             let error = match replica {
-                Some(replica) if replica.leader().is_some() => ErrorCode::None,
+                Some(replica) if replica.leader_state().is_some() => ErrorCode::None,
                 None if at.image().partition(&partition).is_none() => ErrorCode::UnknownTopicOrPartition,
                 _ => ErrorCode::NotLeaderOrFollower,
             };

@@ -11,7 +11,7 @@ pub(crate) const IS_EMBEDDED: bool = cfg!(feature = "page") && option_env!("PAGE
 pub(crate) const NOT_EMBEDDED_MESSAGE: &str =
     "This binary does not include the web page. Use a release binary, or build one with `cargo xtask serve --kafka`.";
 
-/// Replaces `<head>` in `lab.html`. The meta tag gives the page the URL from which it streams the live cluster's run.
+/// The text that replaces `<head>` in `lab.html`. Its meta tag holds the URL from which the page streams the live cluster's run.
 const HEAD_WITH_CLUSTER_META: &str = r#"<head><meta name="cluster" content="run">"#;
 
 pub(super) async fn file(uri: Uri) -> Response {
@@ -32,7 +32,7 @@ pub(super) async fn file(uri: Uri) -> Response {
 /// Returns the media type and the contents of an embedded file.
 #[cfg(feature = "page")]
 fn read(path: &str) -> Option<(String, Cow<'static, [u8]>)> {
-    /// The embedded files. In the `dev` profile they are read from this folder on every request instead.
+    /// The page's files, embedded in the binary. In the `dev` profile they are instead read from the `$PAGE` folder on every request.
     #[derive(rust_embed::Embed)]
     #[folder = "$PAGE"]
     #[allow_missing = true]

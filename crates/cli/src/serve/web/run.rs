@@ -1,5 +1,5 @@
-//! `GET /run`: streams the run as server-sent events. The next part is fetched only after the previous one is sent, so a slow subscriber
-//! uses no extra memory.
+//! `GET /run`: streams the run as server-sent events. Each update is fetched only after the previous update has been sent, so a slow
+//! subscriber uses no extra memory.
 
 use super::ClusterHandle;
 use crate::serve::live::{RunUpdate, ServerInput};
@@ -19,11 +19,11 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 /// How often each subscriber polls the simulation thread for updates.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// New commands are sent on every poll. If only the time has advanced, it is sent on every fifth poll.
+/// If there are no new commands, the subscriber is sent the current time only on every fifth poll. New commands are sent on every poll.
 const POLLS_PER_TIME_UPDATE: u64 = 5;
-/// The minimum interval between state hashes, which the subscriber compares with its own.
+/// The minimum interval between two state hashes sent to a subscriber. The subscriber uses them to verify its own copy of the state.
 const MIN_STATE_HASH_INTERVAL: Duration = Duration::from_secs(5);
-/// The next state hash waits this many times as long as the last one took, so that hashing a large state uses at most 1% of the time.
+/// The delay before the next state hash, as a multiple of the time that the last hash took. This limits hashing to 1% of the time.
 const STATE_HASH_BACKOFF_FACTOR: u32 = 100;
 /// How long a browser waits before it reconnects.
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);
@@ -37,7 +37,7 @@ struct RunSubscriber {
     state_due: Instant,
     /// The broker addresses that were last sent to the subscriber.
     brokers: String,
-    /// The start time of the recording that was last sent to the subscriber.
+    /// The recording's start time, as last reported to the subscriber.
     begins_at: Micros,
 }
 
@@ -70,7 +70,7 @@ impl RunSubscriber {
             self.poll_count += 1;
             let (answer, answered) = oneshot::channel();
             self.inputs.send(ServerInput::Poll { bookmark: self.bookmark, with_state, answer }).ok()?;
-            let RunUpdate { unread: RecordingChunk { is_whole, text, bookmark }, reached, state, brokers, begins_at } =
+            let RunUpdate { unread: RecordingChunk { is_whole, text, bookmark }, reached, state_hash: state, brokers, begins_at } =
                 answered.await.ok()?;
             if with_state {
                 self.state_due = Instant::now() + MIN_STATE_HASH_INTERVAL.max(begun.elapsed() * STATE_HASH_BACKOFF_FACTOR);

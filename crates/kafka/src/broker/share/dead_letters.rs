@@ -38,7 +38,7 @@ impl Broker {
         let Some(image) = self.image.topics.get(&topic) else {
             let configs = vec![("errors.deadletterqueue.group.enable".into(), "true".into())];
             let (partitions, factor) = (self.settings.num_partitions, self.settings.default_replication_factor);
-            self.auto_create(now, &topic, partitions, factor, configs, out);
+            self.auto_create_topic(now, &topic, partitions, factor, configs, out);
             return self.send_dead_letter_later(now, letter, out);
         };
         let partition = key.partition.partition % (image.partitions.len() as i32).max(1);
@@ -75,8 +75,8 @@ impl Broker {
         (is_enabled && !name.starts_with("__") && name.starts_with(&*settings.dead_letter_prefix)).then_some(topic)
     }
 
-    /// Builds the records for the dead-letter topic. They have no key or value unless the group enables copying; in Kafka, headers identify
-    /// the originals.
+    /// Builds the records for the dead-letter topic. The original key and value are included only if the group enables copying. (Kafka also
+    /// adds headers that identify the original record.)
     fn dead_letter_records(&self, now: Micros, letter: &DeadLetter) -> Vec<Record> {
         let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
         let copies = copies.is_some_and(|value| value.eq_ignore_ascii_case("true"));

@@ -6,9 +6,9 @@ use super::{Broker, respond};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::ShareChange;
-use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords};
+use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse};
 use crate::protocol::{Isolation, OffsetQuery, PartitionError};
-use crate::record::share::{IdPartition, RecordState, ShareKey, ShareState, StateBatch};
+use crate::record::share::{RecordState, ShareKey, ShareState, StateBatch, TopicIdPartition};
 use crate::record::{TopicId, TopicPartition};
 use crate::share::partition::{AcquireRequest, SharePartition};
 use crate::sim::network::Ticket;
@@ -27,7 +27,7 @@ pub(super) struct ShareSession {
     /// The epoch of the next request.
     epoch: i32,
     /// The partitions that the member fetches.
-    partitions: BTreeSet<IdPartition>,
+    partitions: BTreeSet<TopicIdPartition>,
 }
 
 /// A share request that waits for records, or for its acknowledgements to be written.
@@ -48,8 +48,8 @@ struct PendingShareFetch {
     deadline: Micros,
     /// Partitions whose state couldn't be read.
     failed: Vec<PartitionError>,
-    /// The records, once there are any or the deadline has passed.
-    records: Option<Vec<SharedRecords>>,
+    /// The records to return, or `None` while the fetch is still waiting for records.
+    records: Option<Vec<ShareFetchedPartition>>,
 }
 
 impl PendingShareRequest {
@@ -273,8 +273,8 @@ impl Broker {
         if !self.share.sessions.keys().any(|(group, _)| *group == member.0) {
             for key in &keys {
                 let Some(shared) = self.share.partitions.remove(key) else { continue };
-                // Members whose session ended unnoticed also lose their acquired records.
-                for (offset, member, _) in shared.held() {
+                // Also release the records of members whose session ended without this broker noticing.
+                for (offset, member, _) in shared.acquired_records() {
                     self.report_share_change(key, Some(member), offset, offset, ShareChange::MemberGone, out);
                 }
             }
@@ -286,7 +286,7 @@ impl Broker {
         let due = self.share.partitions.iter().filter(|(_, shared)| shared.next_lock_expiry().is_some_and(|at| at <= now));
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             let limits = self.share_limits(&key.group);
-            let changes = self.share.partitions.get_mut(&key).map(|shared| shared.expire(now, &limits)).unwrap_or_default();
+            let changes = self.share.partitions.get_mut(&key).map(|shared| shared.expire_locks(now, &limits)).unwrap_or_default();
             if changes.is_empty() {
                 continue;
             }
@@ -303,7 +303,7 @@ impl Broker {
 
     /// Starts loading a share partition's state from the share coordinator, unless this broker already has the share partition.
     fn open_share_partition(&mut self, now: Micros, key: ShareKey, out: &mut Effects) {
-        let Some(replica) = self.replicas.get(&key.partition).filter(|r| r.leader().is_some() && r.topic_id == key.topic_id) else {
+        let Some(replica) = self.replicas.get(&key.partition).filter(|r| r.leader_state().is_some() && r.topic_id == key.topic_id) else {
             return;
         };
         let leader_epoch = replica.leader_epoch;
@@ -313,7 +313,7 @@ impl Broker {
         }
     }
 
-    /// Initializes a share partition from the share coordinator's response, or fails the group's pending fetches on an error.
+    /// Initializes a share partition from the share coordinator's response. If the response is an error, fails the group's pending fetches.
     pub(super) fn load_share_partition(
         &mut self,
         now: Micros,
@@ -388,12 +388,12 @@ impl Broker {
         match self.replicas.get(partition) {
             None => Some(self.missing_replica_error(partition)),
             Some(replica) if replica.topic_id != topic_id => Some(ErrorCode::UnknownTopicId),
-            Some(replica) if replica.leader().is_none() => Some(ErrorCode::NotLeaderOrFollower),
+            Some(replica) if replica.leader_state().is_none() => Some(ErrorCode::NotLeaderOrFollower),
             Some(_) => None,
         }
     }
 
-    /// Completes a share fetch if enough records are available. With `must`, completes it with whatever is available.
+    /// Completes a share fetch if enough records are available. If `must` is true, completes it even with too few records.
     fn try_share_fetch(&mut self, now: Micros, ticket: Ticket, must: bool, out: &mut Effects) {
         let Some(fetch) = self.share.pending.get(&ticket).and_then(|open| open.fetch.as_ref()).filter(|fetch| fetch.records.is_none())
         else {
@@ -407,7 +407,7 @@ impl Broker {
         for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(request.partitions.len()) {
             let known = failed.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);
             if let Some(error) = known.or_else(|| self.share_error(partition, *topic_id)) {
-                records.push(SharedRecords { partition: partition.clone(), error, acquired: Vec::new(), batches: Vec::new() });
+                records.push(ShareFetchedPartition { partition: partition.clone(), error, acquired: Vec::new(), batches: Vec::new() });
                 continue;
             }
             let key = ShareKey { group: request.group.clone(), partition: partition.clone(), topic_id: *topic_id };
@@ -416,7 +416,7 @@ impl Broker {
                 continue;
             };
             if shared.is_loaded {
-                shared.follow_log_start(replica.log.start_offset());
+                shared.advance_to_log_start(replica.log.start_offset());
             }
             let bound = if isolation == Isolation::LastStable { replica.last_stable_offset() } else { replica.high_watermark };
             let from = shared.next_fetch_offset();
@@ -430,7 +430,7 @@ impl Broker {
             let batches = log.read(from, bound, max_bytes);
             let aborted = match (batches.first(), batches.last()) {
                 (Some(first), Some(last)) if isolation == Isolation::LastStable => {
-                    log.producers.aborted(first.base_offset, last.next_offset())
+                    log.producers.aborted_transactions(first.base_offset, last.next_offset())
                 }
                 _ => Vec::new(),
             };
@@ -459,7 +459,7 @@ impl Broker {
                 self.report_share_change(&key, Some(&request.member_id), got.first, got.last, change, out);
             }
             if !acquired.is_empty() {
-                records.push(SharedRecords { partition: key.partition.clone(), error: ErrorCode::None, acquired, batches });
+                records.push(ShareFetchedPartition { partition: key.partition.clone(), error: ErrorCode::None, acquired, batches });
             }
         }
         if let Some(fetch) = self.share.pending.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {

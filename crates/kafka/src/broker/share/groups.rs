@@ -8,19 +8,20 @@ use crate::group;
 use crate::group::share::{ShareHeartbeat, ShareHeartbeatResult};
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::record::coordinator::CoordinatorRecord;
-use crate::record::share::{IdPartition, ShareKey};
+use crate::record::share::{ShareKey, TopicIdPartition};
 use crate::record::{Record, RecordBatch, Topic, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// A response that waits for share coordinators to initialize or delete partition state, and then for the group to be written.
+/// A pending response to a share group request. It first waits for share coordinators to initialize or delete partition state, and then for
+/// the group's own record to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct PendingGroupResponse {
     pub(super) ticket: Ticket,
     pub(super) group: Rc<str>,
-    pub(super) waits_for: Vec<IdPartition>,
+    pub(super) waits_for: Vec<TopicIdPartition>,
     pub(super) response: Result<ShareResponse, ErrorCode>,
     /// Whether to delete the group once the state of its partitions is deleted.
     pub(super) deletes_group: bool,
@@ -32,7 +33,7 @@ impl Broker {
         let topic = self.image.topics.get(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
         let partition = group::partition_for(group, topic.partitions.len() as u32) as i32;
         let held = TopicPartition::new(&OFFSETS_TOPIC.into(), partition);
-        let leads = self.replicas.get(&held).is_some_and(|replica| replica.leader().is_some());
+        let leads = self.replicas.get(&held).is_some_and(|replica| replica.leader_state().is_some());
         if leads { Ok(partition) } else { Err(ErrorCode::NotCoordinator) }
     }
 
@@ -154,7 +155,8 @@ impl Broker {
         self.write_coordinator_batch(now, &partition, &RecordBatch::new([tombstone]), AppendCallback::Share(Some(answer)), out);
     }
 
-    /// Handles the result of initializing a partition's state at the share coordinator, or of deleting it if `is_deleted`.
+    /// Handles the share coordinator's result for a request to initialize or delete a partition's state. `is_deleted` is true for a
+    /// deletion.
     pub(super) fn on_state_initialized_or_deleted(
         &mut self,
         now: Micros,
@@ -196,7 +198,7 @@ impl Broker {
     /// Removes members whose session has expired.
     pub(super) fn expire_share_members(&mut self, now: Micros, out: &mut Effects) {
         let mut facts = Vec::new();
-        let changed = self.share.groups.expire(now, &mut facts);
+        let changed = self.share.groups.expire_members(now, &mut facts);
         for fact in facts {
             out.fact(fact);
         }
@@ -205,7 +207,7 @@ impl Broker {
         }
     }
 
-    /// Writes the group's current state, and sends the response in `answer`, if any, once the write is committed.
+    /// Writes the group's current state. If `answer` is given, that response is sent once the write is committed.
     pub(super) fn store_share_group(
         &mut self,
         now: Micros,
@@ -220,7 +222,7 @@ impl Broker {
             return;
         };
         let partition = TopicPartition::new(&OFFSETS_TOPIC.into(), known.partition());
-        let record = known.record(group, now);
+        let record = known.to_record(group, now);
         self.write_coordinator_batch(now, &partition, &RecordBatch::new([record]), AppendCallback::Share(answer), out);
     }
 }

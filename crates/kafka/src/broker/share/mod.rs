@@ -1,5 +1,5 @@
-//! Share groups on a broker (KIP-932): it delivers records of the partitions it leads (`SharePartitionManager`), coordinates groups, and
-//! stores share partition state as a share coordinator.
+//! Share groups on a broker (KIP-932). The broker delivers records of the partitions that it leads (`SharePartitionManager`), coordinates
+//! groups, and stores share partition state as a share coordinator.
 
 mod dead_letters;
 mod fetch;
@@ -53,7 +53,7 @@ pub struct ShareSettings {
 pub struct BrokerShareState {
     /// The share groups that this broker coordinates.
     pub groups: ShareGroups,
-    /// The delivery state, per group, of the partitions that this broker leads.
+    /// Each share group's delivery state for each partition that this broker leads.
     pub partitions: SortedMap<ShareKey, SharePartition>,
     /// The share partition state that this broker stores as a share coordinator.
     pub coordinator: ShareCoordinator,
@@ -66,7 +66,7 @@ pub struct BrokerShareState {
 
 impl Broker {
     /// Serves a request about a share group.
-    pub(super) fn on_share(&mut self, now: Micros, ticket: Ticket, request: &ShareRequest, out: &mut Effects) {
+    pub(super) fn on_share_request(&mut self, now: Micros, ticket: Ticket, request: &ShareRequest, out: &mut Effects) {
         match request {
             ShareRequest::Heartbeat { .. } => self.on_share_heartbeat(now, ticket, request, out),
             ShareRequest::AlterOffsets { group, partition, offset } => {
@@ -96,7 +96,7 @@ impl Broker {
         self.expire_share_members(now, out);
         self.expire_locks(now, out);
         self.expire_share_fetches(now, out);
-        self.retry_states(now, out);
+        self.retry_state_requests(now, out);
         self.retry_dead_letters(now, out);
         self.set_share_timer(out);
     }
@@ -106,7 +106,8 @@ impl Broker {
         let share = &mut self.share;
         let locks = share.partitions.values().filter_map(SharePartition::next_lock_expiry).min();
         let fetches = share.pending.values().filter_map(fetch::PendingShareRequest::deadline).min();
-        let next = [share.groups.next_expiry(), locks, fetches, share.states.retries.next(), share.dead_letters.retries.next()];
+        let next =
+            [share.groups.next_expiry(), locks, fetches, share.states.retries.next_due_at(), share.dead_letters.retries.next_due_at()];
         if let Some(at) = next.into_iter().flatten().min()
             && share.alarm.set(at)
         {
@@ -115,14 +116,14 @@ impl Broker {
     }
 
     /// Drops the share state of a partition that this broker no longer leads, and completes the share fetches waiting for it.
-    pub(super) fn share_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+    pub(super) fn on_share_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         match &*partition.topic {
             super::coordinator::OFFSETS_TOPIC => self.share.groups.resign(partition.partition),
             states::STATE_TOPIC => self.share.coordinator.resign(partition.partition),
             _ => {}
         }
-        // A broker in controlled shutdown keeps the acquired records, so that its last write can release them
-        // (`ReplicaManager.applyLocalFollowersDelta` sends no notification for partitions that it only stops following).
+        // A broker in controlled shutdown keeps the acquired records, so that its last write can release them. In Kafka,
+        // `ReplicaManager.applyLocalFollowersDelta` likewise sends no notification in this case.
         if self.state != BrokerState::ControlledShutdown {
             self.share.partitions.retain(|key, _| key.partition != *partition);
         }
@@ -130,7 +131,7 @@ impl Broker {
     }
 
     /// Loads share groups or share state when this broker becomes the leader of an internal partition that stores them.
-    pub(super) fn share_leadership_gained(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+    pub(super) fn on_share_leadership_gained(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
         if !is_offsets && *partition.topic != *states::STATE_TOPIC {
             return;
@@ -157,7 +158,7 @@ impl Broker {
         }
     }
 
-    /// A group's limits, from its own configuration or else from the broker's.
+    /// Returns a share group's limits. A limit that the group does not configure comes from the broker's settings.
     pub fn share_limits(&self, group: &Rc<str>) -> ShareLimits {
         let settings = &self.settings.share;
         let own = |name: &str| self.group_config(group, name);

@@ -23,7 +23,7 @@ impl<T> Default for Retries<T> {
 }
 
 impl<T> Retries<T> {
-    /// Schedules a retry. Returns the item as the error if it has reached `MAX_ATTEMPTS`.
+    /// Schedules a retry of an item. Returns the item in `Err` if `attempts` has reached `MAX_ATTEMPTS`.
     pub(super) fn add(&mut self, now: Micros, attempts: u32, what: T) -> Result<(), T> {
         if attempts >= MAX_ATTEMPTS {
             return Err(what);
@@ -40,7 +40,7 @@ impl<T> Retries<T> {
         due.into_iter().map(|retry| (retry.item, retry.attempts)).collect()
     }
 
-    pub(super) fn next(&self) -> Option<Micros> {
+    pub(super) fn next_due_at(&self) -> Option<Micros> {
         self.0.iter().map(|retry| retry.at).min()
     }
 }

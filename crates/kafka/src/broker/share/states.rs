@@ -64,7 +64,7 @@ impl Broker {
                 ("retention.ms".into(), "-1".into()),
                 ("min.insync.replicas".into(), min_isr),
             ];
-            self.auto_create(now, &STATE_TOPIC.into(), partitions, factor, configs, out);
+            self.auto_create_topic(now, &STATE_TOPIC.into(), partitions, factor, configs, out);
             return self.retry_state_request(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
         };
         let partition = coordinator::partition_for(key, topic.partitions.len());
@@ -82,7 +82,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn retry_states(&mut self, now: Micros, out: &mut Effects) {
+    pub(super) fn retry_state_requests(&mut self, now: Micros, out: &mut Effects) {
         for (request, attempts) in self.share.states.retries.take_due(now) {
             self.send_state_request(now, request, attempts, out);
         }
@@ -123,8 +123,8 @@ impl Broker {
         }
     }
 
-    /// Writes a share partition's state changes. With `changing`, they take effect only after the write. The request of `ticket` waits for
-    /// the write.
+    /// Sends a share partition's state changes to the share coordinator. If `changing` is true, the changes take effect only after the
+    /// write. `ticket` identifies the request that waits for the write, if any.
     pub(super) fn write_state(
         &mut self,
         now: Micros,
@@ -190,7 +190,7 @@ impl Broker {
     }
 }
 
-/// Sends the response that waited for a coordinator's record, once the record is committed or the write has failed.
+/// Sends a response that was waiting for a coordinator's write, after that write has committed or failed.
 pub(in crate::broker) fn respond_after_write(result: Result<(), ErrorCode>, answer: Option<PendingShareResponse>, out: &mut Effects) {
     if let Some((ticket, response)) = answer {
         respond(ticket, result.map_err(coordinator_error).and(response), out);

@@ -3,7 +3,7 @@
 use super::controller::ZkController;
 use super::partitions::ElectionStrategy;
 use crate::config;
-use crate::controller::configs::{check_configs, name_of, new_values, report_not_simulated};
+use crate::controller::configs::{check_configs, compute_new_values, report_not_simulated, resource_name};
 use crate::controller::placement::{self, LegacyStart};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
@@ -16,7 +16,7 @@ use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_
 use std::rc::Rc;
 
 impl ZkController {
-    pub(super) fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), AdminError> {
+    pub(super) fn on_admin_request(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), AdminError> {
         let done = match request {
             AdminRequest::CreateTopics(topics) => return topics.iter().try_for_each(|t| self.create_topic(t, out)),
             AdminRequest::AlterConfigs { resource, configs } => return self.alter_configs(resource, configs, out),
@@ -24,7 +24,7 @@ impl ZkController {
             AdminRequest::DeleteTopics(topics) => topics.iter().try_for_each(|t| self.delete_topic(t)),
             AdminRequest::ElectLeaders { election, partition } => self.elect_leaders(*election, partition),
             AdminRequest::AlterPartitionReassignments { partition, replicas } => self.reassign(partition, replicas.as_deref()),
-            // Requests that only KRaft has.
+            // The remaining admin requests are supported only in KRaft mode.
             _ => Err(ErrorCode::UnsupportedVersion),
         };
         done.map_err(AdminError::from)
@@ -38,7 +38,7 @@ impl ZkController {
             Placement::Automatic { partitions, replication_factor } => {
                 let partitions = if *partitions == -1 { self.settings.num_partitions } else { *partitions };
                 let factor = if *replication_factor == -1 { self.settings.default_replication_factor } else { *replication_factor };
-                let start = LegacyStart::draw(self.image.brokers.len(), out.rng);
+                let start = LegacyStart::random(self.image.brokers.len(), out.rng);
                 self.place(partitions, i32::from(factor), start)?
             }
             Placement::Manual(assignments) => {
@@ -78,7 +78,7 @@ impl ZkController {
     fn initialize_all(&mut self, topic: &Topic, from: i32) -> Result<(), ErrorCode> {
         let mut all = true;
         for partition in self.partitions_where(|p, _| p.topic == *topic && p.partition >= from) {
-            all &= self.initialize(&partition);
+            all &= self.initialize_partition(&partition);
         }
         self.send_batch();
         if all { Ok(()) } else { Err(ErrorCode::RequestTimedOut) }
@@ -122,15 +122,15 @@ impl ZkController {
     }
 
     fn alter_configs(&mut self, resource: &ConfigResource, ops: &[(Rc<str>, AlterConfigOp)], out: &mut Effects) -> Result<(), AdminError> {
-        for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
+        for (name, value) in compute_new_values(&self.image, resource, ops, &self.settings.server, out)? {
             self.write(ZkWrite::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
-            self.effects.facts.push(Fact::ConfigChanged { resource: name_of(resource), name: name.clone(), value: value.clone() });
+            self.effects.facts.push(Fact::ConfigChanged { resource: resource_name(resource), name: name.clone(), value: value.clone() });
             if &*name == "unclean.leader.election.enable" && value.as_deref() == Some("true") {
                 let topic = match resource {
                     ConfigResource::Topic(topic) => Some(topic),
                     ConfigResource::Broker(_) | ConfigResource::Group(_) => None,
                 };
-                self.trigger_online(topic);
+                self.bring_partitions_online(topic);
             }
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! A broker's session with ZooKeeper, and what it does when a watch fires (ZooKeeperClient).
+//! A broker's ZooKeeper session and its handling of watch notifications (`ZooKeeperClient`).
 
 use super::controller::{ControllerEvent, ZkController};
 use crate::broker::{Broker, BrokerState};
@@ -15,11 +15,11 @@ use crate::zookeeper::ZOOKEEPER;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The delay before a client reconnects: the maximum in ZooKeeper's `ClientCnxn`.
+/// The delay before a client reconnects. It equals the maximum delay in ZooKeeper's `ClientCnxn`.
 const RECONNECT_BACKOFF: Micros = SECOND;
 /// How long a broker takes to handle the expiry of its session before it reconnects (`KafkaController.Expire`).
 const SESSION_EXPIRY_DELAY: Micros = 500 * MILLISECOND;
-/// The delay before a write without a response is retried.
+/// The delay before a ZooKeeper write that got no response is retried.
 const RETRY_BACKOFF: Micros = 100 * MILLISECOND;
 /// How long a process takes to end after it closed its session.
 const EXIT_DELAY: Micros = 50 * MILLISECOND;
@@ -51,14 +51,14 @@ pub struct ZkClient {
     pub settings: ZkSettings,
     /// The ZooKeeper session id, or 0 if there is no session.
     pub(crate) session: u64,
-    /// The controller that sent the last UpdateMetadata, or -1.
+    /// The id of the controller that sent the last UpdateMetadata, or -1 if none has arrived.
     pub(crate) controller_id: i32,
     /// The highest controller epoch that the broker has seen.
     pub(crate) controller_epoch: i32,
     /// The controller's state, if this broker is the controller.
-    pub(crate) active: Option<Box<ZkController>>,
-    /// A delay at the first start, which makes sure that the same broker always becomes the controller.
-    pub delay: Micros,
+    pub(crate) active_controller: Option<Box<ZkController>>,
+    /// The delay of the broker's first start. It ensures that the same broker always wins the first controller election.
+    pub first_start_delay: Micros,
     /// Whether the controlled shutdown is complete, so that the broker serves no more requests.
     pub(crate) closing: bool,
     pub(super) shutdown_retries: i32,
@@ -75,8 +75,8 @@ impl ZkClient {
             session: 0,
             controller_id: -1,
             controller_epoch: 0,
-            active: None,
-            delay: 0,
+            active_controller: None,
+            first_start_delay: 0,
             closing: false,
             shutdown_retries: 0,
             connection: ZkConnectionState::Down,
@@ -95,8 +95,8 @@ impl Broker {
     pub(in crate::broker) fn start_zk(&mut self, now: Micros, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
         zk.connect_timer_id += 1;
-        zk.connect_deadline = now + zk.delay + zk.settings.connection_timeout;
-        let (at, number) = (now + std::mem::take(&mut zk.delay), zk.connect_timer_id);
+        zk.connect_deadline = now + zk.first_start_delay + zk.settings.connection_timeout;
+        let (at, number) = (now + std::mem::take(&mut zk.first_start_delay), zk.connect_timer_id);
         self.set_timer(at, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
     }
 
@@ -109,9 +109,9 @@ impl Broker {
         let Some(zk) = &mut self.zk else { return };
         match timer {
             ZkTimer::Connect(number) if number == zk.connect_timer_id => self.connect_zk(now, out),
-            ZkTimer::Write => self.write_zk(out),
+            ZkTimer::Write => self.send_zk_writes(out),
             ZkTimer::Balance(epoch) => self.on_balance_timer(now, epoch, out),
-            ZkTimer::Send(broker) => self.send_control(now, broker, out),
+            ZkTimer::Send(broker) => self.send_next_control_request(now, broker, out),
             ZkTimer::Shutdown => self.request_controlled_shutdown(now, out),
             ZkTimer::End => out.exit(),
             ZkTimer::Connect(_) => {}
@@ -136,10 +136,11 @@ impl Broker {
         self.call_zk(Channel::Heartbeat, request, out);
     }
 
-    /// Tries to create `/controller`. This always precedes the next ping on the same connection, so no watch can fire unnoticed in between.
+    /// Tries to become the controller by creating `/controller`. The request is sent before the next ping on the same connection, so no
+    /// watch notification can be missed between the two.
     pub(super) fn elect_controller(&mut self, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
-        if zk.connection == ZkConnectionState::Connected && zk.active.is_none() && self.epoch >= 0 && !zk.closing {
+        if zk.connection == ZkConnectionState::Connected && zk.active_controller.is_none() && self.epoch >= 0 && !zk.closing {
             let request = ZkRequest::Elect { session: zk.session, broker: self.id };
             self.call_zk(Channel::Heartbeat, request, out);
         }
@@ -167,19 +168,20 @@ impl Broker {
                 } else {
                     self.elect_controller(out);
                     self.ping_zk(out);
-                    self.write_zk(out);
+                    self.send_zk_writes(out);
                 }
             }
             ZkResponse::Expired => self.on_session_expired(now, out),
             ZkResponse::Closed => self.set_timer(now + EXIT_DELAY, BrokerTimer::Zk(ZkTimer::End), out),
             ZkResponse::Registered { epoch, image } => self.on_zk_registered(*epoch, image, out),
             ZkResponse::NodeExists => {
-                // The node belongs to the session of a killed process, so the start fails (KafkaZkClient.CheckedEphemeral).
+                // The broker's ephemeral node still belongs to the session of a killed process, so startup fails
+                // (`KafkaZkClient.CheckedEphemeral`).
                 out.fact(Fact::BrokerNodeExists { broker: self.id });
                 out.exit();
             }
             ZkResponse::Elected { controller_epoch, seen, image, deletions } => {
-                if zk.active.is_none() && !zk.closing {
+                if zk.active_controller.is_none() && !zk.closing {
                     zk.seen.controller = seen.controller;
                     zk.seen.brokers = seen.brokers;
                     self.become_controller(now, *controller_epoch, image.clone(), deletions, out);
@@ -202,10 +204,10 @@ impl Broker {
                     self.resign_controller(out);
                 } else {
                     if brokers_changed {
-                        self.put_event(now, ControllerEvent::BrokerChange { image: image.clone() }, out);
+                        self.enqueue_event(now, ControllerEvent::BrokerChange { image: image.clone() }, out);
                     }
                     if dirs_changed {
-                        self.put_event(now, ControllerEvent::LogDirsFailed { brokers: log_dirs.clone() }, out);
+                        self.enqueue_event(now, ControllerEvent::LogDirsFailed { brokers: log_dirs.clone() }, out);
                     }
                 }
                 self.ping_zk(out);
@@ -223,8 +225,8 @@ impl Broker {
         }
     }
 
-    /// Handles a request that got no response: reconnects with the same session, retries the request, or exits if the session was being
-    /// closed.
+    /// Handles a ZooKeeper request that got no response. Depending on the request, the broker reconnects with the same session, retries, or
+    /// exits because it was closing the session.
     fn on_zk_request_failed(&mut self, now: Micros, request: &ZkRequest, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
         match request {
@@ -240,7 +242,7 @@ impl Broker {
         }
     }
 
-    /// The session expired: the broker is no longer the controller, and registers again (KafkaController.Expire).
+    /// Handles an expired session: the broker resigns as controller and registers again (`KafkaController.Expire`).
     fn on_session_expired(&mut self, now: Micros, out: &mut Effects) {
         self.resign_controller(out);
         let Some(zk) = &mut self.zk else { return };

@@ -37,7 +37,7 @@ impl ZkController {
 
     /// Whether a replica's broker is live and its log directory works.
     pub(super) fn is_online(&self, broker: i32, partition: &TopicPartition) -> bool {
-        self.is_live(broker) && !self.failed_dirs.iter().any(|(id, p)| *id == broker && p == partition)
+        self.is_live(broker) && !self.replicas_in_failed_dirs.iter().any(|(id, p)| *id == broker && p == partition)
     }
 
     pub(super) fn partition(&self, partition: &TopicPartition) -> Option<&Rc<PartitionRegistration>> {
@@ -45,7 +45,7 @@ impl ZkController {
     }
 
     /// The partition's registration, if its state node exists in ZooKeeper.
-    pub(super) fn state(&self, partition: &TopicPartition) -> Option<&Rc<PartitionRegistration>> {
+    pub(super) fn partition_state(&self, partition: &TopicPartition) -> Option<&Rc<PartitionRegistration>> {
         self.partition(partition).filter(|p| p.partition_epoch != NO_STATE)
     }
 
@@ -53,7 +53,7 @@ impl ZkController {
         self.deletions.iter().any(|d| d.topic == partition.topic)
     }
 
-    /// All partitions that match, in ascending order.
+    /// Returns the partitions for which `wanted` returns true, in ascending order.
     pub(super) fn partitions_where(&self, wanted: impl Fn(&TopicPartition, &PartitionRegistration) -> bool) -> Vec<TopicPartition> {
         let mut found = Vec::new();
         for (topic, t) in &self.image.topics {
@@ -73,7 +73,7 @@ impl ZkController {
         self.effects.writes.push(write);
     }
 
-    pub(super) fn write_state(
+    pub(super) fn write_partition_state(
         &mut self,
         partition: &TopicPartition,
         leader: i32,
@@ -126,7 +126,7 @@ impl ZkController {
 
     fn state_of(&self, partition: &TopicPartition) -> Option<PartitionState> {
         let topic_id = self.image.topics.get(&partition.topic)?.id;
-        Some(PartitionState { partition: partition.clone(), topic_id, registration: self.state(partition)?.clone() })
+        Some(PartitionState { partition: partition.clone(), topic_id, registration: self.partition_state(partition)?.clone() })
     }
 
     /// Adds a partition to the LeaderAndIsr requests for these brokers, and to the UpdateMetadata request for all brokers.

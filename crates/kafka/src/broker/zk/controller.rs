@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// How long after its election a controller first checks for leaders that aren't the preferred ones.
+/// The delay between a controller's election and its first check for partitions that are not led by their preferred replica.
 const FIRST_LEADER_BALANCE_DELAY: Micros = 5 * SECOND;
 
 /// An event in the controller's queue (`ControllerEvent`).
@@ -35,9 +35,10 @@ pub(super) enum ControllerEvent {
     BrokerChange { image: Rc<MetadataImage> },
     /// Brokers notified the controller that a log directory failed.
     LogDirsFailed { brokers: Vec<i32> },
-    /// A broker responded to LeaderAndIsr. `failed` lists its replicas in failed log directories, `healthy` those without an error.
+    /// A broker responded to LeaderAndIsr. `failed` lists the partitions in failed log directories. `healthy` lists the partitions that had
+    /// no error.
     LeaderAndIsrResponse { broker: i32, failed: Vec<TopicPartition>, healthy: Vec<TopicPartition> },
-    /// It is time to check for leaders that aren't the preferred ones.
+    /// The periodic check for partitions that are not led by their preferred replica is due.
     Balance,
     /// A broker or an administrator sent a request.
     Request { ticket: Ticket, request: Rc<Request> },
@@ -56,8 +57,8 @@ pub struct ZkController {
     pub(super) settings: ControllerSettings,
     pub(super) imbalance_percentage: i32,
     pub(super) shutting_down: Vec<i32>,
-    /// Replicas in failed log directories.
-    pub(super) failed_dirs: Vec<(i32, TopicPartition)>,
+    /// The replicas in failed log directories, as pairs of broker id and partition.
+    pub(super) replicas_in_failed_dirs: Vec<(i32, TopicPartition)>,
     pub(super) offline: Vec<TopicPartition>,
     pub(super) deletions: Vec<Deletion>,
     pub(super) batch: BrokerRequestBatch,
@@ -74,14 +75,14 @@ impl Broker {
         let settings = zk.settings.controller.clone();
         zk.controller_id = self.id;
         let balance = settings.auto_leader_rebalance_enable;
-        zk.active = Some(Box::new(ZkController {
+        zk.active_controller = Some(Box::new(ZkController {
             id: self.id,
             epoch,
             image,
             settings,
             imbalance_percentage: zk.settings.leader_imbalance_per_broker_percentage,
             shutting_down: Vec::new(),
-            failed_dirs: Vec::new(),
+            replicas_in_failed_dirs: Vec::new(),
             offline: Vec::new(),
             deletions: Vec::new(),
             batch: BrokerRequestBatch::default(),
@@ -90,7 +91,7 @@ impl Broker {
             queue: VecDeque::new(),
             in_flight_writes: None,
         }));
-        self.put_event(now, ControllerEvent::Failover { deletions: deletions.to_vec() }, out);
+        self.enqueue_event(now, ControllerEvent::Failover { deletions: deletions.to_vec() }, out);
         if balance {
             self.set_timer(now + FIRST_LEADER_BALANCE_DELAY, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
         }
@@ -98,7 +99,7 @@ impl Broker {
 
     /// Stops being the controller, and forgets everything in progress.
     pub(super) fn resign_controller(&mut self, out: &mut Effects) {
-        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.take()) else { return };
+        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.take()) else { return };
         out.fact(Fact::ControllerResigned { broker: self.id, epoch: active.epoch });
         for (ticket, _) in active.effects.responses {
             out.respond(ticket, Response::Error(ErrorCode::NotController));
@@ -110,16 +111,16 @@ impl Broker {
         }
     }
 
-    pub(super) fn put_event(&mut self, now: Micros, event: ControllerEvent, out: &mut Effects) {
-        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
+    pub(super) fn enqueue_event(&mut self, now: Micros, event: ControllerEvent, out: &mut Effects) {
+        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.as_mut()) else { return };
         active.queue.push_back(event);
         self.run_controller(now, out);
     }
 
-    /// Handles a request for the controller; any other broker responds with NOT_CONTROLLER.
+    /// Handles a request that only the controller can serve. If this broker is not the controller, it responds with NOT_CONTROLLER.
     pub(in crate::broker) fn on_controller_request(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, out: &mut Effects) {
         if self.is_zk_controller() {
-            self.put_event(now, ControllerEvent::Request { ticket, request }, out);
+            self.enqueue_event(now, ControllerEvent::Request { ticket, request }, out);
         } else {
             out.respond(ticket, Response::Error(ErrorCode::NotController));
         }
@@ -127,20 +128,20 @@ impl Broker {
 
     /// Whether this broker is the controller, as far as it knows.
     pub fn is_zk_controller(&self) -> bool {
-        self.zk.as_ref().is_some_and(|zk| zk.active.is_some())
+        self.zk.as_ref().is_some_and(|zk| zk.active_controller.is_some())
     }
 
     pub(super) fn on_balance_timer(&mut self, now: Micros, epoch: i32, out: &mut Effects) {
-        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()).filter(|a| a.epoch == epoch) else { return };
+        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.as_mut()).filter(|a| a.epoch == epoch) else { return };
         let interval = active.settings.leader_imbalance_check_interval;
-        self.put_event(now, ControllerEvent::Balance, out);
+        self.enqueue_event(now, ControllerEvent::Balance, out);
         self.set_timer(now + interval, BrokerTimer::Zk(ZkTimer::Balance(epoch)), out);
     }
 
-    /// Handles events until one has to wait for ZooKeeper.
+    /// Processes queued controller events until an event has to wait for a ZooKeeper write.
     fn run_controller(&mut self, now: Micros, out: &mut Effects) {
         loop {
-            let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
+            let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.as_mut()) else { return };
             if active.in_flight_writes.is_some() {
                 return;
             }
@@ -150,21 +151,21 @@ impl Broker {
                 self.apply_event_effects(now, out);
             } else {
                 active.in_flight_writes = Some(active.effects.writes.clone().into());
-                self.write_zk(out);
+                self.send_zk_writes(out);
             }
         }
     }
 
-    /// Sends the writes in progress, if there are any.
-    pub(super) fn write_zk(&mut self, out: &mut Effects) {
+    /// Sends or resends the writes that ZooKeeper has not acknowledged yet, if there are any.
+    pub(super) fn send_zk_writes(&mut self, out: &mut Effects) {
         let Some(zk) = &self.zk else { return };
-        let Some((epoch, Some(writes))) = zk.active.as_ref().map(|a| (a.epoch, a.in_flight_writes.clone())) else { return };
+        let Some((epoch, Some(writes))) = zk.active_controller.as_ref().map(|a| (a.epoch, a.in_flight_writes.clone())) else { return };
         let request = ZkRequest::Multi { session: zk.session, controller_epoch: epoch, writes };
         self.call_zk(effect::Channel::Control, request, out);
     }
 
     pub(super) fn on_zk_written(&mut self, now: Micros, writes: &Rc<[ZkWrite]>, out: &mut Effects) {
-        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
+        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.as_mut()) else { return };
         if active.in_flight_writes.as_ref() != Some(writes) {
             return;
         }
@@ -175,13 +176,13 @@ impl Broker {
 
     /// Applies the effects of the current event: reports its facts, and sends its requests and responses.
     fn apply_event_effects(&mut self, now: Micros, out: &mut Effects) {
-        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
+        let Some(active) = self.zk.as_mut().and_then(|zk| zk.active_controller.as_mut()) else { return };
         let plan = std::mem::take(&mut active.effects);
         for fact in plan.facts {
             out.fact(fact);
         }
         for (broker, request) in plan.sends {
-            self.queue_control(now, broker, request, out);
+            self.queue_control_request(now, broker, request, out);
         }
         for (ticket, response) in plan.responses {
             out.respond(ticket, response);
@@ -245,8 +246,8 @@ impl ZkController {
             self.take_offline(broker, &partitions);
         }
         self.send_batch();
-        self.mark_offline();
-        self.trigger_online(None);
+        self.mark_partitions_offline();
+        self.bring_partitions_online(None);
         self.resume_reassignments(|_| true);
         self.resume_deletions();
     }
@@ -280,7 +281,7 @@ impl ZkController {
     /// Sends metadata to newly started brokers and brings their replicas online (`KafkaController.onBrokerStartup`).
     fn add_brokers(&mut self, ids: &[i32], image: &MetadataImage) {
         let existing = self.broker_ids();
-        self.failed_dirs.retain(|(id, _)| !ids.contains(id));
+        self.replicas_in_failed_dirs.retain(|(id, _)| !ids.contains(id));
         let brokers = &mut Rc::make_mut(&mut self.image).brokers;
         for id in ids {
             if let Some(b) = image.brokers.get(id) {
@@ -296,7 +297,7 @@ impl ZkController {
             }
         }
         self.send_batch();
-        self.trigger_online(None);
+        self.bring_partitions_online(None);
         self.resume_reassignments(|r| r.replicas.iter().any(|id| ids.contains(id) && !r.removing_replicas.contains(id)));
         self.retry_deletions(ids);
     }
@@ -314,14 +315,14 @@ impl ZkController {
 
     /// Takes newly failed replicas offline (KafkaController.processLeaderAndIsrResponseReceived).
     fn on_leader_and_isr_response(&mut self, broker: i32, mut failed: Vec<TopicPartition>, well: &[TopicPartition]) {
-        self.failed_dirs.retain(|(id, p)| *id != broker || !well.contains(p));
-        failed.retain(|p| !self.failed_dirs.iter().any(|(id, known)| *id == broker && known == p));
+        self.replicas_in_failed_dirs.retain(|(id, p)| *id != broker || !well.contains(p));
+        failed.retain(|p| !self.replicas_in_failed_dirs.iter().any(|(id, known)| *id == broker && known == p));
         if failed.is_empty() {
             return;
         }
-        self.failed_dirs.extend(failed.iter().map(|p| (broker, p.clone())));
-        self.mark_offline();
-        self.trigger_online(None);
+        self.replicas_in_failed_dirs.extend(failed.iter().map(|p| (broker, p.clone())));
+        self.mark_partitions_offline();
+        self.bring_partitions_online(None);
         self.take_offline(broker, &failed);
         self.send_batch();
     }
@@ -333,10 +334,10 @@ impl ZkController {
             brokers.remove(id);
         }
         self.shutting_down.retain(|id| !ids.contains(id));
-        self.failed_dirs.retain(|(id, _)| !ids.contains(id));
+        self.replicas_in_failed_dirs.retain(|(id, _)| !ids.contains(id));
         let writes = self.effects.writes.len();
-        self.mark_offline();
-        self.trigger_online(None);
+        self.mark_partitions_offline();
+        self.bring_partitions_online(None);
         let mut any = false;
         for id in ids {
             let mut partitions = self.replicas_on(*id);
@@ -352,8 +353,8 @@ impl ZkController {
         }
     }
 
-    /// Elects the preferred leaders of each broker that doesn't lead enough of its partitions
-    /// (KafkaController.checkAndTriggerAutoLeaderRebalance).
+    /// Runs preferred leader elections for each broker that leads too few of the partitions for which it is the preferred replica
+    /// (`KafkaController.checkAndTriggerAutoLeaderRebalance`).
     fn balance(&mut self) {
         let mut preferred: Vec<i32> = Vec::new();
         for t in self.image.topics.values() {
@@ -364,7 +365,7 @@ impl ZkController {
         for broker in preferred {
             let its = self.partitions_where(|p, r| r.replicas.first() == Some(&broker) && !self.is_deleting(p));
             let led_by_others: Vec<TopicPartition> =
-                its.iter().filter(|p| self.state(p).is_some_and(|r| r.leader != broker)).cloned().collect();
+                its.iter().filter(|p| self.partition_state(p).is_some_and(|r| r.leader != broker)).cloned().collect();
             if led_by_others.len() as i64 * 100 > its.len() as i64 * i64::from(self.imbalance_percentage) {
                 for partition in led_by_others {
                     let _ = self.elect(&partition, ElectionStrategy::Preferred);
@@ -385,7 +386,7 @@ impl ZkController {
         let mut partitions = Vec::with_capacity(changes.len());
         for item in changes {
             let error = self.alter_partition(broker, item).err().unwrap_or(ErrorCode::None);
-            partitions.push(AlteredPartition::new(&item.partition, error, self.state(&item.partition)));
+            partitions.push(AlteredPartition::new(&item.partition, error, self.partition_state(&item.partition)));
             self.add_update_metadata(&item.partition);
         }
         self.send_batch();
@@ -401,7 +402,7 @@ impl ZkController {
         if self.image.topics.get(&item.partition.topic).is_none_or(|t| t.id != item.topic_id) {
             return Err(ErrorCode::UnknownTopicId);
         }
-        let Some(was) = self.state(&item.partition).cloned() else { return Err(ErrorCode::UnknownTopicOrPartition) };
+        let Some(was) = self.partition_state(&item.partition).cloned() else { return Err(ErrorCode::UnknownTopicOrPartition) };
         if item.partition_epoch > was.partition_epoch || item.leader_epoch > was.leader_epoch {
             return Err(ErrorCode::NotController);
         }
@@ -418,12 +419,12 @@ impl ZkController {
         if isr.iter().any(|id| !self.is_live(*id)) {
             return Err(ErrorCode::IneligibleReplica);
         }
-        self.write_state(&item.partition, broker.id, item.leader_epoch, isr, LeaderRecoveryState::Recovered);
+        self.write_partition_state(&item.partition, broker.id, item.leader_epoch, isr, LeaderRecoveryState::Recovered);
         Ok(())
     }
 
-    /// Moves the leaders away from a broker and removes it from the other ISRs. Responds with the number of partitions that it still leads
-    /// (KafkaController.doControlledShutdown).
+    /// Moves a broker's partition leaderships to other brokers, and removes the broker from the ISRs in which it is a follower. Responds
+    /// with the number of partitions that the broker still leads (`KafkaController.doControlledShutdown`).
     fn controlled_shutdown(&mut self, broker: BrokerEpoch) -> Result<Response, ErrorCode> {
         let id = broker.id;
         match self.image.brokers.get(&id) {
@@ -436,10 +437,10 @@ impl ZkController {
             self.effects.facts.push(Fact::ShutdownStarted { broker: id });
         }
         let mut partitions = self.replicas_on(id);
-        partitions.retain(|p| self.state(p).is_some_and(|r| r.replicas.len() > 1) && !self.is_deleting(p));
+        partitions.retain(|p| self.partition_state(p).is_some_and(|r| r.replicas.len() > 1) && !self.is_deleting(p));
         let (mut led, mut followed) = (Vec::new(), Vec::new());
         for partition in partitions {
-            let leads = self.state(&partition).is_some_and(|r| r.leader == id);
+            let leads = self.partition_state(&partition).is_some_and(|r| r.leader == id);
             if leads { led.push(partition) } else { followed.push(partition) }
         }
         for partition in &led {
@@ -448,7 +449,7 @@ impl ZkController {
         self.send_batch();
         self.take_offline(id, &followed);
         self.send_batch();
-        let still = led.iter().filter(|p| self.state(p).is_some_and(|r| r.leader == id)).count();
+        let still = led.iter().filter(|p| self.partition_state(p).is_some_and(|r| r.leader == id)).count();
         Ok(Response::ControlledShutdown { remaining: still as i32 })
     }
 
@@ -462,7 +463,7 @@ impl ZkController {
     }
 
     fn on_admin(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<Response, ErrorCode> {
-        let done = self.administer(request, out).map_err(|refused| {
+        let done = self.on_admin_request(request, out).map_err(|refused| {
             self.effects.facts.push(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config });
             refused.error
         });

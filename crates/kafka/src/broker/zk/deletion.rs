@@ -1,5 +1,5 @@
-//! Topic deletion in ZooKeeper mode. A topic is deleted once all its replicas are, so deletion waits for dead brokers
-//! (`TopicDeletionManager`).
+//! Topic deletion in ZooKeeper mode (`TopicDeletionManager`). A topic is deleted only after all its replicas have been deleted, so a dead
+//! broker blocks the deletion.
 
 use super::controller::ZkController;
 use crate::fact::Fact;
@@ -109,7 +109,7 @@ impl ZkController {
         }
     }
 
-    /// Pauses the deletions that need these dead brokers.
+    /// Pauses the deletion of topics that have a replica on one of these dead brokers.
     pub(super) fn fail_deletions(&mut self, brokers: &[i32]) {
         for deletion in &mut self.deletions {
             let held_up = deletion.started.iter().any(|(_, id)| brokers.contains(id));

@@ -12,7 +12,7 @@ use crate::record::{Topic, TopicPartition};
 pub(super) enum ElectionStrategy {
     /// The first live replica in the ISR, or any live replica if unclean election is allowed.
     Offline { unclean: bool },
-    /// The first target replica of a reassignment that is live and in the ISR.
+    /// Among the target replicas of a reassignment, the first one that is live and in the ISR.
     Reassign,
     /// The preferred replica, if it is live and in the ISR.
     Preferred,
@@ -32,7 +32,7 @@ impl ZkController {
         let failed = ErrorCode::EligibleLeadersNotAvailable;
         let Some(was) = self.partition(partition).cloned() else { return Err(ErrorCode::UnknownTopicOrPartition) };
         if was.partition_epoch == NO_STATE {
-            return if self.initialize(partition) { Ok(()) } else { Err(failed) };
+            return if self.initialize_partition(partition) { Ok(()) } else { Err(failed) };
         }
         let in_sync = |id: i32| was.isr.contains(&id);
         let live = |id: i32| self.is_online(id, partition);
@@ -45,7 +45,7 @@ impl ZkController {
             ElectionStrategy::Offline { unclean } => {
                 recipients.retain(|id| live(*id));
                 let clean = replicas().find(|id| live(*id) && in_sync(*id));
-                // The configuration matters only if no replica in the ISR is live.
+                // The unclean election setting matters only if no replica in the ISR is live.
                 let any = || {
                     let may = unclean || self.allows_unclean(&partition.topic);
                     if may { replicas().find(|id| live(*id)) } else { None }
@@ -77,24 +77,24 @@ impl ZkController {
             }
         };
         let leader = leader.ok_or(failed)?;
-        self.write_state(partition, leader, was.leader_epoch + 1, isr, recovery);
+        self.write_partition_state(partition, leader, was.leader_epoch + 1, isr, recovery);
         self.add_leader_and_isr(&recipients, partition);
         self.offline.retain(|p| p != partition);
         Ok(())
     }
 
     /// Elects the first leader of a new partition, with all live replicas in the ISR. Returns false if no replica is live.
-    pub(super) fn initialize(&mut self, partition: &TopicPartition) -> bool {
+    pub(super) fn initialize_partition(&mut self, partition: &TopicPartition) -> bool {
         let Some(was) = self.partition(partition) else { return false };
         let isr: Vec<i32> = was.replicas.iter().copied().filter(|id| self.is_online(*id, partition)).collect();
         let Some(leader) = isr.first().copied() else { return false };
-        self.write_state(partition, leader, 0, isr.clone(), LeaderRecoveryState::Recovered);
+        self.write_partition_state(partition, leader, 0, isr.clone(), LeaderRecoveryState::Recovered);
         self.add_leader_and_isr(&isr, partition);
         true
     }
 
-    /// Elects leaders for all new and offline partitions.
-    pub(super) fn trigger_online(&mut self, topic: Option<&Topic>) {
+    /// Elects leaders for the new and offline partitions of `topic`, or of all topics if `topic` is `None`.
+    pub(super) fn bring_partitions_online(&mut self, topic: Option<&Topic>) {
         let waiting = self.partitions_where(|p, r| {
             (r.partition_epoch == NO_STATE || self.offline.contains(p)) && topic.is_none_or(|t| p.topic == *t) && !self.is_deleting(p)
         });
@@ -105,7 +105,7 @@ impl ZkController {
     }
 
     /// Marks partitions as offline if their leader is dead.
-    pub(super) fn mark_offline(&mut self) {
+    pub(super) fn mark_partitions_offline(&mut self) {
         let dead = self.partitions_where(|p, r| r.partition_epoch != NO_STATE && !self.is_online(r.leader, p) && !self.is_deleting(p));
         for partition in dead {
             if !self.offline.contains(&partition) {
@@ -114,11 +114,11 @@ impl ZkController {
         }
     }
 
-    /// Takes a broker's replicas offline: they are stopped, lose leadership, and leave the ISR unless they are its last member.
+    /// Takes a broker's replicas offline. Each replica is stopped, loses its leadership, and leaves the ISR unless it is the last member.
     pub(super) fn take_offline(&mut self, broker: i32, partitions: &[TopicPartition]) {
         for partition in partitions {
             self.add_stop_replica(broker, partition, false);
-            let Some(was) = self.state(partition).cloned() else {
+            let Some(was) = self.partition_state(partition).cloned() else {
                 self.add_update_metadata(partition);
                 continue;
             };
@@ -128,7 +128,7 @@ impl ZkController {
                 if isr.len() > 1 {
                     isr.retain(|id| *id != broker);
                 }
-                self.write_state(partition, leader, was.leader_epoch + 1, isr, was.leader_recovery_state);
+                self.write_partition_state(partition, leader, was.leader_epoch + 1, isr, was.leader_recovery_state);
             }
             if !self.is_deleting(partition) {
                 let rest: Vec<i32> = was.replicas.iter().copied().filter(|id| *id != broker).collect();
@@ -138,9 +138,9 @@ impl ZkController {
     }
 
     /// Increments a partition's leader epoch and sends LeaderAndIsr to its replicas (`KafkaController.updateLeaderEpochAndSendRequest`).
-    pub(super) fn bump_epoch(&mut self, partition: &TopicPartition) {
-        let Some(was) = self.state(partition).cloned() else { return };
-        self.write_state(partition, was.leader, was.leader_epoch + 1, was.isr.clone(), was.leader_recovery_state);
+    pub(super) fn bump_leader_epoch(&mut self, partition: &TopicPartition) {
+        let Some(was) = self.partition_state(partition).cloned() else { return };
+        self.write_partition_state(partition, was.leader, was.leader_epoch + 1, was.isr.clone(), was.leader_recovery_state);
         self.add_leader_and_isr(&was.replicas, partition);
         self.send_batch();
     }

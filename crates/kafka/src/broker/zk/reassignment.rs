@@ -80,9 +80,9 @@ impl ZkController {
             let unneeded = minus(&was.replicas, &to.replicas);
             self.stop_removed(partition, &unneeded);
         }
-        let Some(state) = self.state(partition).cloned() else { return };
+        let Some(state) = self.partition_state(partition).cloned() else { return };
         if to.is_moving() && !to.target().iter().all(|id| state.isr.contains(id)) {
-            self.bump_epoch(partition);
+            self.bump_leader_epoch(partition);
             for id in &to.adding {
                 self.add_leader_and_isr(&[*id], partition);
             }
@@ -93,7 +93,7 @@ impl ZkController {
         let done = ReplicaAssignment { replicas: to.target(), adding: Vec::new(), removing: Vec::new() };
         self.assign(partition, &done);
         if done.replicas.contains(&state.leader) && self.is_live(state.leader) {
-            self.bump_epoch(partition);
+            self.bump_leader_epoch(partition);
         } else {
             let _ = self.elect(partition, ElectionStrategy::Reassign);
             self.send_batch();
@@ -116,9 +116,9 @@ impl ZkController {
         self.send_batch();
     }
 
-    /// Completes a reassignment if the changed ISR has all target replicas.
+    /// Completes a partition's reassignment if the ISR now contains all target replicas.
     pub(super) fn maybe_complete_reassignment(&mut self, partition: &TopicPartition) {
-        let Some(state) = self.state(partition) else { return };
+        let Some(state) = self.partition_state(partition) else { return };
         let moving = ReplicaAssignment::of(state);
         if moving.is_moving() && moving.target().iter().all(|id| state.isr.contains(id)) {
             self.advance_reassignment(partition, moving);

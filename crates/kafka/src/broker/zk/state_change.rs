@@ -91,7 +91,7 @@ impl Broker {
                 self.disk.logs.remove(partition);
             } else if let Some(replica) = self.replicas.get_mut(partition) {
                 // A stopped replica doesn't fetch until it becomes a follower in a newer leader epoch.
-                replica.fetch_failed = replica.leader().is_none();
+                replica.fetch_failed = replica.leader_state().is_none();
             }
             done.push((partition.clone(), ErrorCode::None));
         }
@@ -99,7 +99,8 @@ impl Broker {
 
     // ---- controlled shutdown
 
-    /// Asks the controller to move the leaders away (KafkaServer.controlledShutdown).
+    /// Starts a controlled shutdown by asking the controller to move this broker's leaderships to other brokers
+    /// (`KafkaServer.controlledShutdown`).
     pub(in crate::broker) fn begin_zk_shutdown(&mut self, now: Micros, out: &mut Effects) {
         self.state = BrokerState::ControlledShutdown;
         if let Some(zk) = &mut self.zk {
@@ -132,7 +133,7 @@ impl Broker {
         }
     }
 
-    /// Stops the process once the controller has moved all leaders away.
+    /// Handles the ControlledShutdown response, and stops the process once the broker no longer leads any partition.
     pub(in crate::broker) fn on_controlled_shutdown(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         match reply.result {
             Ok(Response::ControlledShutdown { remaining: 0 }) => self.shut_down(now, out),

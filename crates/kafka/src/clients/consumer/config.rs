@@ -17,7 +17,7 @@ pub enum OffsetReset {
     #[default]
     Latest,
     None,
-    /// At the first record that is at most this old.
+    /// Start at the first record that is no older than this duration.
     ByDuration(Micros),
 }
 
@@ -32,7 +32,7 @@ pub struct ConsumerConfig {
     /// `client.rack`; `None` if it is empty.
     pub rack: Option<Rc<str>>,
     /// Whether `group.protocol` is `consumer` (KIP-848).
-    pub consumer_protocol: bool,
+    pub uses_consumer_protocol: bool,
     /// `group.remote.assignor`.
     pub remote_assignor: Option<Rc<str>>,
     /// `partition.assignment.strategy`.
@@ -92,7 +92,7 @@ impl ConsumerConfig {
             auto_commit: config.bool("enable.auto.commit") && group_id.is_some(),
             group_id,
             group_instance_id: text("group.instance.id"),
-            consumer_protocol: config.text("group.protocol").eq_ignore_ascii_case("consumer"),
+            uses_consumer_protocol: config.text("group.protocol").eq_ignore_ascii_case("consumer"),
             remote_assignor: text("group.remote.assignor"),
             rack: text("client.rack"),
             assignors: config.list("partition.assignment.strategy").iter().filter_map(|class| assignor(class)).collect(),
@@ -119,7 +119,7 @@ impl ConsumerConfig {
         }
     }
 
-    /// Whether partitions are kept during a rebalance. That requires every configured assignor to support it.
+    /// Whether the consumer keeps its partitions during a rebalance. This is true only if every configured assignor is cooperative.
     pub fn is_cooperative(&self) -> bool {
         !self.assignors.is_empty() && self.assignors.iter().all(|assignor| *assignor == Assignor::CooperativeSticky)
     }
@@ -127,5 +127,5 @@ impl ConsumerConfig {
 
 fn assignor(class: &str) -> Option<Assignor> {
     let class = class.rsplit('.').next()?;
-    Assignor::ALL.iter().copied().find(|assignor| assignor.class() == class)
+    Assignor::ALL.iter().copied().find(|assignor| assignor.class_name() == class)
 }

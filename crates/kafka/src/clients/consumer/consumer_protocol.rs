@@ -29,7 +29,7 @@ enum Phase {
     Fatal,
 }
 
-/// An assignment with a local epoch that distinguishes it from an earlier assignment of the same partitions (`LocalAssignment`).
+/// An assignment and its local epoch (`LocalAssignment`). The epoch distinguishes two successive assignments of the same partitions.
 type LocalAssignment = (u32, Vec<TopicPartition>);
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -37,16 +37,16 @@ pub(super) struct ConsumerProtocol {
     /// `group.remote.assignor`.
     assignor: Option<Rc<str>>,
     phase: Phase,
-    /// The assignment received from the coordinator. `current` is the assignment that the member has applied.
+    /// The target assignment that the member last received from the coordinator.
     target: Option<LocalAssignment>,
     current: Option<LocalAssignment>,
     /// The assignment being reconciled while the member commits its positions.
     reconciling: Option<LocalAssignment>,
-    /// Set by the coordinator.
+    /// The interval between heartbeats, as set by the coordinator.
     heartbeat_interval: Micros,
     /// The subscription and the assignment that were last sent to the coordinator.
     sent: (Option<Vec<Topic>>, Option<LocalAssignment>),
-    /// Whether the next heartbeat must include all fields, because it is the first or the previous one failed.
+    /// Whether the next heartbeat must include all fields. This applies to the first heartbeat, and after a heartbeat has failed.
     send_all_fields: bool,
 }
 
@@ -77,13 +77,13 @@ impl ConsumerProtocol {
 /// Generates a member id as clients do: a random UUID in 22 base64 characters.
 pub(super) fn new_member_id(rng: &mut Rng) -> Rc<str> {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    let (high, low) = (rng.draw(), rng.draw());
+    let (high, low) = (rng.next_u64(), rng.next_u64());
     let bits = u128::from(high) << 64 | u128::from(low);
     (0..22).map(|at| char::from(LETTERS[(bits >> (at * 6)) as usize % 64])).collect::<String>().into()
 }
 
 impl Membership {
-    /// Resets the member epoch, so that commits no longer carry one, and moves to `phase`.
+    /// Resets the member epoch and moves to `phase`. Later offset commits carry no member epoch.
     fn reset_epoch(&mut self, phase: Phase) {
         self.generation = -1;
         self.state = ConsumerMemberState::Unjoined;
@@ -94,7 +94,7 @@ impl Membership {
 }
 
 impl Consumer {
-    /// Reconciles the assignment and sends a heartbeat if one is due. Returns when to poll again.
+    /// Reconciles the assignment, and sends a heartbeat if one is due. Returns the time at which to poll again.
     pub(super) fn poll_consumer_protocol(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let (polling, closing) = (self.is_in_poll(), self.closing);
         let protocol = self.membership.as_mut()?.consumer_protocol.as_mut()?;
@@ -163,13 +163,13 @@ impl Consumer {
         let Some(target) = protocol.reconciling.clone().or_else(|| protocol.target.clone()) else { return };
         if protocol.reconciling.is_none() {
             protocol.reconciling = Some(target.clone());
-            // Stop reading the revoked partitions now. Their next owner would read any further records again.
+            // Stop reading the revoked partitions now. Any record read after this point would be read again by the partition's next owner.
             self.pending_revocation = self.positions.keys().filter(|partition| !target.1.contains(partition)).cloned().collect();
             if self.config.auto_commit {
                 self.start_commit(now, CommitPurpose::Revoking, out);
             }
         }
-        let Some(m) = self.membership.as_mut().filter(|m| !m.has_commit(CommitPurpose::Revoking)) else { return };
+        let Some(m) = self.membership.as_mut().filter(|m| !m.has_pending_commit(CommitPurpose::Revoking)) else { return };
         m.commit_at = now + self.config.auto_commit_interval;
         let (group, generation) = (m.group.clone(), m.generation);
         if let Some(protocol) = &mut m.consumer_protocol {
@@ -197,7 +197,7 @@ impl Consumer {
         self.pending_revocation.clear();
         let partitions: Vec<TopicPartition> = std::mem::take(&mut self.positions).into_iter().map(|(partition, _)| partition).collect();
         if let Some(m) = &mut self.membership {
-            // Drop unsent and pre-revocation commits without an error: there are no partitions left to commit.
+            // Silently drop the commits that are unsent or were started for a revocation, because the member no longer owns any partitions.
             m.commits.retain(|commit| commit.call.is_some() && commit.purpose != CommitPurpose::Revoking);
             if !partitions.is_empty() {
                 out.fact(Fact::PartitionsRevoked { group: m.group.clone(), partitions });
@@ -206,7 +206,7 @@ impl Consumer {
     }
 
     /// Leaves the group because the application stopped calling `poll()`.
-    pub(super) fn leave_stale(&mut self, out: &mut Effects) {
+    pub(super) fn leave_after_poll_timeout(&mut self, out: &mut Effects) {
         if let Some(leave) = self.leave_heartbeat() {
             self.send_to_coordinator(out, leave, self.config.client.request_timeout);
         }
@@ -244,7 +244,7 @@ impl Consumer {
         }
         m.heartbeat = None;
         let Some(protocol) = &mut m.consumer_protocol else { return };
-        match (reply.group(), &reply.result) {
+        match (reply.group_response(), &reply.result) {
             (Some(GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, heartbeat_interval_ms, assignment }), _) => {
                 m.generation = *epoch;
                 m.state = ConsumerMemberState::Stable;

@@ -30,7 +30,7 @@ pub enum FetchState {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Position {
     pub(crate) state: FetchState,
-    /// The next offset to read. Not valid while `Initializing` or in `AwaitReset`.
+    /// The next offset to read. It is not valid in the states `Initializing` and `AwaitReset`.
     pub offset: i64,
     /// The leader epoch of the last record read, or -1.
     pub(crate) offset_epoch: i32,
@@ -41,7 +41,7 @@ pub struct Position {
     preferred: Option<(NodeId, Micros)>,
     pending_call: Option<CallId>,
     retry_at: Micros,
-    /// With `auto.offset.reset=none`, the exception that every `poll()` throws until the application seeks.
+    /// The exception that every `poll()` throws until the application seeks. It is set only with `auto.offset.reset=none`.
     pub(super) poll_error: Option<Exception>,
 }
 
@@ -70,7 +70,7 @@ impl Position {
         self.pending_call = None;
     }
 
-    /// Moves the position. With an `offset_epoch` of -1, it is not validated when the leader changes.
+    /// Moves the position to `offset`. If `offset_epoch` is -1, the position is not validated when the leader changes.
     pub(super) fn seek(&mut self, offset: i64, offset_epoch: i32) {
         self.state = FetchState::Fetching;
         self.offset = offset;
@@ -97,7 +97,7 @@ pub struct ConsumedRecord {
 /// The maximum number of received records that are buffered. Beyond it, the oldest are dropped.
 const MAX_RECEIVED_RECORDS: usize = 10_000;
 
-/// Full chunks are immutable, so snapshots can share them.
+/// The number of records in each chunk of the buffer. Full chunks are immutable, so that snapshots can share them.
 const RECORDS_PER_CHUNK: usize = 128;
 
 /// A bounded buffer of the records that the application has received.
@@ -107,7 +107,7 @@ pub struct ReceivedRecords {
     active: Vec<ConsumedRecord>,
     /// The number of records at the start of the first chunk that have already been dropped.
     skipped: usize,
-    /// For each partition, the offset after the highest buffered record. Records at or above it cannot be duplicates.
+    /// For each partition, the offset after the highest buffered record. A record at or above this offset cannot be a duplicate.
     next_offsets: SortedMap<TopicPartition, i64>,
     dropped: u64,
     total: u64,
@@ -159,18 +159,18 @@ impl ReceivedRecords {
     }
 
     /// The number of records dropped from the buffer since the last `take`.
-    pub fn dropped(&self) -> u64 {
+    pub fn dropped_count(&self) -> u64 {
         self.dropped
     }
 
     /// The number of records ever received.
-    pub fn total(&self) -> u64 {
+    pub fn total_count(&self) -> u64 {
         self.total
     }
 }
 
 impl Consumer {
-    /// Sends the Fetch, ListOffsets or OffsetForLeaderEpoch request that each position needs. Returns when to poll again.
+    /// Sends the Fetch, ListOffsets or OffsetForLeaderEpoch request that each position needs. Returns the time at which to poll again.
     pub(super) fn poll_positions(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if self.closing || self.revoking || !self.is_in_poll() {
             return None;
@@ -181,8 +181,8 @@ impl Consumer {
         let mut checks: SortedMap<NodeId, Vec<(TopicPartition, i32, i32)>> = SortedMap::new();
         let mut fetches: SortedMap<NodeId, ShortVec<FetchPartition>> = SortedMap::new();
         let (mut leaderless, mut failed) = (false, None);
-        // With the consumer protocol nothing is fetched before the committed offsets of every partition are known
-        // (`ApplicationEventProcessor.process(AsyncPollEvent)`). They may be pending in a transaction.
+        // With the consumer protocol, nothing is fetched until the committed offsets of all partitions are known
+        // (`ApplicationEventProcessor.process(AsyncPollEvent)`). An open transaction can delay those offsets.
         let has_new = self.positions.values().any(|position| position.state == FetchState::Initializing);
         // Fetching also stops while a partition has neither an offset nor a reset policy, because `poll()` throws before it fetches.
         let has_lost = self.config.auto_offset_reset == OffsetReset::None
@@ -271,7 +271,7 @@ impl Consumer {
                 partitions: Vec::new(),
                 forgotten: Vec::new(),
             };
-            self.sessions.entry(leader).or_default().fill(&mut fetch, partitions.into_iter());
+            self.sessions.entry(leader).or_default().fill_request(&mut fetch, partitions.into_iter());
             let call = self.metadata.call(out, leader, Request::Fetch(fetch), timeout);
             self.fetching.insert(leader, call);
         }
@@ -286,7 +286,7 @@ impl Consumer {
         }
     }
 
-    /// Resets an out-of-range position, or reports `without_policy` if `auto.offset.reset` is `none`.
+    /// Resets an out-of-range position. If `auto.offset.reset` is `none`, reports the exception `without_policy` instead.
     pub(super) fn reset_position(&mut self, now: Micros, partition: &TopicPartition, without_policy: Exception, out: &mut Effects) {
         let none = self.config.auto_offset_reset == OffsetReset::None;
         let wait = self.config.client.retry_backoff_max;
@@ -300,7 +300,7 @@ impl Consumer {
         }
     }
 
-    pub(super) fn on_fetched(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_fetch_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         if self.fetching.get(&reply.from) != Some(&reply.call) {
             return;
         }
@@ -408,7 +408,7 @@ impl Consumer {
                     self.metadata.update_last_seen_epoch(partition, *leader_epoch);
                     out.fact(Fact::PositionReset { partition: partition.clone(), offset: *offset });
                 }
-                // No record is recent enough. The retry computes a new target timestamp (`OffsetFetcher.resetPositionsAsync`).
+                // No record is as recent as the target timestamp. The retry computes a new target (`OffsetFetcher.resetPositionsAsync`).
                 Some(ListedOffset { error: ErrorCode::None, .. }) => position.retry_at = now + request_timeout,
                 _ => self.retry_position(now, partition),
             }
@@ -416,7 +416,13 @@ impl Consumer {
     }
 
     /// Handles an OffsetForLeaderEpoch response, which shows whether the position is valid or the log was truncated below it.
-    pub(super) fn on_epoch_end(&mut self, now: Micros, partitions: &[(TopicPartition, i32, i32)], reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_epoch_end_offsets(
+        &mut self,
+        now: Micros,
+        partitions: &[(TopicPartition, i32, i32)],
+        reply: &Reply,
+        out: &mut Effects,
+    ) {
         for (partition, ..) in partitions {
             let policy = self.config.auto_offset_reset != OffsetReset::None;
             // After a truncation error, the position is not validated again before this time (`OffsetFetcher.validatePositionsAsync`).
@@ -470,8 +476,8 @@ fn deliver(position: &mut Position, received: &mut ReceivedRecords, got: &Fetche
     let from = position.offset;
     let (mut next, mut epoch) = (from, None);
     let (mut first, mut last, mut count) = (None, from, 0);
-    // `to_come` holds the aborted transactions that start later, and `aborted` the producers whose current transaction is aborted
-    // (`CompletedFetch`).
+    // As in Kafka's `CompletedFetch`, `to_come` holds the aborted transactions that have not been reached yet. `aborted` holds the
+    // producers whose current transaction is aborted.
     let mut to_come = got.aborted.clone();
     to_come.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
     let mut aborted = BTreeSet::new();

@@ -55,18 +55,18 @@ pub(super) struct PendingCommit {
 pub struct Membership {
     pub(crate) group: Rc<str>,
     pub state: ConsumerMemberState,
-    /// Empty until the coordinator has assigned a member id.
+    /// The member id. It is empty until the coordinator has assigned one.
     pub(crate) member_id: Rc<str>,
-    /// The current generation, or -1.
+    /// The current generation, or -1 if the member has none.
     pub generation: i32,
     /// Whether this member is the group leader, which computes the assignment.
     pub(crate) is_leader: bool,
     /// The assignor that the coordinator chose.
     pub protocol: Option<Rc<str>>,
     pub(crate) coordinator: Option<NodeId>,
-    /// When the next automatic commit is due.
+    /// The time at which the next automatic commit is due.
     pub(super) commit_at: Micros,
-    /// False for a consumer with manually assigned partitions, which uses the group only to store offsets.
+    /// Whether the consumer subscribes to topics. A consumer with manually assigned partitions uses the group only to store offsets.
     subscribed: bool,
     coordinator_lookup: CoordinatorLookup,
     /// The state for the consumer protocol (KIP-848); `None` with the classic protocol.
@@ -81,7 +81,7 @@ pub struct Membership {
     /// The topics in the member's last JoinGroup request.
     joined_topics: Vec<Topic>,
     to_assign: Option<Vec<Subscriber>>,
-    /// Whether the leader must keep the existing assignment, because it is a static member that rejoined.
+    /// Whether this member, as group leader, must keep the existing assignment. This happens when a static leader rejoins.
     skip_assignment: bool,
     /// The member id and generation of the last assignment. Transactional offset commits use them even after the member has left
     /// (ConsumerCoordinator.groupMetadata).
@@ -95,11 +95,11 @@ pub struct Membership {
     fetch_offsets: Option<CallId>,
     fetch_offsets_at: Micros,
     fetch_attempts: u32,
-    /// When fetching the committed offsets first failed, if it has not succeeded since.
+    /// The time at which fetching the committed offsets began to fail, or `None` if it is not failing.
     fetch_offsets_since: Option<Micros>,
     pub(super) leave: Option<CallId>,
     pub(super) left: bool,
-    /// On the group leader, the partition count of each topic at the time of the assignment.
+    /// The partition count of each topic at the time of the assignment. Only the group leader records it.
     assigned_partition_counts: SortedMap<Topic, i32>,
 }
 
@@ -148,11 +148,11 @@ impl Membership {
     }
 
     /// The member id and generation that a transaction's offsets are committed with.
-    pub(super) fn metadata(&self) -> (Rc<str>, i32) {
+    pub(super) fn member_id_and_generation(&self) -> (Rc<str>, i32) {
         if self.consumer_protocol.is_some() { (self.member_id.clone(), self.generation) } else { self.assigned_as.clone() }
     }
 
-    pub(crate) fn has_commit(&self, purpose: CommitPurpose) -> bool {
+    pub(crate) fn has_pending_commit(&self, purpose: CommitPurpose) -> bool {
         self.commits.iter().any(|commit| commit.purpose == purpose)
     }
 
@@ -205,7 +205,7 @@ impl Consumer {
 
     // ---- polling
 
-    /// Drives coordinator lookup, heartbeats, joining, commits and leaving. Returns when to poll again.
+    /// Drives coordinator lookup, heartbeats, joining, commits and leaving. Returns the time of the next poll.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         self.membership.as_ref()?;
         let late_at = self.check_poll_interval(now, out);
@@ -223,8 +223,8 @@ impl Consumer {
         [late_at, coordinator_at, heartbeat_at, auto_at, join_at, commit_at, offsets_at].into_iter().flatten().min()
     }
 
-    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns when that interval
-    /// expires.
+    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns the time at which that
+    /// interval expires.
     fn check_poll_interval(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let late = self.last_poll.is_some_and(|last| now - last > self.config.max_poll_interval);
         if self.is_in_poll() {
@@ -234,7 +234,7 @@ impl Consumer {
         if late && m.state != ConsumerMemberState::Unjoined && !self.closing {
             out.fact(Fact::PollOverdue { group: m.group.clone() });
             if m.consumer_protocol.is_some() {
-                self.leave_stale(out);
+                self.leave_after_poll_timeout(out);
                 return None;
             }
             if self.config.group_instance_id.is_none() {
@@ -244,7 +244,7 @@ impl Consumer {
             self.membership.as_mut()?.reset_generation(true);
             return None;
         }
-        self.leaves_at().map(|at| at + 1)
+        self.max_poll_deadline().map(|at| at + 1)
     }
 
     fn poll_coordinator(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
@@ -287,7 +287,7 @@ impl Consumer {
             return None;
         }
         let m = self.membership.as_mut()?;
-        // A member that is about to rejoin commits once before joining, and then not until it has its new assignment
+        // A member that is about to rejoin commits once before joining. Its next commit waits for the new assignment
         // (`ConsumerCoordinator.poll`).
         if m.rejoin && m.consumer_protocol.is_none() {
             return None;
@@ -297,7 +297,7 @@ impl Consumer {
         }
         m.commit_at = now + self.config.auto_commit_interval;
         let next = m.commit_at;
-        if m.coordinator.is_some() && !m.has_commit(CommitPurpose::Auto) {
+        if m.coordinator.is_some() && !m.has_pending_commit(CommitPurpose::Auto) {
             self.start_commit(now, CommitPurpose::Auto, out);
         }
         Some(next)
@@ -318,7 +318,7 @@ impl Consumer {
         }
         m.coordinator?;
         if !m.prepared {
-            if m.has_commit(CommitPurpose::Revoking) {
+            if m.has_pending_commit(CommitPurpose::Revoking) {
                 return None;
             }
             let valid = m.generation >= 0 && m.state == ConsumerMemberState::Stable;
@@ -327,7 +327,7 @@ impl Consumer {
                 m.committed_before_join = true;
                 self.revoking = !cooperative;
                 self.start_commit(now, CommitPurpose::Revoking, out);
-                if self.membership.as_ref()?.has_commit(CommitPurpose::Revoking) {
+                if self.membership.as_ref()?.has_pending_commit(CommitPurpose::Revoking) {
                     return None;
                 }
             }
@@ -364,7 +364,7 @@ impl Consumer {
             let owned = self.positions.keys().cloned().collect();
             let rack = self.config.rack.clone();
             let subscription = subscription::Subscription { topics: topics.clone(), owned, generation: m.generation, rack };
-            let user_data = (*assignor == Assignor::Sticky).then(|| sticky::user_data(&m.last_assignment));
+            let user_data = (*assignor == Assignor::Sticky).then(|| sticky::encode_user_data(&m.last_assignment));
             subscription.encode(user_data.as_deref())
         };
         let join = GroupRequest::JoinGroup(JoinGroup {
@@ -390,7 +390,8 @@ impl Consumer {
     fn on_joined(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Some(m) = self.membership.as_mut().filter(|m| m.join == Some(reply.call)) else { return };
         m.join = None;
-        let Some(GroupResponse::JoinGroup { error, generation, protocol, leader, member_id, skip_assignment, members }) = reply.group()
+        let Some(GroupResponse::JoinGroup { error, generation, protocol, leader, member_id, skip_assignment, members }) =
+            reply.group_response()
         else {
             m.state = ConsumerMemberState::Unjoined;
             m.forget_coordinator();
@@ -428,7 +429,7 @@ impl Consumer {
         self.send_sync(Vec::new(), out);
     }
 
-    /// Computes the assignment, once the leader has metadata for every topic or knows that it doesn't exist.
+    /// Computes the assignment on the group leader. Waits until each topic either has metadata or is known not to exist.
     fn poll_assignment(&mut self, out: &mut Effects) {
         let Some(members) = self.membership.as_ref().and_then(|m| m.to_assign.as_ref()) else { return };
         let topics: BTreeSet<&Topic> = members.iter().flat_map(|member| member.subscription.topics.iter()).collect();
@@ -476,7 +477,7 @@ impl Consumer {
     fn on_synced(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Some(m) = self.membership.as_mut().filter(|m| m.join == Some(reply.call)) else { return };
         m.join = None;
-        match reply.group() {
+        match reply.group_response() {
             Some(GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
                 if m.state != ConsumerMemberState::CompletingRebalance {
                     return;
@@ -543,7 +544,7 @@ impl Consumer {
         }
     }
 
-    /// Makes the group leader rejoin if topics or partition counts have changed, because they need a new assignment.
+    /// Makes the group leader rejoin if topics or partition counts have changed, because the group then needs a new assignment.
     pub(super) fn on_metadata(&mut self, _out: &mut Effects) {
         let Some(m) = &mut self.membership else { return };
         if m.is_leader && m.state == ConsumerMemberState::Stable {
@@ -600,7 +601,7 @@ impl Consumer {
         }
         let m = self.membership.as_ref()?;
         let head = m.commits.front()?;
-        // After a pause, the response to an overdue heartbeat is handled before the application's next commit.
+        // After the process was paused, handle the response to the overdue heartbeat before sending the application's next commit.
         let is_overtaken = head.purpose == CommitPurpose::Application && m.consumer_protocol.is_some() && m.heartbeat.is_some();
         if head.call.is_some() || is_overtaken {
             return None;
@@ -628,7 +629,7 @@ impl Consumer {
         let Some(m) = &mut self.membership else { return };
         let Some(head) = m.commits.front_mut().filter(|head| head.call == Some(reply.call)) else { return };
         head.call = None;
-        let error = match (reply.group(), &reply.result) {
+        let error = match (reply.group_response(), &reply.result) {
             (Some(GroupResponse::OffsetCommit(results)), _) => {
                 results.iter().map(|(_, error)| *error).find(|error| !error.is_none()).unwrap_or(E::None)
             }
@@ -718,7 +719,7 @@ impl Consumer {
         use ErrorCode as E;
         let Some(m) = self.membership.as_mut().filter(|m| m.fetch_offsets == Some(reply.call)) else { return };
         m.fetch_offsets = None;
-        let error = match (reply.group(), &reply.result) {
+        let error = match (reply.group_response(), &reply.result) {
             (Some(GroupResponse::OffsetFetch { error: E::None, offsets }), _) => {
                 offsets.iter().find_map(|(_, committed)| committed.as_ref().err()).copied().unwrap_or(E::None)
             }
@@ -745,7 +746,7 @@ impl Consumer {
         }
         m.fetch_attempts = 0;
         m.fetch_offsets_since = None;
-        let Some(GroupResponse::OffsetFetch { offsets, .. }) = reply.group() else { return };
+        let Some(GroupResponse::OffsetFetch { offsets, .. }) = reply.group_response() else { return };
         for (partition, committed) in offsets {
             let Some(position) = self.positions.get_mut(partition).filter(|p| p.state == FetchState::Initializing) else { continue };
             match committed {
@@ -829,7 +830,7 @@ impl Consumer {
         use ErrorCode as E;
         let Some(m) = self.membership.as_mut().filter(|m| m.heartbeat == Some(reply.call)) else { return };
         m.heartbeat = None;
-        let error = match (reply.group(), &reply.result) {
+        let error = match (reply.group_response(), &reply.result) {
             (Some(GroupResponse::Heartbeat { error }), _) => *error,
             (_, Ok(Response::Error(error))) => *error,
             _ => E::CoordinatorNotAvailable,
@@ -848,7 +849,8 @@ impl Consumer {
             _ if generation != m.generation => {}
             E::IllegalGeneration => m.reset_generation(false),
             E::UnknownMemberId => m.reset_generation(true),
-            // Another process took over the instance id. If the application keeps polling, it rejoins and the two fence each other in turn.
+            // Another process took over the instance id. If this application keeps polling, it rejoins, and the two processes keep fencing
+            // each other.
             E::FencedInstanceId => {
                 m.reset_generation(true);
                 self.fail(error.into(), out);
@@ -864,14 +866,14 @@ fn read_members(members: &[JoinedMember], protocol: Option<&str>, known: &[Topic
     let read = |member: &JoinedMember| {
         let (mut subscription, user_data) = subscription::Subscription::decode(&member.subscription, known)?;
         if is_sticky {
-            (subscription.owned, subscription.generation) = sticky::last_assignment(user_data, known).unwrap_or((Vec::new(), -1));
+            (subscription.owned, subscription.generation) = sticky::decode_user_data(user_data, known).unwrap_or((Vec::new(), -1));
         }
         Some(Subscriber { member_id: member.member_id.clone(), instance_id: member.instance_id.clone(), subscription })
     };
     members.iter().filter_map(read).collect()
 }
 
-/// Added to the rebalance timeout to get the request timeout of a join (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
+/// The time added to the rebalance timeout to get the timeout of a JoinGroup request (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
 const JOIN_GROUP_EXTRA_TIMEOUT: Micros = 5 * SECOND;
 
 fn milliseconds(span: Micros) -> i32 {

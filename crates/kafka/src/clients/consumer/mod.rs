@@ -1,4 +1,4 @@
-//! The consumer: polls continuously, alone or as a member of a group, with either protocol (`ClassicKafkaConsumer`, `AsyncKafkaConsumer`).
+//! The consumer, which polls continuously, either alone or in a classic or KIP-848 group (`ClassicKafkaConsumer`, `AsyncKafkaConsumer`).
 
 pub mod assignor;
 mod config;
@@ -49,7 +49,7 @@ pub struct Consumer {
     sessions: SortedMap<NodeId, FetchSessionHandler>,
     received: ReceivedRecords,
     errors: BTreeSet<Exception>,
-    /// The error of the application's last commit, until `take_commit_error` is called.
+    /// The error of the application's last commit. `take_commit_error` clears it.
     commit_error: Option<Exception>,
     membership: Option<Membership>,
     /// Whether partitions are about to be revoked. Reading is paused meanwhile.
@@ -58,7 +58,7 @@ pub struct Consumer {
     pending_revocation: Vec<TopicPartition>,
     /// Whether the application keeps calling `poll()`. Heartbeats continue even if it does not.
     polling: bool,
-    /// When the application will finish processing the records of its last `poll()`.
+    /// The time at which the application will finish processing the records of its last `poll()`.
     busy_until: Option<Micros>,
     /// Responses that are deferred until the next `poll()`.
     deferred_replies: Vec<Reply>,
@@ -76,7 +76,7 @@ impl Consumer {
         let mut positions = SortedMap::new();
         let is_subscribed = matches!(subscription, ConsumerSubscription::Topics(_));
         let mut membership = config.group_id.clone().map(|group| Membership::new(group, is_subscribed));
-        if let Some(membership) = membership.as_mut().filter(|_| is_subscribed && config.consumer_protocol) {
+        if let Some(membership) = membership.as_mut().filter(|_| is_subscribed && config.uses_consumer_protocol) {
             membership.consumer_protocol = Some(ConsumerProtocol::new(config.remote_assignor.clone()));
         }
         match &subscription {
@@ -128,24 +128,25 @@ impl Consumer {
         self.positions.iter()
     }
 
-    /// `None` without a `group.id`.
+    /// The consumer's group membership, or `None` if it has no `group.id`.
     pub fn membership(&self) -> Option<&Membership> {
         self.membership.as_ref()
     }
 
+    /// The records that the application has received.
     pub fn received(&self) -> &ReceivedRecords {
         &self.received
     }
 
     /// Whether the consumer uses `isolation.level=read_committed`.
-    pub fn reads_committed(&self) -> bool {
+    pub fn is_read_committed(&self) -> bool {
         self.config.isolation == Isolation::LastStable
     }
 
     /// Returns the positions for a producer to commit in a transaction, or `None` without a `group.id`.
     pub fn group_offsets(&self) -> Option<GroupOffsets> {
         let membership = self.membership.as_ref()?;
-        let (member_id, generation) = membership.metadata();
+        let (member_id, generation) = membership.member_id_and_generation();
         Some(GroupOffsets {
             group: membership.group.clone(),
             generation,
@@ -155,14 +156,14 @@ impl Consumer {
         })
     }
 
-    /// Returns the deadline until which `position()` would block, or `None` if all positions are known.
+    /// The time at which a `position()` call made now would time out, or `None` if all positions are known and it would not block.
     pub fn position_deadline(&self, now: Micros) -> Option<Micros> {
         self.positions.values().any(|position| position.valid_offset().is_none()).then(|| now + self.config.api_timeout)
     }
 
     /// Whether a commit requested by the application is in progress.
     pub fn is_committing(&self) -> bool {
-        self.membership.as_ref().is_some_and(|membership| membership.has_commit(CommitPurpose::Application))
+        self.membership.as_ref().is_some_and(|membership| membership.has_pending_commit(CommitPurpose::Application))
     }
 
     /// Whether the application calls `poll()` again each time it has processed its records.
@@ -170,7 +171,7 @@ impl Consumer {
         self.polling
     }
 
-    /// When the application will finish processing its current records.
+    /// The time at which the application will finish processing its current records.
     pub fn busy_until(&self) -> Option<Micros> {
         self.busy_until
     }
@@ -180,8 +181,9 @@ impl Consumer {
         self.polling && self.busy_until.is_none()
     }
 
-    /// When the member will leave its group for exceeding `max.poll.interval.ms`, if the application is not in `poll()`.
-    pub fn leaves_at(&self) -> Option<Micros> {
+    /// The time at which the member will leave its group for exceeding `max.poll.interval.ms`. Returns `None` if the application is in
+    /// `poll()` or the member has not joined.
+    pub fn max_poll_deadline(&self) -> Option<Micros> {
         let joined = self.membership.as_ref().is_some_and(|membership| membership.state != ConsumerMemberState::Unjoined);
         self.last_poll.filter(|_| joined && !self.is_in_poll()).map(|last| last + self.config.max_poll_interval)
     }
@@ -231,12 +233,12 @@ impl Consumer {
         Ok(())
     }
 
-    /// Takes the records received since the last call, ordered by partition and offset.
+    /// Removes and returns the records received since this method was last called, ordered by partition and offset.
     pub fn take_records(&mut self) -> Vec<ConsumedRecord> {
         self.received.take()
     }
 
-    /// Takes the distinct exceptions that `poll()` has thrown since the last call.
+    /// Removes and returns the distinct exceptions that `poll()` has thrown since this method was last called.
     pub fn take_errors(&mut self) -> Vec<Exception> {
         let errors = std::mem::take(&mut self.errors);
         // A fatal join error is thrown again by the next `poll()`.
@@ -247,7 +249,7 @@ impl Consumer {
     /// Sets the position of a partition. Returns `false` if the partition is not assigned.
     pub fn seek(&mut self, now: Micros, partition: &TopicPartition, offset: i64, out: &mut Effects) -> bool {
         let Some(position) = self.positions.get_mut(partition) else { return false };
-        // The application polls continuously, so every `poll()` until now has thrown the position's error.
+        // The application polls continuously, so an earlier `poll()` has already thrown this partition's error. Record it before the seek.
         self.errors.extend(position.poll_error);
         position.seek(offset, -1);
         self.poll(now, out);
@@ -269,7 +271,7 @@ impl Consumer {
         self.poll(now, out);
     }
 
-    /// Commits if auto-commit is enabled, leaves the group unless the consumer is a static member, and ends the process.
+    /// Closes the consumer and ends its process. It first commits if auto-commit is enabled, and a dynamic member leaves the group.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         if self.closing {
             return;
@@ -289,7 +291,7 @@ impl Consumer {
 
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
         if self.membership.is_none() && matches!(self.subscription, ConsumerSubscription::Topics(_)) {
-            // `KafkaConsumer.poll` fails if it subscribes without a group.
+            // `KafkaConsumer.poll` fails if the consumer subscribes to topics without a `group.id`.
             self.fail(ErrorCode::InvalidGroupId.into(), out);
         }
         if let Some(membership) = &mut self.membership {
@@ -322,7 +324,7 @@ impl Consumer {
             }
             Request::Fetch(_) => {
                 self.metadata.update_connection(now, &reply);
-                self.on_fetched(now, &reply, out);
+                self.on_fetch_reply(now, &reply, out);
             }
             Request::ListOffsets { partitions, .. } => {
                 self.metadata.update_connection(now, &reply);
@@ -330,7 +332,7 @@ impl Consumer {
             }
             Request::OffsetForLeaderEpoch { partitions } => {
                 self.metadata.update_connection(now, &reply);
-                self.on_epoch_end(now, partitions, &reply, out);
+                self.on_epoch_end_offsets(now, partitions, &reply, out);
             }
             _ => {}
         }
@@ -342,7 +344,7 @@ impl Consumer {
         if let Some(membership) = &mut self.membership {
             membership.on_lost(peer);
         }
-        self.metadata.on_lost(now, peer, why);
+        self.metadata.on_connection_lost(now, peer, why);
         self.poll(now, out);
     }
 

@@ -28,17 +28,17 @@ pub(super) struct ProducerBatch {
     pub(super) size_bytes: i32,
     /// Whether no more records may be added.
     pub(super) closed: bool,
-    /// `delivery.timeout.ms` counts from here.
+    /// The time at which the batch was created. `delivery.timeout.ms` counts from this time.
     pub(super) created_at: Micros,
     /// The number of attempts that ended in an error.
     pub(super) attempts: u32,
-    /// Don't retry before this instant, unless the leader has changed.
+    /// The earliest time for the next retry. It does not apply if the leader has changed.
     pub(super) retry_at: Micros,
     /// Whether the batch has been re-enqueued for a retry.
     pub(super) in_retry: bool,
     /// The producer id and epoch, once assigned.
     pub(super) producer: Option<(i64, i16)>,
-    /// The sequence number of the first record, or -1.
+    /// The sequence number of the first record, or -1 if none is assigned.
     pub(super) base_sequence: i32,
     /// Whether the batch's sequence numbers were reassigned, for example after an epoch bump.
     pub(super) sequence_reset: bool,
@@ -49,7 +49,7 @@ pub(super) struct ProducerBatch {
     pub(super) requests: Vec<SendAttempt>,
     /// The number of requests dropped from `requests`.
     pub(super) omitted_requests: u32,
-    /// When the batch completed, and its error if it failed.
+    /// The time at which the batch completed and, if it failed, its error. `None` while the batch is pending.
     pub(super) ended: Option<(Micros, Option<Exception>)>,
     leader_epoch: Option<i32>,
     attempts_at_leader_change: u32,
@@ -96,10 +96,10 @@ pub(super) fn sequence_after(sequence: i32, count: i64) -> i32 {
 
 /// The result of `RecordAccumulator.ready`.
 #[derive(Default)]
-pub(super) struct Sendable {
+pub(super) struct ReadyCheckResult {
     /// The leaders that have a batch ready to send, in ascending order.
     pub(super) leaders: ShortVec<NodeId>,
-    /// When the next batch will become ready.
+    /// The time at which the next batch will become ready.
     pub(super) next_at: Option<Micros>,
     /// Whether a partition with queued batches has no leader.
     pub(super) leaderless: bool,
@@ -159,12 +159,13 @@ impl Accumulator {
         self.batches.values().map(|batch| batch.records.len()).sum()
     }
 
-    /// The number of batches queued for a partition; `None` if it never had one.
+    /// The number of batches queued for a partition, or `None` if no batch was ever queued for it.
     pub(super) fn queue_length(&self, partition: &TopicPartition) -> Option<usize> {
         self.queues.get(partition).map(VecDeque::len)
     }
 
-    /// Whether the partition has no partly filled batch, so that switching the sticky partition doesn't leave a small batch behind.
+    /// Whether all batches of the partition are full. The sticky partitioner can then switch partitions without leaving a small batch
+    /// behind.
     pub(super) fn all_batches_full(&self, partition: &TopicPartition) -> bool {
         let last = self.queues.get(partition).and_then(|queue| queue.back());
         last.and_then(|id| self.batches.get(id)).is_none_or(|batch| batch.closed || batch.size_bytes >= self.batch_size_bytes)
@@ -241,8 +242,8 @@ impl Accumulator {
     // ---- sending
 
     /// Finds the leaders that have a batch ready to send (`RecordAccumulator.ready`).
-    pub(super) fn sendable(&mut self, now: Micros, linger: Micros, at_once: bool, metadata: &ClientMetadata) -> Sendable {
-        let mut found = Sendable::default();
+    pub(super) fn check_ready(&mut self, now: Micros, linger: Micros, at_once: bool, metadata: &ClientMetadata) -> ReadyCheckResult {
+        let mut found = ReadyCheckResult::default();
         for (partition, queue) in &self.queues {
             let Some(front) = queue.front() else { continue };
             let Some((leader, epoch)) = metadata.leader(partition) else {
@@ -271,8 +272,8 @@ impl Accumulator {
         found
     }
 
-    /// Partitions with queued batches that `node` leads.
-    pub(super) fn led_by(&self, node: NodeId, metadata: &ClientMetadata) -> ShortVec<TopicPartition> {
+    /// Returns the partitions that are led by `node` and have queued batches.
+    pub(super) fn partitions_led_by(&self, node: NodeId, metadata: &ClientMetadata) -> ShortVec<TopicPartition> {
         let is_led = |partition: &TopicPartition| metadata.leader(partition).is_some_and(|(leader, _)| leader == node);
         self.queues.iter().filter(|(p, queue)| !queue.is_empty() && is_led(p)).map(|(p, _)| p.clone()).collect()
     }
@@ -286,7 +287,7 @@ impl Accumulator {
     }
 
     /// The first batch queued for a partition, if it can be sent now.
-    pub(super) fn drainable(&self, now: Micros, partition: &TopicPartition) -> Option<(BatchId, &ProducerBatch)> {
+    pub(super) fn drainable_batch(&self, now: Micros, partition: &TopicPartition) -> Option<(BatchId, &ProducerBatch)> {
         if self.muted.contains(partition) {
             return None;
         }
@@ -305,7 +306,7 @@ impl Accumulator {
         }
     }
 
-    /// Puts a batch back into its queue: in sequence with idempotence, otherwise at the front.
+    /// Puts a batch back into its queue: in sequence number order if the producer is idempotent, otherwise at the front.
     pub(super) fn reenqueue(&mut self, id: BatchId) {
         let Some(batch) = self.batches.get_mut(&id) else { return };
         batch.in_flight = false;

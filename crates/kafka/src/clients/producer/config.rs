@@ -10,7 +10,7 @@ use std::rc::Rc;
 /// `partitioner.class`: how to choose the partition for a record that doesn't specify one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Partitioner {
-    /// By the key's hash, or the sticky partition if there is no key.
+    /// Uses the key's hash, or the sticky partition if the record has no key.
     #[default]
     BuiltIn,
     RoundRobin,
@@ -46,7 +46,7 @@ pub struct ProducerConfig {
     pub transaction_timeout: Micros,
     /// `partitioner.class`.
     pub partitioner: Partitioner,
-    /// The hash function for keys. `partitioner.class` can select that of a non-Java client.
+    /// The hash function for keys. `partitioner.class` can select the hash function of a non-Java client.
     pub key_hash: KeyHash,
     /// `client.rack`, if `partitioner.rack.aware` is on.
     pub rack: Option<Rc<str>>,
@@ -61,7 +61,7 @@ pub struct ProducerConfig {
 impl Default for ProducerConfig {
     fn default() -> Self {
         let defaults = Config::defaults(Scope::Producer);
-        // Kafka's own defaults don't contradict each other.
+        // Kafka's defaults are consistent with each other, so this check succeeds.
         let effective = check_producer(&defaults).ok();
         ProducerConfig {
             client: ClientConfig::new(&defaults),

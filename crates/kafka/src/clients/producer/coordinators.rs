@@ -31,7 +31,7 @@ enum RequestOutcome {
 
 impl Producer {
     /// Starts a transactional API call and returns its id for `take_call_result`. Returns `None` if the producer has no `transactional.id`.
-    pub fn call(&mut self, now: Micros, call: TransactionCall, out: &mut Effects) -> Option<u64> {
+    pub fn start_transaction_call(&mut self, now: Micros, call: TransactionCall, out: &mut Effects) -> Option<u64> {
         let number = self.transactions.as_mut()?.enqueue_call(call);
         self.poll(now, out);
         Some(number)
@@ -42,8 +42,8 @@ impl Producer {
         self.transactions.as_mut()?.take_result(call)
     }
 
-    /// `None` without a `transactional.id`.
-    pub fn transactions(&self) -> Option<&TransactionManager> {
+    /// The producer's transaction manager, or `None` if it has no `transactional.id`.
+    pub fn transaction_manager(&self) -> Option<&TransactionManager> {
         self.transactions.as_ref()
     }
 
@@ -65,7 +65,7 @@ impl Producer {
     /// Sends the next request to a coordinator. No records are sent until its response arrives.
     pub(super) fn poll_coordinators(&mut self, now: Micros, out: &mut Effects) -> CoordinatorWait {
         let Some(transactions) = &self.transactions else { return CoordinatorWait::Idle };
-        if transactions.status != TransactionStatus::FatalError && self.identity.has_gap() {
+        if transactions.status != TransactionStatus::FatalError && self.identity.resolve_sequences() {
             self.fail_transaction(Exception::Kafka, out);
         }
         self.drop_batches(now, out);
@@ -92,7 +92,7 @@ impl Producer {
     fn send_to_coordinator(&mut self, now: Micros, handler: TxnRequestHandler, out: &mut Effects) -> CoordinatorWait {
         let Some(transactions) = &mut self.transactions else { return CoordinatorWait::Idle };
         let to = match handler.kind {
-            TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_) => self.metadata.least_loaded(now, out.rng),
+            TxnRequestKind::FindCoordinator | TxnRequestKind::FindGroupCoordinator(_) => self.metadata.least_loaded_node(now, out.rng),
             TxnRequestKind::CommitOffsets(_) => transactions.group_coordinator,
             TxnRequestKind::InitProducerId | TxnRequestKind::End { .. } => transactions.coordinator,
         };
@@ -240,14 +240,15 @@ impl Producer {
         }
     }
 
-    /// Aborts an open transaction before the producer closes. Returns `false` once no transaction is open or the close deadline has passed.
+    /// Aborts an open transaction before the producer closes. Returns whether closing must keep waiting, which is the case until the
+    /// transaction ends or the close deadline passes.
     pub(super) fn abort_to_close(&mut self, now: Micros, out: &mut Effects) -> bool {
         let Some(transactions) = self.transactions.as_mut().filter(|transactions| transactions.is_ongoing()) else { return false };
         if now >= self.close_deadline {
             return false;
         }
         if !transactions.is_completing() && transactions.calls.is_empty() {
-            self.call(now, TransactionCall::End { commit: false }, out);
+            self.start_transaction_call(now, TransactionCall::End { commit: false }, out);
         }
         true
     }
@@ -276,8 +277,8 @@ impl Producer {
         }
     }
 
-    /// Handles a `send` that failed before its record was appended to a batch, which also fails the transaction. If no transaction can be
-    /// failed, returns the exception that `send` throws instead, and the producer stays usable (`KafkaProducer.doSend`).
+    /// Fails the current transaction because a `send` failed before its record was appended to a batch. If there is no transaction to fail,
+    /// the producer stays usable, and this returns the exception for `send` to throw (`KafkaProducer.doSend`).
     pub(super) fn on_send_failure(&mut self, error: ErrorCode, out: &mut Effects) -> Option<Exception> {
         if let Some(transactions) = &self.transactions
             && !transactions.can_fail()

@@ -25,12 +25,12 @@ pub(super) struct IdempotenceState {
     pub(super) request: Option<(CallId, NodeId)>,
     /// How many InitProducerId requests have failed in a row.
     pub(super) attempts: u32,
-    /// When to send the next InitProducerId request.
+    /// The time at which the next InitProducerId request may be sent.
     pub(super) retry_at: Micros,
     partitions: SortedMap<TopicPartition, Sequences>,
     /// Partitions that have to start again at sequence number 0, in a new epoch.
     rewrite: BTreeSet<TopicPartition>,
-    /// Partitions with a batch that may or may not have been written, and the sequence number after it.
+    /// Maps each partition that has a batch with an unknown outcome to the sequence number that follows that batch.
     unresolved: SortedMap<TopicPartition, i32>,
 }
 
@@ -40,7 +40,7 @@ impl IdempotenceState {
         self.producer
     }
 
-    pub(super) fn assign(&mut self, producer_id: i64, epoch: i16) {
+    pub(super) fn set_producer_id_and_epoch(&mut self, producer_id: i64, epoch: i16) {
         self.producer = Some((producer_id, epoch));
     }
 
@@ -80,8 +80,8 @@ impl IdempotenceState {
         true
     }
 
-    /// Renumbers the partitions that have waited for a new producer id.
-    pub(super) fn resume(&mut self, batches: &mut Accumulator) {
+    /// Restarts the sequence numbers of the partitions that were waiting for a new producer id.
+    pub(super) fn restart_waiting_partitions(&mut self, batches: &mut Accumulator) {
         let rewrite = std::mem::take(&mut self.rewrite);
         self.restart(rewrite, batches);
     }
@@ -94,9 +94,9 @@ impl IdempotenceState {
         self.rewrite.clear();
     }
 
-    /// Resolves the partitions that have nothing in flight. Returns whether any of them has a batch that may or may not have been written
-    /// (`maybeResolveSequences`).
-    pub(super) fn has_gap(&mut self) -> bool {
+    /// Clears the unresolved mark of partitions that have no batch in flight (`maybeResolveSequences`). Returns whether any of these
+    /// partitions may have a gap in its sequence numbers.
+    pub(super) fn resolve_sequences(&mut self) -> bool {
         let drained: Vec<TopicPartition> = self.unresolved.keys().filter(|p| !self.has_in_flight(p)).cloned().collect();
         let mut gap = false;
         for partition in drained {
@@ -106,7 +106,8 @@ impl IdempotenceState {
         gap
     }
 
-    /// Closes the gap that a failed batch of a transactional producer leaves (`adjustSequencesDueToFailedBatch`).
+    /// Lowers the sequence numbers of later batches after a transactional producer's batch failed, so that no gap remains
+    /// (`adjustSequencesDueToFailedBatch`).
     pub(super) fn close_gap(&mut self, partition: &TopicPartition, base_sequence: i32, records: i32, batches: &mut Accumulator) {
         let Some(sequences) = self.partitions.get_mut(partition) else { return };
         sequences.next = (sequences.next - records).max(0);
@@ -191,8 +192,8 @@ impl IdempotenceState {
         }
     }
 
-    /// Removes a failed batch. `renumber` means that it was certainly not written, so the partition must be renumbered to close the
-    /// sequence gap.
+    /// Removes a failed batch. `renumber` means that the batch was certainly not written, so the partition's sequence numbers must be
+    /// reassigned to avoid a gap.
     pub(super) fn on_failed(&mut self, partition: &TopicPartition, id: BatchId, base_sequence: i32, renumber: bool) {
         if let Some(sequences) = self.partitions.get_mut(partition) {
             sequences.in_flight.remove(&(base_sequence, id));
@@ -202,13 +203,14 @@ impl IdempotenceState {
         }
     }
 
-    /// Marks a partition whose expired batch may have been written. Its new batches wait until those in flight complete.
+    /// Marks a partition as unresolved because one of its batches expired but may have been written. New batches for the partition wait
+    /// until its in-flight batches complete.
     pub(super) fn mark_unresolved(&mut self, partition: &TopicPartition, next_sequence: i32) {
         let known = self.unresolved.entry(partition.clone()).or_insert(next_sequence);
         *known = (*known).max(next_sequence);
     }
 
-    /// Whether to retry a batch (`TransactionManager.canRetry`). This may require a new epoch.
+    /// Whether to retry a batch (`TransactionManager.canRetry`). The retry may require a new producer epoch.
     pub(super) fn can_retry(
         &mut self,
         error: ErrorCode,

@@ -55,12 +55,12 @@ pub struct Producer {
     metadata: ClientMetadata,
     accumulator: Accumulator,
     identity: IdempotenceState,
-    /// `None` without a `transactional.id`.
+    /// The transaction manager, or `None` if the producer has no `transactional.id`.
     transactions: Option<TransactionManager>,
     partitioners: Partitioners,
     waiting: VecDeque<BlockedRecord>,
-    /// A metadata version, and how many records at the front of `waiting` lack metadata in that version. They are skipped until the version
-    /// changes.
+    /// A metadata version, and the number of records at the front of `waiting` that lack metadata in that version. These records are
+    /// skipped until the metadata changes.
     missing_metadata: (u64, usize),
     waits_for_memory: bool,
     calls: SortedMap<CallId, InFlightProduce>,
@@ -89,7 +89,8 @@ enum AppendResult {
 }
 
 impl Producer {
-    /// Creates a producer whose records are numbered from `first_number`. No earlier producer with the same name may have used that number.
+    /// Creates a producer whose records are numbered from `first_number`. That number must not have been used by an earlier producer with
+    /// the same name.
     pub fn new(node: NodeId, config: ProducerConfig, bootstrap: Vec<NodeId>, first_number: u32) -> Self {
         Producer {
             node,
@@ -128,8 +129,8 @@ impl Producer {
         self.waiting.len() + self.accumulator.record_count()
     }
 
-    /// When the oldest record that is still blocked on metadata or buffer memory was sent.
-    pub fn waits_for_metadata_since(&self) -> Option<Micros> {
+    /// The send time of the oldest record that is still blocked on metadata or buffer memory.
+    pub fn blocked_since(&self) -> Option<Micros> {
         self.waiting.front().map(|first| first.sent_at)
     }
 
@@ -139,7 +140,7 @@ impl Producer {
     }
 
     /// The id that the next record will get.
-    pub fn next_record(&self) -> RecordId {
+    pub fn next_record_id(&self) -> RecordId {
         RecordId { producer: self.node.0, number: self.next_number }
     }
 
@@ -149,8 +150,8 @@ impl Producer {
         self.poll(now, out);
     }
 
-    /// Sends a record at time `at`, which is later than `now` if the application is interrupted until then. The outcome is emitted as a
-    /// fact, now or later.
+    /// Sends a record at time `at`, which can be later than `now` if the application is delayed. The record's outcome is emitted as a fact,
+    /// either immediately or later.
     #[allow(clippy::too_many_arguments)]
     pub fn send(
         &mut self,
@@ -162,7 +163,7 @@ impl Producer {
         value: Option<Rc<str>>,
         out: &mut Effects,
     ) -> RecordId {
-        let id = self.next_record();
+        let id = self.next_record_id();
         self.next_number += 1;
         self.metadata.track_topic(topic);
         self.waiting.push_back(BlockedRecord { id, topic: topic.clone(), partition, key, value, sent_at: at });
@@ -175,7 +176,7 @@ impl Producer {
         let identity = self.identity.request.is_some_and(|(call, _)| call == reply.call);
         self.metadata.update_connection(now, &reply);
         if let Some(in_flight) = mine {
-            self.on_produced(now, in_flight, &reply, out);
+            self.on_produce_response(now, in_flight, &reply, out);
         } else if identity {
             self.on_init_producer_id(now, &reply, out);
         } else if self.on_coordinator_reply(&reply, out) {
@@ -187,7 +188,7 @@ impl Producer {
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
-        self.metadata.on_lost(now, peer, why);
+        self.metadata.on_connection_lost(now, peer, why);
         self.poll(now, out);
     }
 
@@ -242,8 +243,8 @@ impl Producer {
         }
     }
 
-    /// Appends blocked records to batches where possible. Returns when the next record is due to be sent, or when the oldest will reach
-    /// `max.block.ms`.
+    /// Appends blocked records to batches where possible. Returns the time of the next attempt: the send time of the next record, or the
+    /// time at which the oldest record reaches `max.block.ms`.
     fn append_waiting(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         self.waits_for_memory = false;
         // The queue is ordered by send time, so the front record expires first.
@@ -330,5 +331,5 @@ impl Producer {
     }
 }
 
-/// The maximum size of a record, excluding its key and value.
+/// The maximum size of a record's fields other than its key and value.
 const RECORD_OVERHEAD_BYTES: i32 = 21;

@@ -1,6 +1,6 @@
 //! Chooses the partition of each record (`KafkaProducer.partition`).
 
-use super::partitioner::{PartitionQueue, RoundRobinPartitioner, StickyPartitioner, available_order};
+use super::partitioner::{PartitionQueue, RoundRobinPartitioner, StickyPartitioner, order_available_partitions};
 use super::{BlockedRecord, Partitioner, Producer};
 use crate::effect::Effects;
 use crate::fact::PartitionChoice;
@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Partitioners {
     sticky: SortedMap<Topic, StickyPartitioner>,
     round_robin: SortedMap<Topic, RoundRobinPartitioner>,
-    /// For each broker, when batches were last ready for it and when they could last be sent (`RecordAccumulator.NodeLatencyStats`).
+    /// Two times for each broker: the last time that batches were ready for it, and the last time that they could be sent
+    /// (`RecordAccumulator.NodeLatencyStats`).
     latency: SortedMap<NodeId, (Micros, Micros)>,
 }
 
@@ -54,11 +55,11 @@ impl Producer {
         (TopicPartition::new(topic, partition), choice)
     }
 
-    /// The partitions of a topic that have a leader, in the client's order.
+    /// The partitions of a topic that have a leader, in the order in which the Java client lists them.
     fn available(&self, topic: &Topic) -> Vec<i32> {
         let Some(view) = self.metadata.topic(topic) else { return Vec::new() };
         let with_leader: Vec<i32> = view.partitions.iter().filter(|p| p.leader >= 0).map(|p| p.partition).collect();
-        available_order(topic, &with_leader, self.metadata.partition_entries())
+        order_available_partitions(topic, &with_leader, self.metadata.total_partition_count())
     }
 
     /// Returns the candidates for the sticky partitioner. With `partitioner.rack.aware`, these are the partitions whose leader is in the
@@ -76,11 +77,11 @@ impl Producer {
 
     fn sticky_partition(&mut self, topic: &Topic, count: i32, out: &mut Effects) -> i32 {
         let available = self.sticky_candidates(topic);
-        let mut draw = || out.rng.draw() as u32;
+        let mut draw = || out.rng.next_u64() as u32;
         let batch_size = self.config.batch_size_bytes.max(1) as u32;
         let sticky = self.partitioners.sticky.entry(topic.clone()).or_insert_with(|| StickyPartitioner::new(batch_size));
         let partition = sticky.partition(&available, count as u32, &mut draw);
-        // If an open batch has delayed the switch to another partition, the batch may be full by now.
+        // A partly filled batch may have delayed the switch to another partition. Check whether that batch is full now.
         if self.accumulator.all_batches_full(&TopicPartition::new(topic, partition)) {
             sticky.update(0, true, &available, count as u32, &mut draw);
         }
@@ -106,7 +107,7 @@ impl Producer {
                 let available = self.sticky_candidates(&partition.topic);
                 let enable_switch = self.accumulator.all_batches_full(partition);
                 if let Some(sticky) = self.partitioners.sticky.get_mut(&partition.topic) {
-                    let mut draw = || out.rng.draw() as u32;
+                    let mut draw = || out.rng.next_u64() as u32;
                     sticky.update(appended_bytes.max(0) as u32, enable_switch, &available, count, &mut draw);
                 }
             }
@@ -114,7 +115,8 @@ impl Producer {
         }
     }
 
-    /// Recomputes the load of topics whose partitions all have a queue (`BuiltInPartitioner.updatePartitionLoadStats`).
+    /// Recomputes the sticky partitioner's load table for each topic in which every partition has a batch queue
+    /// (`BuiltInPartitioner.updatePartitionLoadStats`).
     pub(super) fn update_load(&mut self) {
         if !self.config.adaptive_partitioning || self.partitioners.sticky.is_empty() {
             return;

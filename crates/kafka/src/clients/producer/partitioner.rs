@@ -75,7 +75,7 @@ impl KeyHash {
         }
     }
 
-    /// Returns the key's hash, converted to a non-negative number in the same way as the client does.
+    /// Returns the key's hash, made non-negative in the same way as in the client that uses this hash function.
     pub fn positive_hash(self, key: &[u8]) -> u32 {
         let hash = self.hash(key);
         match self {
@@ -85,20 +85,20 @@ impl KeyHash {
         }
     }
 
-    /// The partition of a key, out of all `n` partitions whether available or not; 0 if there are none.
+    /// Returns the partition for a key, chosen from all `n` partitions, including unavailable ones. Returns 0 if `n` is 0.
     pub fn partition(self, key: &[u8], n: u32) -> u32 {
         self.positive_hash(key).checked_rem(n).unwrap_or(0)
     }
 }
 
-/// Orders a topic's available partitions as the Java client does: in the iteration order of a `HashMap` sized for the `in_metadata`
-/// partitions of the metadata response.
-pub fn available_order(topic: &str, with_leader: &[i32], in_metadata: usize) -> Vec<i32> {
+/// Orders a topic's available partitions as the Java client does, which is the iteration order of a `HashMap`. The map's size depends on
+/// `in_metadata`, the number of partitions in the metadata response.
+pub fn order_available_partitions(topic: &str, with_leader: &[i32], in_metadata: usize) -> Vec<i32> {
     let size = java::table_size(in_metadata, in_metadata);
     java::order_in_table(with_leader.iter().map(|p| (java::topic_partition_hash(topic, *p), *p)), size)
 }
 
-/// Picks an available partition using `draw` modulo their count, or one of all `partitions` if none is available.
+/// Uses the random number `draw` to pick one of the `available` partitions. If none is available, picks from all `partitions`.
 fn pick(available: &[i32], partitions: u32, draw: u32) -> i32 {
     match draw.checked_rem(available.len() as u32) {
         Some(index) => available.get(index as usize).copied().unwrap_or(0),
@@ -121,7 +121,8 @@ struct LoadTable {
 }
 
 impl LoadTable {
-    /// Returns `None` if the choice should be uniform. `queues` counts all queues of the topic, including those that aren't candidates.
+    /// Builds the table, or returns `None` if all partitions should be equally likely. `queues` is the number of batch queues in the whole
+    /// topic, including partitions that aren't candidates.
     fn new(candidates: &[PartitionQueue], queues: usize) -> Option<LoadTable> {
         let longest = candidates.iter().map(|c| c.batches).max()?;
         let all_equal = candidates.iter().all(|c| c.batches == longest);
@@ -152,7 +153,7 @@ struct Sticky {
 
 /// The built-in partitioner of one topic, for records without a key (BuiltInPartitioner).
 ///
-/// Each `draw` supplies 32 random bits, of which the sign bit is ignored.
+/// The methods' `draw` parameter supplies 32 random bits, of which the sign bit is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StickyPartitioner {
     sticky_batch_size: u64,
@@ -161,17 +162,17 @@ pub struct StickyPartitioner {
 }
 
 impl StickyPartitioner {
-    /// Switches to another partition about every `batch_size` bytes.
+    /// Creates a partitioner that switches to another partition about every `batch_size` bytes.
     pub fn new(batch_size: u32) -> Self {
         StickyPartitioner { sticky_batch_size: u64::from(batch_size.max(1)), current: None, load: None }
     }
 
-    pub fn current(&self) -> Option<i32> {
+    pub fn current_partition(&self) -> Option<i32> {
         self.current.map(|sticky| sticky.partition)
     }
 
-    /// Returns the partition for the next record. `available` lists the partitions with a leader, in the order of [`available_order`], and
-    /// `partitions` is the total count.
+    /// Returns the partition for the next record. `available` lists the partitions with a leader, as ordered by
+    /// [`order_available_partitions`]. `partitions` is the topic's partition count.
     pub fn partition(&mut self, available: &[i32], partitions: u32, draw: &mut dyn FnMut() -> u32) -> i32 {
         match self.current {
             Some(sticky) => sticky.partition,
@@ -206,7 +207,7 @@ impl StickyPartitioner {
         self.load = LoadTable::new(candidates, queues);
     }
 
-    /// The partition that `draw` would choose now.
+    /// Returns the partition that a switch would pick now, given the random number `draw`.
     pub fn next_partition(&self, available: &[i32], partitions: u32, draw: u32) -> i32 {
         let draw = java::to_positive(draw as i32);
         self.load.as_ref().and_then(|load| load.pick(draw)).unwrap_or_else(|| pick(available, partitions, draw))
@@ -226,7 +227,7 @@ pub struct RoundRobinPartitioner {
 }
 
 impl RoundRobinPartitioner {
-    /// The next partition; `available` and `partitions` as for [`StickyPartitioner::partition`].
+    /// Returns the partition for the next record. The parameters are the same as for [`StickyPartitioner::partition`].
     pub fn partition(&mut self, available: &[i32], partitions: u32) -> i32 {
         let draw = java::to_positive(self.counter);
         self.counter = self.counter.wrapping_add(1);

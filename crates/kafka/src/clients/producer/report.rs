@@ -18,7 +18,7 @@ const MAX_REQUESTS_PER_BATCH: usize = 8;
 pub struct SendAttempt {
     pub(crate) to: NodeId,
     pub sent_at: Micros,
-    /// If the attempt failed: the time of the failure, the error, and the earliest retry time.
+    /// The time of the failure, the error, and the earliest retry time; `None` if the attempt has not failed.
     pub failed: Option<(Micros, ErrorCode, Micros)>,
 }
 
@@ -47,9 +47,9 @@ impl BatchState {
 pub struct BatchReport {
     pub partition: TopicPartition,
     pub records: Vec<RecordId>,
-    /// The sequence number of the first record; `None` before the first send, and without idempotence.
+    /// The sequence number of the first record, or `None` if the batch has not been sent yet or the producer is not idempotent.
     pub first_sequence: Option<i32>,
-    /// When the first record was appended. `linger.ms` and `delivery.timeout.ms` count from this time.
+    /// The time at which the first record was appended. `linger.ms` and `delivery.timeout.ms` count from this time.
     pub created_at: Micros,
     /// The first and the most recent attempts to send the batch.
     pub attempts: Vec<SendAttempt>,
@@ -139,12 +139,12 @@ impl Producer {
     }
 
     /// The producer id and epoch, once known.
-    pub fn identity(&self) -> Option<(i64, i16)> {
+    pub fn producer_id_and_epoch(&self) -> Option<(i64, i16)> {
         self.identity.producer()
     }
 
     /// Returns the in-flight Produce requests: the destination, and the record count for each partition.
-    pub fn requests(&self) -> Vec<(NodeId, Vec<(TopicPartition, usize)>)> {
+    pub fn in_flight_requests(&self) -> Vec<(NodeId, Vec<(TopicPartition, usize)>)> {
         let records = |id| self.accumulator.get(id).map_or(0, |batch| batch.records.len());
         let carries = |(partition, id): &(TopicPartition, u64)| (partition.clone(), records(*id));
         self.calls.values().map(|call| (call.to, call.batches.iter().map(carries).collect())).collect()

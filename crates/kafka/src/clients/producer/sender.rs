@@ -18,7 +18,7 @@ pub(super) fn batch_exception(error: ErrorCode) -> Exception {
 }
 
 impl Producer {
-    /// Fails the batches that are older than `delivery.timeout.ms`. Returns when the next one expires.
+    /// Fails the batches that are older than `delivery.timeout.ms`. Returns the time at which the next batch expires.
     pub(super) fn expire_batches(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let timeout = self.config.delivery_timeout;
         let next = |accumulator: &Accumulator| accumulator.batches().map(|(_, batch)| batch.created_at + timeout).min();
@@ -40,7 +40,7 @@ impl Producer {
         next(&self.accumulator)
     }
 
-    /// Requests a producer id if there is none. Returns when to try again.
+    /// Requests a producer id if the producer has none. Returns the time of the next attempt.
     pub(super) fn poll_producer_id(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if !self.config.idempotence || self.transactions.is_some() {
             return None;
@@ -56,7 +56,7 @@ impl Producer {
         if now < self.identity.retry_at {
             return Some(self.identity.retry_at);
         }
-        let Some(to) = self.metadata.least_loaded(now, out.rng) else {
+        let Some(to) = self.metadata.least_loaded_node(now, out.rng) else {
             self.identity.retry_at = now + self.config.client.retry_backoff;
             return Some(self.identity.retry_at);
         };
@@ -70,8 +70,8 @@ impl Producer {
         match reply.result {
             Ok(Response::InitProducerId { error: ErrorCode::None, producer_id, epoch }) => {
                 self.identity.attempts = 0;
-                self.identity.assign(producer_id, epoch);
-                self.identity.resume(&mut self.accumulator);
+                self.identity.set_producer_id_and_epoch(producer_id, epoch);
+                self.identity.restart_waiting_partitions(&mut self.accumulator);
                 out.fact(Fact::ProducerIdAssigned { producer_id, epoch });
             }
             _ => {
@@ -82,10 +82,10 @@ impl Producer {
         }
     }
 
-    /// Sends all batches that are ready. Returns when the next batch can be sent.
+    /// Sends all batches that are ready. Returns the time at which the next batch can be sent.
     pub(super) fn send_ready(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let at_once = self.closing || self.waits_for_memory || self.transactions.as_ref().is_some_and(TransactionManager::is_completing);
-        let sendable = self.accumulator.sendable(now, self.config.linger, at_once, &self.metadata);
+        let sendable = self.accumulator.check_ready(now, self.config.linger, at_once, &self.metadata);
         if sendable.leaderless {
             self.metadata.request_update();
         }
@@ -93,11 +93,11 @@ impl Producer {
         let mut sooner = |at: Micros| next = Some(next.map_or(at, |n| n.min(at)));
         self.update_load();
         for node in sendable.leaders {
-            let partitions = self.accumulator.led_by(node, &self.metadata);
-            let free = self.metadata.is_connected(node) && self.metadata.in_flight(node) < self.config.max_in_flight;
+            let partitions = self.accumulator.partitions_led_by(node, &self.metadata);
+            let free = self.metadata.is_connected(node) && self.metadata.in_flight_count(node) < self.config.max_in_flight;
             self.partitioners.update_latency_stats(now, node, free);
             loop {
-                let in_flight = self.metadata.in_flight(node);
+                let in_flight = self.metadata.in_flight_count(node);
                 let room = if self.metadata.is_connected(node) { self.config.max_in_flight } else { 1 };
                 if in_flight >= room {
                     break;
@@ -121,14 +121,14 @@ impl Producer {
         let mut batches = Vec::new();
         let first = self.accumulator.next_drain_index(node, partitions.len());
         for partition in partitions.iter().cycle().skip(first).take(partitions.len()) {
-            let Some((id, batch)) = self.accumulator.drainable(now, partition) else { continue };
+            let Some((id, batch)) = self.accumulator.drainable_batch(now, partition) else { continue };
             if size_bytes > 0 && size_bytes + batch.size_bytes > self.config.max_request_size {
                 break;
             }
             if self.config.idempotence && self.identity.must_wait(partition, batch.base_sequence) {
                 continue;
             }
-            if self.transactions.as_ref().is_some_and(|transactions| !transactions.allows(partition)) {
+            if self.transactions.as_ref().is_some_and(|transactions| !transactions.may_send_to(partition)) {
                 continue;
             }
             size_bytes += batch.size_bytes;
@@ -165,8 +165,8 @@ impl Producer {
         true
     }
 
-    /// Closes connections to former leaders that are still being established, so that their batches can go to the new leader without
-    /// waiting for the connection setup timeout.
+    /// Cancels pending connection attempts to former leaders, so that batches can go to the new leader without waiting for the connection
+    /// setup timeout.
     pub(super) fn disconnect_from_old_leaders(&mut self, now: Micros, out: &mut Effects) {
         let metadata = &self.metadata;
         let moved = |(partition, _): &(TopicPartition, BatchId), to| metadata.leader(partition).is_some_and(|(leader, _)| leader != to);
@@ -194,7 +194,7 @@ impl Producer {
         }
     }
 
-    pub(super) fn on_produced(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_produce_response(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {
         for (partition, id) in in_flight.batches {
             self.accumulator.unmute(&partition);
             let (error, base_offset) = match &reply.result {
@@ -202,7 +202,7 @@ impl Producer {
                 Ok(Response::Produce(results)) => match results.iter().find(|produced| produced.partition == partition) {
                     Some(ProducedPartition { error, base_offset, current_leader, .. }) => {
                         if let Some(LeaderIdAndEpoch { leader_id: leader, leader_epoch }) = current_leader {
-                            self.metadata.apply_hint(&partition, *leader, *leader_epoch);
+                            self.metadata.apply_leader_hint(&partition, *leader, *leader_epoch);
                         }
                         (*error, *base_offset)
                     }

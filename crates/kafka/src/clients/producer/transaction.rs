@@ -17,7 +17,7 @@ pub enum TransactionCall {
     Begin,
     /// `sendOffsetsToTransaction`.
     SendOffsets(GroupOffsets),
-    /// `commitTransaction`, or `abortTransaction`.
+    /// `commitTransaction` if `commit` is true, otherwise `abortTransaction`.
     End { commit: bool },
 }
 
@@ -107,13 +107,14 @@ pub struct TransactionManager {
     pub(super) coordinator: Option<NodeId>,
     pub(super) group_coordinator: Option<NodeId>,
     queue: Vec<TxnRequestHandler>,
-    /// The next request, and when to send it.
+    /// The time at which to send the next request, and that request.
     pub(super) next: Option<(Micros, TxnRequestHandler)>,
     pub(super) in_flight: Option<(CallId, NodeId, TxnRequestHandler)>,
     partitions: BTreeSet<TopicPartition>,
     /// Whether any record or offset was added to the transaction, so that the coordinator may know about it.
     started: bool,
-    /// The last call that changed the status, until the application has taken its result (`PendingStateTransition`).
+    /// The result id and target status of the last call that changed the status. It is kept until the application takes the result
+    /// (`PendingStateTransition`).
     transition: Option<(ResultId, TransactionStatus)>,
     results: SortedMap<ResultId, Option<Exception>>,
     /// Calls that have to wait until an earlier `send` returns.
@@ -166,7 +167,7 @@ impl TransactionManager {
         Some(ended)
     }
 
-    /// Starts a call. It completes immediately unless it has to queue a request to a coordinator.
+    /// Starts a transactional API call. The call completes immediately unless it needs a request to a coordinator.
     pub(super) fn begin_call(&mut self, number: u64, call: TransactionCall) {
         let result = match call {
             TransactionCall::Init => self.begin_transition(TransactionStatus::Initializing, TxnRequestKind::InitProducerId),
@@ -278,7 +279,7 @@ impl TransactionManager {
     }
 
     /// Whether batches of this partition may be sent.
-    pub(super) fn allows(&self, partition: &TopicPartition) -> bool {
+    pub(super) fn may_send_to(&self, partition: &TopicPartition) -> bool {
         self.status != TransactionStatus::FatalError && self.partitions.contains(partition)
     }
 
@@ -296,7 +297,7 @@ impl TransactionManager {
         self.is_completing() || matches!(self.status, TransactionStatus::InTransaction | TransactionStatus::AbortableError)
     }
 
-    /// Whether there is a transaction that can fail.
+    /// Whether a transaction is in a state in which an error can fail it.
     pub(super) fn can_fail(&self) -> bool {
         self.status == TransactionStatus::Aborting || TransactionStatus::AbortableError.can_transition_from(self.status)
     }

@@ -24,9 +24,9 @@ const UNSUPPORTED_CONFIGS: &[&str] = &[
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareConsumerConfig {
     pub(crate) client: ClientConfig,
-    /// `share.acknowledgement.mode` is `explicit`.
+    /// Whether `share.acknowledgement.mode` is `explicit`.
     pub(crate) explicit: bool,
-    /// `share.acquire.mode` is `record_limit`.
+    /// Whether `share.acquire.mode` is `record_limit`.
     pub(crate) record_limit: bool,
     /// `max.poll.records`.
     pub max_poll_records: i32,
@@ -45,7 +45,7 @@ impl ShareConsumerConfig {
     ///
     /// # Errors
     ///
-    /// Fails, as Kafka does, if a setting is present that share consumers do not support.
+    /// Fails, as Kafka does, if the configuration has a setting that share consumers do not support.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
         if let Some(name) = UNSUPPORTED_CONFIGS.iter().find(|name| config.is_set(name)) {
             let expected = Expectation::Rule("nothing: share consumers don't have it".into());

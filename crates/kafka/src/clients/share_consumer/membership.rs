@@ -22,7 +22,7 @@ const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
 pub(super) struct ShareMembership {
     client_id: Rc<str>,
     group: Rc<str>,
-    /// Chosen by the member itself.
+    /// The member id, which the member generates itself.
     pub(super) member_id: Rc<str>,
     /// The member epoch; 0 while the consumer is not in the group.
     epoch: i32,
@@ -58,7 +58,7 @@ impl ShareMembership {
     }
 
     pub(super) fn generate_member_id(&mut self, rng: &mut Rng) {
-        self.member_id = format!("{}-{}", self.client_id, java::uuid(rng)).into();
+        self.member_id = format!("{}-{}", self.client_id, java::random_uuid(rng)).into();
     }
 
     pub(super) fn group(&self) -> &Rc<str> {
@@ -82,7 +82,7 @@ impl ShareMembership {
 }
 
 impl ShareConsumer {
-    /// Finds the coordinator and sends heartbeats. Returns when to poll again.
+    /// Finds the coordinator and sends heartbeats. Returns the time of the next poll.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let closes = self.close_deadline.is_some();
         if closes && self.has_sessions() {
@@ -118,7 +118,7 @@ impl ShareConsumer {
         None
     }
 
-    pub(super) fn on_coordinator(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+    pub(super) fn on_find_coordinator_response(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let m = &mut self.membership;
         if let Some(Ok(broker)) = m.coordinator_lookup.on_reply(now, reply, &self.config.client, out) {
             m.coordinator = Some(broker);
@@ -141,7 +141,7 @@ impl ShareConsumer {
                 m.epoch = *epoch;
                 m.heartbeat_at = now + interval;
                 if m.assignment != *assignment {
-                    // A member confirms its new partitions at once.
+                    // Send the next heartbeat immediately, to acknowledge the new assignment.
                     m.heartbeat_at = now;
                     let revoked: Vec<TopicPartition> = m.assignment.iter().filter(|p| !assignment.contains(p)).cloned().collect();
                     m.assignment = assignment.clone();

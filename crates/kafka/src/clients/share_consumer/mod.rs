@@ -93,6 +93,7 @@ impl ShareConsumer {
         &self.membership.member_id
     }
 
+    /// The records that the application has received.
     pub fn received(&self) -> &ReceivedRecords {
         &self.received
     }
@@ -108,13 +109,13 @@ impl ShareConsumer {
     }
 
     /// The number of records that the application has received and not yet acknowledged.
-    pub(crate) fn held(&self) -> usize {
+    pub(crate) fn held_count(&self) -> usize {
         self.held.len() + self.renewed.len()
     }
 
     /// The number of records that await an explicit acknowledgement; 0 in implicit mode.
-    pub fn unacknowledged(&self) -> usize {
-        if self.config.explicit { self.held() } else { 0 }
+    pub fn unacknowledged_count(&self) -> usize {
+        if self.config.explicit { self.held_count() } else { 0 }
     }
 
     /// Whether the application's acknowledgements are still waiting for responses.
@@ -124,7 +125,8 @@ impl ShareConsumer {
 
     // ---- calls from the application
 
-    /// Takes the records received since the last call, ordered by partition and offset, and the exceptions thrown meanwhile.
+    /// Removes and returns the records received and the exceptions thrown since this method was last called. The records are ordered by
+    /// partition and offset.
     pub fn take_records_and_errors(&mut self) -> (Vec<super::consumer::ConsumedRecord>, Vec<Exception>) {
         (self.received.take(), std::mem::take(&mut self.errors).into_iter().collect())
     }
@@ -192,7 +194,7 @@ impl ShareConsumer {
         match &*reply.request {
             Request::Group(_) => {
                 self.metadata.update_connection(now, &reply);
-                self.on_coordinator(now, &reply, out);
+                self.on_find_coordinator_response(now, &reply, out);
             }
             Request::Metadata { .. } => {
                 self.metadata.update_connection(now, &reply);
@@ -215,7 +217,7 @@ impl ShareConsumer {
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.membership.on_lost(peer);
-        self.metadata.on_lost(now, peer, why);
+        self.metadata.on_connection_lost(now, peer, why);
         self.poll(now, out);
     }
 

@@ -6,10 +6,10 @@ use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::share::{
-    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords,
+    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
 };
 use crate::protocol::{PartitionError, Request, Response};
-use crate::record::share::IdPartition;
+use crate::record::share::TopicIdPartition;
 use crate::record::{BatchKind, Record, TopicId, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
@@ -18,15 +18,15 @@ use std::collections::BTreeSet;
 /// The consumer's share session with one broker.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct LeaderSession {
-    /// The epoch of the next request; 0 begins a session.
+    /// The session epoch of the next request. Epoch 0 opens a new session.
     epoch: i32,
     /// The partitions in the session.
-    partitions: Vec<IdPartition>,
+    partitions: Vec<TopicIdPartition>,
     /// The in-flight request. A session has at most one.
     in_flight: Option<CallId>,
-    /// The end of the backoff after a failed fetch.
+    /// The time at which the backoff after a failed fetch ends.
     pause_until: Micros,
-    /// Acknowledgements to piggyback on the next fetch. In explicit mode these are only gaps: offsets without a record.
+    /// Acknowledgements to piggyback on the next fetch. In explicit mode, only gaps (offsets without a record) are acknowledged this way.
     piggybacked_acks: Acknowledgements,
     /// Acknowledgements that the application waits for. They are sent in a separate ShareAcknowledge request.
     sync_acks: Acknowledgements,
@@ -42,7 +42,7 @@ pub(super) struct FetchedRecord {
     from: NodeId,
 }
 
-/// The progress of a `commitSync` of acknowledgements.
+/// The progress of a `commitSync` call that sends acknowledgements.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct AcknowledgementCommit {
     /// How many partitions have no result yet.
@@ -90,7 +90,7 @@ impl ShareConsumer {
             if self.config.explicit {
                 self.held.insert((partition, offset), from);
             } else if let Some(leader) = self.leaders.get_mut(&from) {
-                // In implicit mode the next poll, which follows immediately, accepts the record.
+                // In implicit mode the next poll acknowledges the record with Accept. That poll follows immediately.
                 add_acknowledgement(&mut leader.piggybacked_acks, &partition, offset, Some(Acknowledgement::Accept));
             }
         }
@@ -137,7 +137,7 @@ impl ShareConsumer {
         self.leaders.values().any(|leader| leader.epoch > 0 || leader.in_flight.is_some())
     }
 
-    /// Sends acknowledgements, and fetches more records if the application is polling. Returns when to poll again.
+    /// Sends acknowledgements, and fetches more records if the application is polling. Returns the time of the next poll.
     pub(super) fn poll_leaders(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
         let mut leaderless = false;
@@ -255,7 +255,7 @@ impl ShareConsumer {
 
     /// Buffers the acquired records for the next poll. Acquired offsets without a record, such as transaction markers, are acknowledged as
     /// gaps.
-    fn buffer_records(&mut self, from: NodeId, got: &SharedRecords) {
+    fn buffer_records(&mut self, from: NodeId, got: &ShareFetchedPartition) {
         let Some(leader) = self.leaders.get_mut(&from) else { return };
         let data = got.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
         let mut records = data.flat_map(|batch| batch.iter()).peekable();

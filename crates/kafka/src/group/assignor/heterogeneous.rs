@@ -15,7 +15,7 @@ struct TopicOwners<'a> {
 }
 
 impl TopicOwners<'_> {
-    /// Topics with many partitions for each subscriber come first, then those with few subscribers.
+    /// Orders topics by partitions per subscriber, descending, and then by number of subscribers, ascending.
     fn compare(&self, other: &TopicOwners) -> Ordering {
         let per_subscriber = |one: &TopicOwners, other: &TopicOwners| one.owners.len() * other.subscribers.len();
         per_subscriber(other, self)
@@ -116,7 +116,8 @@ fn balance_topic(topic: &mut TopicOwners, sizes: &mut [usize]) -> bool {
     moved
 }
 
-/// Yields the least and the most loaded members, assuming that each one then gains or loses a partition (MemberAssignmentBalancer).
+/// Iterates over the least loaded and the most loaded members (MemberAssignmentBalancer). It assumes that each least loaded member it
+/// returns gains a partition, and each most loaded member loses one.
 struct Balancer {
     /// The members, sorted by their partition count when balancing began.
     sorted: Vec<usize>,
@@ -161,7 +162,7 @@ impl Balancer {
 
     fn next_least_loaded(&mut self, sizes: &[usize]) -> usize {
         if self.next_least >= self.least_end {
-            // Every member in the least loaded range has gained a partition, so extend the range to members with the same count.
+            // Every least loaded member has gained a partition, so add the members that have the new minimum count.
             self.least_count += 1;
             while self.least_end < self.sorted.len() && self.size(self.least_end, sizes) == self.least_count {
                 self.least_end += 1;
@@ -189,7 +190,7 @@ impl Balancer {
         Some(member)
     }
 
-    /// Removes the member last returned by `next_most_loaded` from the most loaded range, because it has no partition left to give up.
+    /// Stops considering the member that `next_most_loaded` last returned, because that member has no partition left to give up.
     fn exclude_most_loaded(&mut self) {
         let index = (self.next_most + 1) as usize;
         if index < self.most_end && self.most_end <= self.sorted.len() {

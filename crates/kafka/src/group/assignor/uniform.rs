@@ -24,7 +24,7 @@ pub(super) fn assign(group: &GroupSpec) -> TargetAssignment {
         let mut has_extra = with_extra > 0;
         let mut quota = total / count + usize::from(has_extra);
         let mut kept = Vec::new();
-        // Iterate in the order of the member's own assignment, not of the group's topics, so that it gives up its last partitions.
+        // Iterate over topics in the order of the member's own assignment, so that a member above its quota gives up its last partitions.
         for of_topic in member.current.chunk_by(|one, other| one.topic == other.topic) {
             let Some(topic) = of_topic.first().map(|p| &p.topic).filter(|topic| wanted.contains(topic)) else { continue };
             for partition in in_set_order(of_topic, topic) {

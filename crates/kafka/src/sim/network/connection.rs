@@ -51,9 +51,9 @@ pub(super) struct Connection<Q> {
     pub(super) client_open: bool,
     /// Whether the server has its end open.
     pub(super) server_open: bool,
-    /// Whether one end's machine has lost power without the other end knowing.
+    /// Whether the machine at one end has lost power and the other end has not noticed yet.
     pub(super) stale: bool,
-    /// Whether the server's process has responded to `ApiVersions`. The client sends no other request before that.
+    /// Whether the server's process has responded to `ApiVersions`. The client sends no other request until then.
     pub(super) handshake_done: bool,
     pub(super) queued: VecDeque<OutboundCall<Q>>,
     pub(super) in_flight: VecDeque<OutboundCall<Q>>,
@@ -64,7 +64,8 @@ pub(super) struct Connection<Q> {
     pub(super) response_faults: Vec<(u64, Option<Micros>)>,
     /// The link's properties when no command has changed them.
     pub(super) default_link: NetworkLink,
-    /// The earliest arrival times of the next messages to the server and to the client. They preserve TCP's ordering.
+    /// The earliest time at which the next message may arrive, as (to the server, to the client). This keeps messages in order, as TCP
+    /// does.
     pub(super) earliest_arrival: (Micros, Micros),
 }
 
@@ -111,14 +112,14 @@ impl<Q> Connection<Q> {
         }
     }
 
-    /// Builds the delivery of the request that the server is processing.
+    /// Builds the [`NetworkDelivery`] for the request that the server is processing.
     pub(super) fn request<A>(&self) -> Option<(Origin, NetworkDelivery<Q, A>)> {
         let ReceivedRequest { flight, origin, request, .. } = self.serving.as_ref()?;
         let ticket = Ticket { flight: *flight, connection: self.id };
         Some((*origin, NetworkDelivery::Request { to: self.server, from: self.client, ticket, request: request.clone() }))
     }
 
-    /// Whether the server is working on a ticket's request.
+    /// Whether the server is processing the request identified by `ticket`.
     pub(super) fn is_serving(&self, ticket: Ticket) -> bool {
         self.serving.as_ref().is_some_and(|arrived| arrived.flight == ticket.flight)
     }

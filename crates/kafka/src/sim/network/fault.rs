@@ -1,5 +1,5 @@
-//! Fault injection for single messages. TCP never loses a message: either it is delayed, along with all later ones, or its connection
-//! breaks.
+//! Fault injection for single messages. TCP never loses a single message, so a fault either delays the message and all later ones, or
+//! breaks the connection.
 
 use super::connection::ConnectionPhase;
 use super::{Flight, FlightBody, Network, NetworkDelivery, NetworkEvent, NetworkFailure, Ticket};
@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 impl<Q, A> Network<Q, A> {
     /// The requests in flight from a client to a server, oldest first, each with its flight id.
-    pub fn requests(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = (u64, &Rc<Q>)> {
+    pub fn requests_in_flight(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = (u64, &Rc<Q>)> {
         self.flights().filter(move |flight| !flight.held && (flight.from, flight.to) == (client, server)).filter_map(|flight| match &flight
             .body
         {
@@ -19,7 +19,7 @@ impl<Q, A> Network<Q, A> {
     }
 
     /// The calls for which a client awaits a server's response, each identified by (connection id, call id).
-    pub fn calls(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = ((u64, u64), &Rc<Q>)> {
+    pub fn pending_calls(&self, client: NodeId, server: NodeId) -> impl Iterator<Item = ((u64, u64), &Rc<Q>)> {
         let open =
             self.connections.iter().filter(move |(_, c)| (c.client, c.server) == (client, server) && c.state == ConnectionPhase::Open);
         open.flat_map(|(id, c)| c.in_flight.iter().map(|call| ((*id, call.call), &call.request)))
@@ -80,7 +80,8 @@ impl<Q, A> Network<Q, A> {
         self.deliveries.push_back((self.wire.origin, NetworkDelivery::Closed { to: server, connection }));
     }
 
-    /// Delays the flight at index `at`, and the later flights in the same direction of its connection, to preserve TCP's ordering.
+    /// Delays the flight at index `at`. Later flights on the same connection and in the same direction are delayed too, to preserve TCP's
+    /// ordering.
     pub(super) fn delay(&mut self, at: usize, by: Micros) {
         let Some(Flight { connection, from, arrives_at, .. }) = self.wire.flights.get(at) else { return };
         let (connection, from, mut earliest) = (*connection, *from, arrives_at + by);

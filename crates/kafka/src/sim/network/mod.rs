@@ -24,7 +24,7 @@ pub enum NetworkFailure {
     Unreachable,
     /// The peer closed the connection after the request was sent.
     Disconnected,
-    /// A request on the same connection timed out after this one was sent.
+    /// The request was sent, but the connection was closed because this or another request on it timed out.
     TimedOut,
 }
 
@@ -48,7 +48,7 @@ pub enum FlightBody<Q, A> {
 /// A message in flight.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Flight<Q, A> {
-    /// Unique within a run.
+    /// The message's id, which is unique within a run.
     pub id: u64,
     pub connection: u64,
     pub from: NodeId,
@@ -63,7 +63,7 @@ pub struct Flight<Q, A> {
     pub body: FlightBody<Q, A>,
 }
 
-/// Identifies a request at its server until the server responds. Earlier requests sort first.
+/// A handle for a request that a server has received and not responded to yet. Tickets of earlier requests sort first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ticket {
     /// The id of the flight that delivered the request.
@@ -99,7 +99,8 @@ pub enum NetworkDelivery<Q, A> {
     Closed { to: NodeId, connection: u64 },
 }
 
-// The defaults of `reconnect.backoff.ms`, `reconnect.backoff.max.ms`, `socket.connection.setup.timeout.ms` and its `.max.ms`.
+// The defaults of `reconnect.backoff.ms`, `reconnect.backoff.max.ms`, `socket.connection.setup.timeout.ms` and
+// `socket.connection.setup.timeout.max.ms`.
 const RECONNECT_BACKOFF: Micros = 50 * MILLISECOND;
 const MAX_RECONNECT_BACKOFF: Micros = SECOND;
 const SETUP_TIMEOUT: Micros = 10 * SECOND;
@@ -130,7 +131,7 @@ pub struct Network<Q, A> {
     connections: SortedMap<u64, Connection<Q>>,
     by_peer: SortedMap<ConnectionKey, u64>,
     failures: SortedMap<ConnectionKey, (u32, Micros)>,
-    /// Clients that check for request timeouts only when they wake up, each with the time when it last went to sleep.
+    /// The clients that check for request timeouts only when they wake up. Each value is the time at which the client last went to sleep.
     sleepers: SortedMap<NodeId, Micros>,
     /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
     pub deliveries: VecDeque<(Origin, NetworkDelivery<Q, A>)>,
@@ -180,18 +181,19 @@ impl<Q, A> Network<Q, A> {
     }
 
     /// Whether the receiver still has its end of the connection open, so that the flight will be read.
-    pub fn is_awaited(&self, flight: &Flight<Q, A>) -> bool {
+    pub fn is_receiver_open(&self, flight: &Flight<Q, A>) -> bool {
         self.connections.get(&flight.connection).is_some_and(|c| if flight.to == c.server { c.server_open } else { c.client_open })
     }
 
-    /// The server, if any, whose machine lost power while `client` had a request in flight to it, and when that request times out.
+    /// Finds a server that lost power while `client` had a request in flight to it. Returns the server and the time at which that request
+    /// times out.
     pub fn unresponsive_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
         let stale = self.connections.values().filter(|c| c.client == client && c.client_open && c.stale);
         let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline)));
         waiting.filter(|(_, deadline)| *deadline < NO_TIMEOUT).min_by_key(|(_, deadline)| *deadline)
     }
 
-    /// When the next retransmitted message between two nodes arrives, or `None` if there is none.
+    /// The arrival time of the next retransmitted message between two nodes, or `None` if there is no such message.
     pub fn next_retransmission_arrival(&self, a: NodeId, b: NodeId) -> Option<Micros> {
         let between = self.wire.flights.iter().filter(|f| [(a, b), (b, a)].contains(&(f.from, f.to)) && !f.held);
         let is_late = |f: &&Flight<Q, A>| f.arrives_at - f.sent_at >= self.link(f.from, f.to).latency + RETRANSMIT_TIMEOUT;
@@ -209,7 +211,8 @@ impl<Q, A> Network<Q, A> {
         connection.into_iter().flat_map(|c| c.in_flight.iter().chain(&c.queued)).map(|call| &call.request)
     }
 
-    /// The process that handles an event, or `None` if the kernel handles it, which it does even while the process is paused.
+    /// The node whose process handles `event`, or `None` if the kernel handles the event. The kernel keeps working while a process is
+    /// paused.
     pub fn owner(&self, event: NetworkEvent) -> Option<NodeId> {
         match event {
             NetworkEvent::Arrive(_) | NetworkEvent::Serve(_) => None,
@@ -286,12 +289,12 @@ impl<Q, A> Network<Q, A> {
 
     // ---- processes
 
-    /// Puts a node into the data centre. Must be called before it connects.
+    /// Places a node in the data centre. Must be called before the node connects.
     pub fn set_local(&mut self, node: NodeId) {
         self.wire.local.insert(node);
     }
 
-    /// Sets the latency within the data centre. Jitter adds up to a quarter of it.
+    /// Sets the latency within the data centre. The jitter is set to a quarter of the latency.
     pub fn set_local_latency(&mut self, latency: Micros) {
         self.wire.local_link = NetworkLink { latency, jitter: latency / 4, ..NetworkLink::LOCAL };
     }
@@ -310,8 +313,9 @@ impl<Q, A> Network<Q, A> {
         };
     }
 
-    /// Marks a process as listening. If its machine had lost power, power is restored and its stale connections are reset.
-    pub fn set_up(&mut self, now: Micros, node: NodeId) {
+    /// Marks a process as running and listening. If its machine had lost power, restores the power and resets the machine's stale
+    /// connections.
+    pub fn mark_running(&mut self, now: Micros, node: NodeId) {
         self.up.insert(node);
         if !self.wire.powered_off.remove(&node) {
             return;
@@ -333,8 +337,8 @@ impl<Q, A> Network<Q, A> {
         self.paused.insert(node);
     }
 
-    /// Resumes a paused process. Requests on connections opened during the pause count as never sent: clients that still wait get
-    /// `Unreachable`, and may retry.
+    /// Resumes a paused process. Requests on connections that were opened during the pause count as never sent. Clients that are still
+    /// waiting get `Unreachable`, and may retry.
     pub fn resume(&mut self, node: NodeId) {
         self.paused.remove(&node);
         let waiting: Vec<u64> = self.connections.iter().filter(|(_, c)| c.server == node && !c.handshake_done).map(|(id, _)| *id).collect();
@@ -362,8 +366,9 @@ impl<Q, A> Network<Q, A> {
         self.connections.get(&ticket.connection).is_some_and(|c| c.is_serving(ticket))
     }
 
-    /// Marks a process as stopped and closes its connections. Messages that it has already sent still arrive, unless a cut link holds them.
-    pub fn set_down(&mut self, now: Micros, rng: &mut Rng, node: NodeId) {
+    /// Marks a process as stopped and closes its connections. Messages that the process has already sent still arrive, unless a cut link
+    /// blocks them.
+    pub fn mark_stopped(&mut self, now: Micros, rng: &mut Rng, node: NodeId) {
         for (id, end) in self.drop_process(node) {
             if let Some(c) = self.connections.get_mut(&id) {
                 self.wire.send(now, rng, c, end, FlightBody::Close);
@@ -372,7 +377,8 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Cuts a machine's power, which kills its process. Peers are not notified, and nothing reaches the machine until [`Network::set_up`].
+    /// Cuts a machine's power, which kills its process. Peers are not notified, and nothing reaches the machine until
+    /// [`Network::mark_running`].
     pub fn lose_power(&mut self, node: NodeId) {
         self.wire.powered_off.insert(node);
         for flight in self.wire.flights.iter_mut().filter(|f| f.to == node) {
@@ -556,8 +562,8 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// Makes a client check for request timeouts only when it wakes up: on its next event, or else after sleeping for the request's
-    /// timeout.
+    /// Makes a client check for request timeouts only when it wakes up. The client wakes up on its next event, or at the latest after
+    /// sleeping for the request's timeout.
     pub fn check_timeouts_on_wake(&mut self, now: Micros, client: NodeId) {
         self.sleepers.insert(client, now);
     }
@@ -565,7 +571,7 @@ impl<Q, A> Network<Q, A> {
     /// Times out the overdue calls of a client that has woken up (`NetworkClient.poll`).
     pub fn on_client_wake(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
         let Some(asleep) = self.sleepers.get_mut(&client) else { return };
-        *asleep = now + rng.mostly_short(self.wire.max_processing_delay);
+        *asleep = now + rng.skewed_up_to(self.wire.max_processing_delay);
         let is_overdue = |c: &Connection<Q>| c.client == client && c.in_flight.front().is_some_and(|call| call.deadline < now);
         let overdue: Vec<u64> = self.connections.iter().filter(|(_, c)| is_overdue(c)).map(|(id, _)| *id).collect();
         overdue.into_iter().for_each(|id| self.time_out(now, rng, id));
@@ -618,7 +624,7 @@ impl<Q, A> Network<Q, A> {
         self.close_client(now, rng, id);
     }
 
-    /// Attributes the effects of a connection's timer to the origin of its oldest call.
+    /// Sets the current origin to the origin of the connection's oldest call, so that the effects of a timer are attributed to that call.
     fn use_origin_of_oldest_call(&mut self, id: u64) {
         if let Some(call) = self.connections.get(&id).and_then(|c| c.in_flight.front().or(c.queued.front())) {
             self.wire.origin = call.origin;
@@ -684,7 +690,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Opening a connection failed: calls waiting for it were never sent, and the next attempt backs off longer.
+    /// Handles a failure to open a connection. The waiting calls fail as never sent, and the next attempt backs off longer.
     fn connection_failed(&mut self, now: Micros, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
         let peer = c.key();
@@ -720,7 +726,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Closes the client's end. Its kernel keeps retransmitting messages that a cut link holds.
+    /// Closes the client's end of a connection. The client's kernel keeps retransmitting messages that a cut link blocks.
     fn close_client(&mut self, now: Micros, rng: &mut Rng, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
         let peer = c.key();

@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, VecDeque};
 /// The timeout value for a call that never times out.
 pub const NO_TIMEOUT: Micros = Micros::MAX;
 
-// TCP's retransmission timeouts: the initial one, the maximum, and the initial one while opening a connection.
+// TCP's retransmission timeouts: the initial timeout, the maximum timeout, and the initial timeout for a SYN.
 pub(super) const RETRANSMIT_TIMEOUT: Micros = 200 * MILLISECOND;
 pub(super) const MAX_RETRANSMIT_TIMEOUT: Micros = 120 * SECOND;
 pub(super) const SYN_RETRANSMIT_TIMEOUT: Micros = SECOND;
@@ -59,7 +59,7 @@ pub(super) struct Wire<Q, A> {
     pub(super) flights: VecDeque<Flight<Q, A>>,
     pub(super) next_id: u64,
     pub(super) schedule: Vec<(Micros, NetworkEvent)>,
-    /// The origin given to the messages and deliveries created now.
+    /// The origin that is attached to newly created messages and deliveries.
     pub(super) origin: Origin,
 }
 
@@ -98,7 +98,7 @@ impl<Q, A> Wire<Q, A> {
             pause *= 2;
         }
         if self.max_processing_delay > 0 && !self.outside.contains(&to) {
-            delay += rng.mostly_short(self.max_processing_delay);
+            delay += rng.skewed_up_to(self.max_processing_delay);
         }
         let floor = c.earliest_arrival_mut(from);
         let arrives_at = (now + delay).max(*floor);
@@ -120,7 +120,7 @@ impl<Q, A> Wire<Q, A> {
         });
     }
 
-    /// Sends a request. A one-way request gets its reply immediately.
+    /// Sends a request. For a one-way request, the client immediately gets a `Reply` without a response.
     pub(super) fn transmit(
         &mut self,
         now: Micros,

@@ -13,15 +13,15 @@ use std::rc::Rc;
 /// How many lost records are looked up in the other run.
 const MAX_LOST_RECORDS: usize = 10;
 
-/// Why one run has a record that the other lost after its ack: here the record was still unacknowledged when the leader changed, so the
-/// producer resent it to the new leader.
+/// A record that one run kept and the other run lost after acknowledging it. In the run that kept it, the record was still unacknowledged
+/// when the leader changed, so the producer resent it to the new leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResentRecord {
     pub partition: TopicPartition,
-    /// The record's offset in the other run.
+    /// The record's offset in the run that lost it.
     pub offset: i64,
     pub producer: NodeId,
-    /// The broker that became leader without the record in the other run.
+    /// The broker that became leader without having the record, in the run that lost the record.
     pub successor: NodeId,
 }
 
@@ -37,8 +37,8 @@ struct AppendedRecord {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordIndex {
-    /// A name for each record that is the same in both runs: its producer, its key, and a count of that producer's records with that key.
-    /// Record numbers are not stable, because with concurrent send commands they depend on how fast acks arrive.
+    /// A name for each record that is the same in both runs. It consists of the producer, the key, and a running count of that producer's
+    /// records with that key. Record numbers cannot be used, because with concurrent send commands they depend on how fast acks arrive.
     names: BTreeMap<String, Rc<str>>,
     sent_at: BTreeMap<RecordId, Micros>,
     counts: BTreeMap<(NodeId, Option<Rc<str>>), u64>,
@@ -56,12 +56,12 @@ impl RecordIndex {
                 let count = self.counts.entry((entry.node, key.clone())).or_default();
                 *count += 1;
                 let name = format!("{}/{}/{count}", world.name(entry.node), key.as_deref().unwrap_or_default());
-                self.names.insert(canon::record(world, record), name.into());
+                self.names.insert(canon::format_record_id(world, record), name.into());
                 self.sent_at.insert(*record, entry.at);
             }
             Fact::Appended { partition, base_offset, leader_epoch: epoch, records, client: None, .. } => {
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
-                    let name = self.name(&canon::record(world, record));
+                    let name = self.name(&canon::format_record_id(world, record));
                     let position = OffsetAndEpoch { epoch: *epoch, offset };
                     let append = AppendedRecord { name, record: *record, position, number, entry: entry.clone() };
                     self.appends.entry((partition.clone(), NodeId(record.producer))).or_default().push(append);
@@ -76,15 +76,16 @@ impl RecordIndex {
     }
 
     pub(super) fn update_lost(&mut self, world: &World) {
-        self.lost = world.ledger.lost().take(MAX_LOST_RECORDS).map(|(partition, position)| (partition.clone(), position)).collect();
+        self.lost =
+            world.ledger.lost_after_ack().take(MAX_LOST_RECORDS).map(|(partition, position)| (partition.clone(), position)).collect();
     }
 
-    /// The cross-run name of a record whose canonical name is `record`, such as `p1#7`.
+    /// Converts a record's canonical name, such as `p1#7`, to the name that identifies the record in both runs.
     pub(super) fn name(&self, record: &str) -> Rc<str> {
         self.names.get(record).cloned().unwrap_or_else(|| record.into())
     }
 
-    /// The first leader after an epoch.
+    /// The first leader of the partition with a leader epoch greater than `epoch`.
     fn successor(&self, partition: &TopicPartition, epoch: i32) -> Option<&(OffsetAndEpoch, Rc<TraceEntry>)> {
         self.leaders.get(partition)?.iter().find(|(began, _)| began.epoch > epoch)
     }
@@ -94,7 +95,7 @@ impl RecordIndex {
     }
 }
 
-/// Finds the first record that one run lost after its ack, while the next leader stored it in the other run.
+/// Finds the first record that one run lost after acknowledging it, and that the other run resent to the next leader.
 pub(super) fn find_resent(runs: [&RecordIndex; 2]) -> Option<RunDifference> {
     [Side::A, Side::B].into_iter().find_map(|side| {
         let (here, there) = (runs[side as usize], runs[side.other() as usize]);

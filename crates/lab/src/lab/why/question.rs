@@ -1,4 +1,4 @@
-//! The targets of "Why?", and the facts that can change their explanation.
+//! The things that the user can ask "Why?" about, and the facts that can change each explanation.
 
 use super::{changes_record, is_link_between, node_with_state_change, resolves_send};
 use crate::kafka::fact::{Fact, FactSubject};
@@ -12,7 +12,7 @@ use std::rc::Rc;
 /// The thing that the user asks "Why?" about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WhyTarget {
-    /// A fact, by its number in the run.
+    /// Why a fact happened. Holds the fact's sequence number in the run.
     Fact(u64),
     /// Why a node sent a message.
     Origin(Origin),
@@ -22,11 +22,11 @@ pub enum WhyTarget {
     Send(RecordId),
     /// Why a partition's leader refused the latest write.
     Refusal(TopicPartition),
-    /// Why an external client gets no ack or, if it awaits none, its latest state change.
+    /// Why an external client is still waiting for an ack. If the client is not waiting, its latest state change is explained instead.
     Ack(NodeId),
     /// Why a node is in its current state.
     Node(NodeId),
-    /// Why a partition has its leader and ISR.
+    /// Why a partition has its current leader and ISR.
     Partition(TopicPartition),
     Topic(Rc<str>),
     Group(Rc<str>),
@@ -67,9 +67,9 @@ impl WhyTarget {
     }
 
     /// Converts a `Send` target to a `Record` target once a leader has appended the record, because the log position explains more.
-    pub fn resolved(self, world: &World) -> WhyTarget {
+    pub fn resolve_send_to_record(self, world: &World) -> WhyTarget {
         let WhyTarget::Send(record) = self else { return self };
-        let sent = world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
+        let sent = world.ledger.recent_sends(NodeId(record.producer)).find(|sent| sent.record == record);
         let position = sent.and_then(|sent| Some((&sent.partition, sent.appended?)));
         position.map_or(self, |(partition, position)| WhyTarget::Record(partition.clone(), position))
     }

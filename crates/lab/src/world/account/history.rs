@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 /// How many stored batches, and how many lost batches, are kept per partition.
 const MAX_TRACKED_BATCHES: usize = 10_000;
 
-/// A fact of the run, by its number, and when it happened.
+/// The sequence number and the time of a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct FactAt {
     pub(super) at: Micros,
@@ -20,7 +20,7 @@ struct BatchHistory {
     first: i64,
     last: i64,
     stored: FactAt,
-    /// When the batch was found to be lost.
+    /// The fact that revealed the loss of the batch, and its time.
     gone: FactAt,
 }
 
@@ -42,7 +42,7 @@ impl History {
         push(&mut self.gone, BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
-    /// Marks the batches that reach `end`, a new leader's log end offset, as lost.
+    /// Marks as lost all batches with records at or above `end`, which is the new leader's log end offset.
     pub(super) fn truncate_to(&mut self, end: i64, gone: FactAt) {
         while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
             self.log.pop_back();
@@ -50,14 +50,14 @@ impl History {
         }
     }
 
-    /// When the record at an offset was stored.
-    pub(super) fn at(&self, offset: i64) -> Option<FactAt> {
+    /// The fact that stored the record at this offset, and its time.
+    pub(super) fn stored_at(&self, offset: i64) -> Option<FactAt> {
         let at = self.log.partition_point(|batch| batch.last < offset);
         self.log.get(at).filter(|batch| batch.first <= offset).map(|batch| batch.stored)
     }
 
-    /// When a record was lost.
-    pub(super) fn lost(&self, record: OffsetAndEpoch) -> Option<FactAt> {
+    /// The fact that revealed the loss of this record, and its time.
+    pub(super) fn lost_at(&self, record: OffsetAndEpoch) -> Option<FactAt> {
         let is_it = |batch: &&BatchHistory| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);
         self.gone.iter().find(is_it).map(|batch| batch.gone)
     }

@@ -1,7 +1,8 @@
-//! Finds holes in the order of a key: a producer fails one record and gets the ack for a later one (KAFKA-15591).
+//! Finds holes in a key's sequence of records. A hole arises when one record fails and a later record with the same key is acknowledged
+//! (KAFKA-15591).
 //!
-//! A record sent after the error does not create a hole, because the application knew of the error and chose to continue. Records without a
-//! key count as one key.
+//! A record sent after the error does not create a hole, because the application knew of the error and chose to continue. All records
+//! without a key are treated as having the same key.
 
 use super::history::FactAt;
 use super::report::WorstCase;
@@ -22,10 +23,10 @@ const MAX_FAILED_RECORDS: usize = 1_000;
 struct Unacknowledged {
     partition: TopicPartition,
     key: Option<Rc<str>>,
-    /// Where a leader last appended the record.
+    /// The position at which a leader last appended the record.
     appended: Option<OffsetAndEpoch>,
     given_up: Option<FactAt>,
-    /// The offset of the first later record with the same key that was acknowledged.
+    /// The offset of the first acknowledged record that has the same key and was sent after this one.
     successor: Option<i64>,
 }
 
@@ -71,7 +72,7 @@ impl Holes {
         }
     }
 
-    /// For each hole, the record that follows it.
+    /// Returns a `WorstCase` for each hole, which points to the first record after the hole.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
         self.records.iter().filter_map(|(record, of)| {
             let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;

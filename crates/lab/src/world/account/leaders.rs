@@ -1,5 +1,5 @@
-//! Measures how long partitions have no leader. The time starts when the leader dies, although the partition is not offline until the
-//! controller notices.
+//! Measures how long partitions have no leader. Each interval starts when the leader dies, which is before the controller notices and marks
+//! the partition offline.
 
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
@@ -65,15 +65,15 @@ impl Leaders {
                 }
             }
             Fact::TopicDeleted { topic } => {
-                self.longest = self.longest(*at);
+                self.longest = self.longest_leaderless_duration(*at);
                 self.partitions.retain(|partition, _| partition.topic != *topic);
             }
             _ => {}
         }
     }
 
-    /// The longest time until now in which a partition had no leader.
-    pub(super) fn longest(&self, now: Micros) -> Micros {
+    /// The longest interval in which any partition had no leader, including intervals that are still open at `now`.
+    pub(super) fn longest_leaderless_duration(&self, now: Micros) -> Micros {
         let lasts = |(_, leader): &(i32, Leader)| if let Leader::NoneSince(since) = leader { now - since } else { 0 };
         self.partitions.values().map(lasts).fold(self.longest, Micros::max)
     }

@@ -16,7 +16,7 @@ pub enum ReportedClient {
 /// An interval during which a client waited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientWait {
-    /// `None` while a record has no partition, because its producer has no metadata yet.
+    /// The partition that the client waited on. `None` if the producer has no metadata yet, and so has not chosen a partition.
     pub partition: Option<TopicPartition>,
     pub from: Micros,
     pub to: Micros,
@@ -38,8 +38,8 @@ pub struct Reread {
     pub previous_read_at: Micros,
     pub reader: NodeId,
     pub at: Micros,
-    /// Whether the second reader owned the partition at the time. A member that was paused keeps reading until it learns that it lost the
-    /// partition.
+    /// Whether the consumer that reread the records owned the partition at the time. It may not have: a member that was paused keeps
+    /// reading until it learns that it lost the partition.
     pub is_owner: bool,
     /// The number of the fact that reports the second read.
     pub fact: u64,
@@ -87,17 +87,17 @@ impl WorstCase {
 /// The worst instance of each kind of problem, over all partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorstCases {
-    /// The first acknowledged record that was lost, and when.
+    /// The first acknowledged record that was lost, with the time of the loss.
     pub(crate) lost: Option<WorstCase>,
-    /// The first record that was lost after being read, and when.
+    /// The first record that was lost after being read, with the time of the loss.
     pub(crate) lost_after_read: Option<WorstCase>,
-    /// The record after the first hole, and when the producer failed the missing record.
+    /// The first record that was acknowledged after a failed record with the same key, with the time of that failure.
     pub(crate) hole: Option<WorstCase>,
     /// The first record that was stored a second time.
     pub(crate) stored_twice: Option<WorstCase>,
-    /// The first record that was stored or read after a later one.
+    /// The first record that was stored or read out of order.
     pub(crate) out_of_order: Option<WorstCase>,
-    /// The longest time from storing a record until a group, or a consumer without one, had read it.
+    /// The longest delay between storing a record and reading it. Each group and each standalone consumer counts as a reader.
     pub(crate) unread: Option<WorstCase>,
     /// The longest time that a partition was offline.
     pub(crate) offline: Option<WorstCase>,
@@ -187,7 +187,7 @@ pub struct AccountReport {
 pub struct ClientReport {
     pub client: ReportedClient,
     pub name: Rc<str>,
-    /// Whether the client is a member of a group, which has a report of its own.
+    /// Whether the client is a member of a group. The group has a separate report.
     pub(crate) is_member: bool,
     pub tally: ClientStats,
 }
@@ -201,13 +201,14 @@ impl AccountReport {
         self.partitions.iter().find(|(other, _)| other == partition).map(|(_, tally)| tally)
     }
 
-    /// The producers, groups and consumers without a group. Summing their statistics counts nothing twice.
-    pub fn independent(&self) -> impl Iterator<Item = &ClientReport> {
+    /// The reports of all clients except group members: producers, groups and standalone consumers. Summing their statistics counts nothing
+    /// twice.
+    pub fn top_level_clients(&self) -> impl Iterator<Item = &ClientReport> {
         self.clients.iter().filter(|report| !report.is_member)
     }
 
     /// The number of acknowledged records that were lost.
-    pub fn lost(&self) -> u64 {
+    pub fn lost_count(&self) -> u64 {
         self.total(|tally| tally.lost)
     }
 

@@ -27,8 +27,8 @@ pub(super) fn check_fact(cluster: &Cluster, fact: &Fact) -> Result<(), (Invarian
     Ok(())
 }
 
-/// Checks that members never commit an offset beyond a partition's highest high watermark, which `committed_to` returns. An administrator
-/// may commit any offset, but only while the group has no members.
+/// Checks that group members never commit an offset beyond the highest high watermark that the partition has had. `committed_to` returns
+/// that watermark. An administrator may commit any offset, but only while the group has no members.
 pub(super) fn check_commit(
     cluster: &Cluster,
     fact: &Fact,

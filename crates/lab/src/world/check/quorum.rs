@@ -44,7 +44,7 @@ impl QuorumCheckState {
         Ok(())
     }
 
-    /// Checks the quorum after a fact that may have lost metadata.
+    /// Checks the quorum after a fact that may indicate a loss of metadata.
     pub(super) fn check_fact(&self, cluster: &Cluster, controller: Option<&Controller>, fact: &Fact) -> CheckResult {
         match (fact, controller) {
             (Fact::MetadataTruncated { .. }, _) => self.check_majority(cluster, 0),

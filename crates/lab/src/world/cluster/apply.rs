@@ -27,13 +27,13 @@ use crate::world::store::LoadWorldError;
 use crate::world::trace::TraceCause;
 use std::rc::Rc;
 
-// How long `start` waits for a broker to be unfenced, and for a controller.
+// How long the `start` command waits. The first limit is for a broker to be unfenced, and the second for a controller to start.
 const BROKER_START_TIMEOUT: Micros = 20 * SECOND;
 const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
-/// The time between a command's result and the next command, because a user of a real cluster could not react faster.
+/// The delay between a command's result and the next command. It models the reaction time of a user of a real cluster.
 const REACTION_DELAY: Micros = 20 * MILLISECOND;
-/// How long a restarted broker takes to load before it registers with ZooKeeper. Five seconds after an election the controller moves
-/// leadership back to preferred replicas, and a broker restarted in the meantime must not have registered by then.
+/// How long a restarted broker takes to load before it registers with ZooKeeper. The controller moves leadership back to preferred replicas
+/// five seconds after an election. This delay keeps a broker that was restarted in between from registering before that happens.
 const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
 const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
@@ -41,11 +41,11 @@ const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
 /// Why a command was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// `cluster` must be the first command, and only the first.
+    /// The first command must be `cluster`, and `cluster` may not appear again.
     ClusterFirst,
     /// There is no such node or client.
     Unknown { found: String, nearest: Option<String> },
-    /// Another running client has this name, or another broker this id.
+    /// The client name or broker id is already in use.
     Taken { found: String },
     /// The node, partition or directory that the command names has the wrong kind or state.
     Unexpected { found: String, expected: Requirement },
@@ -100,7 +100,7 @@ impl Cluster {
         self.queue.push(at, Event::Alarm { origin: self.origin });
     }
 
-    /// Delays a command's known output by [`REACTION_DELAY`].
+    /// Returns a pending command that completes with the output `answer` after [`REACTION_DELAY`].
     pub(in crate::world) fn answer_later(&mut self, answer: Vec<String>) -> PendingCommand {
         let at = self.now + REACTION_DELAY;
         self.set_alarm(at);
@@ -232,9 +232,9 @@ impl Cluster {
                 Ok(None)
             }
             Command::Acknowledge { consumer, records, answer } => {
-                let node = self.client(consumer).ok_or_else(|| self.unknown(consumer))?;
+                let node = self.client(consumer).ok_or_else(|| self.unknown_name_refusal(consumer))?;
                 if self.share_consumer(node).is_none() {
-                    return Err(self.unexpected(node, Requirement::Consumer));
+                    return Err(self.requirement_refusal(node, Requirement::Consumer));
                 }
                 self.require_responsive_consumer(node)?;
                 let done = self.act(node, |cluster, now, out| {
@@ -262,7 +262,7 @@ impl Cluster {
                 Ok(Some(PendingCommand::Commit { node }))
             }
             Command::Close { client } => {
-                let node = self.client(client).ok_or_else(|| self.unknown(client))?;
+                let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.require_unpaused(node)?;
                 self.with_node(node, |node, now, out| node.stop(now, out));
                 Ok(Some(PendingCommand::Stop { node }))
@@ -283,7 +283,7 @@ impl Cluster {
             Command::Start { node, configs } => {
                 let node = self.node(node)?;
                 if self.is_up(node) {
-                    return Err(self.unexpected(node, Requirement::Stopped));
+                    return Err(self.requirement_refusal(node, Requirement::Stopped));
                 }
                 self.reconfigure(node, configs)?;
                 let starts_at = self.now + self.boot_time();
@@ -307,11 +307,11 @@ impl Cluster {
                 self.set_paused(node, false)
             }
             Command::Freeze { client } => {
-                let node = self.client(client).ok_or_else(|| self.unknown(client))?;
+                let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.set_paused(node, true)
             }
             Command::Thaw { client } => {
-                let node = self.client(client).ok_or_else(|| self.unknown(client))?;
+                let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.set_paused(node, false)
             }
             Command::Cut { from, to, one_way } => {
@@ -379,29 +379,30 @@ impl Cluster {
 
     // ---- names
 
-    pub(super) fn unknown(&self, found: &str) -> Refusal {
+    pub(super) fn unknown_name_refusal(&self, found: &str) -> Refusal {
         let nodes: Vec<Rc<str>> = self.brokers.keys().chain(self.controllers.keys()).map(|id| self.name(NodeId(*id))).collect();
         let nearest = nearest(found, self.names.keys().chain(&nodes).map(|name| &**name));
         Refusal::Unknown { found: found.to_string(), nearest: nearest.map(str::to_string) }
     }
 
-    pub(super) fn unexpected(&self, node: NodeId, expected: Requirement) -> Refusal {
+    pub(super) fn requirement_refusal(&self, node: NodeId, expected: Requirement) -> Refusal {
         Refusal::Unexpected { found: self.name(node).to_string(), expected }
     }
 
     fn running_producer(&self, name: &str) -> Result<NodeId, Refusal> {
         match self.client(name) {
             Some(node) if self.producer(node).is_some() && self.is_up(node) => Ok(node),
-            Some(node) => Err(self.unexpected(node, Requirement::Producer)),
-            None => Err(self.unknown(name)),
+            Some(node) => Err(self.requirement_refusal(node, Requirement::Producer)),
+            None => Err(self.unknown_name_refusal(name)),
         }
     }
 
     pub(super) fn require_unpaused(&self, node: NodeId) -> Result<(), Refusal> {
-        if self.is_paused(node) { Err(self.unexpected(node, Requirement::Unpaused)) } else { Ok(()) }
+        if self.is_paused(node) { Err(self.requirement_refusal(node, Requirement::Unpaused)) } else { Ok(()) }
     }
 
-    /// Requires an unpaused consumer. A share consumer must also be running, while a closed regular consumer ignores the command.
+    /// Fails if the consumer is paused, or if it is a share consumer that is not running. A closed regular consumer passes this check and
+    /// ignores the command.
     fn require_responsive_consumer(&self, node: NodeId) -> Result<(), Refusal> {
         if self.share_consumer(node).is_some() {
             self.require_up(node)?;
@@ -413,24 +414,24 @@ impl Cluster {
     fn any_consumer(&self, name: &str) -> Result<NodeId, Refusal> {
         match self.client(name) {
             Some(node) if matches!(self.clients.get(&node), Some(ClientNode::Consumer(_) | ClientNode::Share(_))) => Ok(node),
-            Some(node) => Err(self.unexpected(node, Requirement::Consumer)),
-            None => Err(self.unknown(name)),
+            Some(node) => Err(self.requirement_refusal(node, Requirement::Consumer)),
+            None => Err(self.unknown_name_refusal(name)),
         }
     }
 
     /// Looks up a regular consumer by name. Share consumers are rejected, because they have no positions of their own.
     fn group_consumer(&self, name: &str) -> Result<NodeId, Refusal> {
         let node = self.any_consumer(name)?;
-        if self.consumer(node).is_some() { Ok(node) } else { Err(self.unexpected(node, Requirement::Consumer)) }
+        if self.consumer(node).is_some() { Ok(node) } else { Err(self.requirement_refusal(node, Requirement::Consumer)) }
     }
 
     pub(in crate::world) fn node(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         match name {
             NodeName::Node(id) if self.brokers.contains_key(id) || self.controllers.contains_key(id) => Ok(NodeId(*id)),
             NodeName::Node(id) => Err(Refusal::Unknown { found: self.name(NodeId(*id)).to_string(), nearest: None }),
-            NodeName::Client(name) => self.client(name).ok_or_else(|| self.unknown(name)),
+            NodeName::Client(name) => self.client(name).ok_or_else(|| self.unknown_name_refusal(name)),
             NodeName::Zk if self.zookeeper.is_some() => Ok(ZOOKEEPER),
-            NodeName::Zk => Err(self.unknown("zk")),
+            NodeName::Zk => Err(self.unknown_name_refusal("zk")),
         }
     }
 
@@ -466,7 +467,7 @@ impl Cluster {
     }
 
     pub(super) fn require_up(&self, node: NodeId) -> Result<(), Refusal> {
-        if self.is_up(node) { Ok(()) } else { Err(self.unexpected(node, Requirement::Running)) }
+        if self.is_up(node) { Ok(()) } else { Err(self.requirement_refusal(node, Requirement::Running)) }
     }
 
     // ---- processes
@@ -477,13 +478,13 @@ impl Cluster {
         let rng = Rng::stream(self.seed ^ (number << 32), "process");
         self.processes.insert(node, Process { up: true, number, rng, deferred: Vec::new() });
         self.paused.remove(&node);
-        self.network.set_up(self.now, node);
+        self.network.mark_running(self.now, node);
     }
 
     pub(super) fn start(&mut self, node: NodeId) {
         self.new_process(node);
-        if let Some(zk) = self.brokers.get_mut(&node.0).and_then(|b| b.zk.as_mut()).filter(|zk| zk.delay == 0) {
-            zk.delay = ZK_BROKER_LOAD_DELAY;
+        if let Some(zk) = self.brokers.get_mut(&node.0).and_then(|b| b.zk.as_mut()).filter(|zk| zk.first_start_delay == 0) {
+            zk.first_start_delay = ZK_BROKER_LOAD_DELAY;
         }
         self.with_node(node, |node, now, out| node.start(now, out));
     }
@@ -495,7 +496,7 @@ impl Cluster {
         }
         self.paused.remove(&node);
         self.close_outside(node);
-        self.network.set_down(self.now, &mut self.network_rng, node);
+        self.network.mark_stopped(self.now, &mut self.network_rng, node);
         if let Some(node) = self.node_mut(node) {
             node.crash();
         }
@@ -515,7 +516,7 @@ impl Cluster {
     fn set_paused(&mut self, node: NodeId, paused: bool) -> Result<Option<PendingCommand>, Refusal> {
         self.require_up(node)?;
         if self.is_paused(node) == paused {
-            return Err(self.unexpected(node, if paused { Requirement::Unpaused } else { Requirement::Paused }));
+            return Err(self.requirement_refusal(node, if paused { Requirement::Unpaused } else { Requirement::Paused }));
         }
         if paused {
             self.paused.insert(node);
@@ -525,7 +526,7 @@ impl Cluster {
             self.paused.remove(&node);
             self.network.resume(node);
             self.add_fact(node, Fact::Resumed);
-            self.catch_up(node);
+            self.handle_deferred_inputs(node);
         }
         Ok(None)
     }
@@ -541,7 +542,7 @@ impl Cluster {
     // ---- the cluster
 
     fn make_cluster(&mut self, cluster: &NewCluster) -> Result<PendingCommand, Refusal> {
-        let is_unknown = |name: &str| config::lookup(Scope::Broker, name).is_some_and(|key| !cluster.profile.knows(key));
+        let is_unknown = |name: &str| config::lookup(Scope::Broker, name).is_some_and(|key| !cluster.profile.supports_config(key));
         if let Some((name, value)) = cluster.configs.iter().find(|(name, _)| is_unknown(name)) {
             let expected = Expectation::Name { scope: Scope::Broker, nearest: None };
             return Err(Refusal::Config(ConfigError { name: name.clone(), found: value.clone(), expected }));
@@ -556,7 +557,7 @@ impl Cluster {
             ("share.coordinator.state.topic.min.isr", if cluster.brokers > 1 { "2" } else { "1" }),
         ];
         let given = cluster.configs.iter().map(|(name, value)| (&**name, &**value));
-        for (name, value) in defaults.into_iter().chain(cluster.profile.defaults().iter().copied()).chain(given) {
+        for (name, value) in defaults.into_iter().chain(cluster.profile.default_overrides().iter().copied()).chain(given) {
             config.set(name, value).map_err(Refusal::Config)?;
         }
         self.config = config;
@@ -579,7 +580,7 @@ impl Cluster {
             let voters: Vec<i32> = (FIRST_CONTROLLER..FIRST_CONTROLLER + cluster.controllers).collect();
             nodes = voters.iter().map(|id| NodeId(*id)).collect();
             for id in &voters {
-                let controller = Controller::new(*id, voters.clone(), settings::controller(&self.config, cluster));
+                let controller = Controller::new(*id, voters.clone(), settings::controller_settings(&self.config, cluster));
                 self.controllers.insert(*id, controller);
             }
         }
@@ -592,19 +593,19 @@ impl Cluster {
         self.act(first, |_, _, out| report_not_simulated(Scope::Broker, &cluster.configs, out));
         let ids = cluster.broker_ids();
         for (at, id) in ids.iter().enumerate() {
-            // Brokers register last to first, and the first to register becomes the controller.
+            // Brokers register in reverse order, and the first to register becomes the controller.
             self.new_broker(*id, cluster.rack(at), (ids.len() - 1 - at) as Micros * ZK_REGISTRATION_INTERVAL);
         }
-        self.admin.set_brokers(self.bootstrap());
+        self.admin.set_brokers(self.bootstrap_servers());
         Ok(PendingCommand::Active { brokers: ids, since: self.now, deadline: None })
     }
 
     fn new_broker(&mut self, id: i32, rack: Option<Rc<str>>, delay: Micros) {
         let controllers = self.controllers.keys().map(|id| NodeId(*id)).collect();
         let Some(cluster) = &self.created else { return };
-        let mut broker = Broker::new(id, rack, settings::broker(&self.config, cluster), controllers);
+        let mut broker = Broker::new(id, rack, settings::broker_settings(&self.config, cluster), controllers);
         if let Some(zk) = &mut broker.zk {
-            zk.delay = delay + 1;
+            zk.first_start_delay = delay + 1;
         }
         self.brokers.insert(id, broker);
         self.network.set_local(NodeId(id));
@@ -619,18 +620,18 @@ impl Cluster {
             return Err(Refusal::Taken { found: id.to_string() });
         }
         self.new_broker(id, rack, 0);
-        self.admin.set_brokers(self.bootstrap());
+        self.admin.set_brokers(self.bootstrap_servers());
         Ok(Some(PendingCommand::Active { brokers: vec![id], since: self.now, deadline: Some(self.now + BROKER_START_TIMEOUT) }))
     }
 
-    /// Creates a topic in the state that it has in another cluster. Running followers outside the ISR stop fetching, because with empty
-    /// logs they would rejoin it at once.
+    /// Creates a topic with partition states copied from another cluster. Running followers outside the ISR stop fetching. Otherwise they
+    /// would rejoin the ISR at once, because all logs are empty.
     fn adopt_topic(&mut self, topic: &CreatableTopic, partitions: &[PartitionRegistration]) -> PendingCommand {
         let Some(controller) = self.active_controller().map(|controller| controller.id) else {
             return self.answer_later(vec![ErrorCode::NotController.name().into()]);
         };
         let adopt = |cluster: &mut Cluster, now: Micros, out: &mut Effects| match cluster.controllers.get_mut(&controller) {
-            Some(controller) => controller.adopt_topic(now, topic, out),
+            Some(controller) => controller.create_topic_directly(now, topic, out),
             None => Err(ErrorCode::NotController),
         };
         if let Err(error) = self.act(NodeId(controller), adopt) {
@@ -648,7 +649,7 @@ impl Cluster {
         PendingCommand::Wait { until: self.now + SECOND }
     }
 
-    pub(super) fn bootstrap(&self) -> Vec<NodeId> {
+    pub(super) fn bootstrap_servers(&self) -> Vec<NodeId> {
         self.brokers.keys().map(|id| NodeId(*id)).collect()
     }
 
@@ -669,12 +670,12 @@ impl Cluster {
         let cluster = self.created.clone().unwrap_or_default();
         match self.node_mut(node) {
             Some(Node::Broker(broker)) => {
-                broker.reconfigure(settings::broker(&config, &cluster));
+                broker.reconfigure(settings::broker_settings(&config, &cluster));
                 if config.is_set("broker.rack") {
                     broker.rack = Some(config.text("broker.rack").into()).filter(|rack: &Rc<str>| !rack.is_empty());
                 }
             }
-            Some(Node::Controller(controller)) => controller.settings = settings::controller(&config, &cluster),
+            Some(Node::Controller(controller)) => controller.settings = settings::controller_settings(&config, &cluster),
             _ => {}
         }
         self.node_configs.insert(node, config);
@@ -692,10 +693,10 @@ impl Cluster {
 
     fn add_producer(&mut self, name: &Rc<str>, configs: &Configs) -> Result<Option<PendingCommand>, Refusal> {
         self.require_free_name(name)?;
-        let Ok(config) = settings::producer(configs) else { return Ok(Some(self.config_exception())) };
+        let Ok(config) = settings::producer_config(configs) else { return Ok(Some(self.config_exception())) };
         let node = self.client_node(name);
         let first_number = self.next_records.get(&node).copied().unwrap_or(0);
-        let client = Producer::new(node, config, self.bootstrap(), first_number);
+        let client = Producer::new(node, config, self.bootstrap_servers(), first_number);
         // An event of the closed producer's stream may still be queued. It must not match a new stream, which would then send at twice the
         // rate.
         let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
@@ -728,15 +729,15 @@ impl Cluster {
         self.require_unpaused(node)?;
         let begun = self.act(node, |cluster, now, out| {
             let client = &mut cluster.producer_mut(node)?.client;
-            Some((client.call(now, call, out)?, now + client.config().max_block))
+            Some((client.start_transaction_call(now, call, out)?, now + client.config().max_block))
         });
         // Without a transactional.id there are no transactions.
         let Some((call, deadline)) = begun else { return Ok(Some(self.answer_later(vec!["IllegalStateException".into()]))) };
         Ok(Some(PendingCommand::Transaction { node, call, deadline }))
     }
 
-    /// Adds a consumer's positions to a producer's transaction, using `epoch` instead of the consumer's own epoch if it is set. Like an
-    /// application, it first waits until all positions are known.
+    /// Adds a consumer's positions to a producer's transaction. `epoch` overrides the consumer's member epoch. Like a real application, the
+    /// command first waits until the consumer knows all its positions.
     pub(in crate::world) fn send_offsets(
         &mut self,
         producer: &Rc<str>,
@@ -764,7 +765,7 @@ impl Cluster {
         configs: &Configs,
     ) -> Result<Option<PendingCommand>, Refusal> {
         self.require_free_name(name)?;
-        let Ok(config) = settings::consumer(group.as_ref(), configs) else { return Ok(Some(self.config_exception())) };
+        let Ok(config) = settings::consumer_config(group.as_ref(), configs) else { return Ok(Some(self.config_exception())) };
         let config = ConsumerConfig { processing_time: process.unwrap_or(0), ..config };
         let node = self.client_node(name);
         let reads = match subscription.clone() {
@@ -776,7 +777,7 @@ impl Cluster {
                 consumer::ConsumerSubscription::Assigned(partitions.into_iter().map(shared).collect())
             }
         };
-        let client = Consumer::new(name.clone(), config, reads, self.bootstrap());
+        let client = Consumer::new(name.clone(), config, reads, self.bootstrap_servers());
         let consumer =
             ConsumerNode { name: name.clone(), configs: configs.clone(), group, process, subscription: subscription.clone(), client };
         self.open(node, ClientNode::Consumer(consumer));
@@ -791,10 +792,10 @@ impl Cluster {
         configs: &Configs,
     ) -> Result<Option<PendingCommand>, Refusal> {
         self.require_free_name(name)?;
-        let Ok(config) = settings::share_consumer(configs) else { return Ok(Some(self.config_exception())) };
+        let Ok(config) = settings::share_consumer_config(configs) else { return Ok(Some(self.config_exception())) };
         let node = self.client_node(name);
         let topics: Vec<Rc<str>> = topics.iter().map(|topic| self.topic_name(topic)).collect();
-        let client = ShareConsumer::new(name.clone(), group.clone(), config, topics.clone(), self.bootstrap());
+        let client = ShareConsumer::new(name.clone(), group.clone(), config, topics.clone(), self.bootstrap_servers());
         self.open(
             node,
             ClientNode::Share(ShareNode { name: name.clone(), configs: configs.clone(), group: group.clone(), topics, client }),
@@ -812,7 +813,7 @@ impl Cluster {
             (None | Some(1), value) => value.clone(),
             (Some(_), value) => Some(format!("{}{number}", value.as_deref().unwrap_or("v")).into()),
         };
-        let at = self.now + self.interruption();
+        let at = self.now + self.interruption_duration();
         let record = self.act(node, |cluster, now, out| {
             let producer = cluster.producer_mut(node)?;
             Some(producer.client.send(now, at, &send.topic, send.partition, send.key.clone(), value, out))
@@ -821,9 +822,9 @@ impl Cluster {
         Some(record)
     }
 
-    /// Sends the next record of a steady stream. Records are skipped while the producer has too many pending, which bounds the memory of a
-    /// page that is left open.
-    pub(super) fn rate_due(&mut self, node: NodeId, number: u64) {
+    /// Sends the next record of a steady stream. Records are skipped while the producer has too many pending records, so that memory stays
+    /// bounded if the page is left open.
+    pub(super) fn send_next_stream_record(&mut self, node: NodeId, number: u64) {
         let Some(p) = self.producer_mut(node).filter(|p| p.rate_number == number) else { return };
         let Some(stream) = p.rate.clone() else { return };
         let (count, busy) = (p.rate_count as u32, p.client.pending_records() > 1_000);

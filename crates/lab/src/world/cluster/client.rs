@@ -74,7 +74,7 @@ impl ClientNode {
     }
 
     /// The command that would open this client with its current settings, or `None` for an external client.
-    pub fn command(&self) -> Option<Command> {
+    pub fn to_command(&self) -> Option<Command> {
         Some(match self {
             ClientNode::Producer(of) => Command::Producer { producer: of.name.clone(), configs: of.configs.clone() },
             ClientNode::Consumer(of) => Command::Consumer {
@@ -144,7 +144,7 @@ impl Cluster {
     }
 
     /// The external clients, including those that have disconnected.
-    pub fn outside(&self) -> impl Iterator<Item = (&NodeId, &OutsideNode)> {
+    pub fn outside_clients(&self) -> impl Iterator<Item = (&NodeId, &OutsideNode)> {
         self.clients.iter().filter_map(|(node, client)| Some((node, client.as_outside()?)))
     }
 

@@ -16,18 +16,18 @@ impl Cluster {
     /// Finds a node that has a disk: a broker or a controller.
     fn host(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         let node = self.node(name)?;
-        if matches!(NodeKind::of(node), NodeKind::Broker | NodeKind::Controller) {
+        if matches!(NodeKind::from_id(node), NodeKind::Broker | NodeKind::Controller) {
             return Ok(node);
         }
-        Err(self.unexpected(node, Requirement::Disk))
+        Err(self.requirement_refusal(node, Requirement::Disk))
     }
 
     fn broker_host(&self, name: &NodeName) -> Result<NodeId, Refusal> {
         let node = self.host(name)?;
-        if NodeKind::of(node) == NodeKind::Broker {
+        if NodeKind::from_id(node) == NodeKind::Broker {
             return Ok(node);
         }
-        Err(self.unexpected(node, Requirement::Broker))
+        Err(self.requirement_refusal(node, Requirement::Broker))
     }
 
     pub(super) fn lose_power(&mut self, name: &NodeName, keep: Option<&[(TopicPartition, i64)]>) -> ApplyResult {
@@ -39,12 +39,13 @@ impl Cluster {
             }
         }
         self.add_fact(node, Fact::PowerLost);
-        // `keep` comes from recordings of real clusters, which emulated the loss by killing the process while the host stayed up.
+        // `keep` is used by recordings of real clusters. Those emulated a power loss by killing the process, so the host stayed on the
+        // network.
         if keep.is_none() {
             self.network.lose_power(node);
         }
         self.take_down(node);
-        // A controller loses nothing, because it flushes its log before a record counts.
+        // A controller loses no data, because it flushes each metadata record before the record counts towards a commit.
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.lose_power(keep)).unwrap_or_default();
         self.emit_data_lost(node, lost);
         Ok(None)

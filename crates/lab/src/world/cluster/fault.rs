@@ -16,7 +16,8 @@ use crate::world::command::{Command, RequestSelector};
 pub struct MessageFaultCommands {
     pub lose: Command,
     pub delay: Command,
-    /// Duplicates a request by dropping its response, because only the client can resend it. `None` for a response.
+    /// The command that duplicates a request. It drops the response, so that the client resends the request. `None` if the message is a
+    /// response.
     pub duplicate: Option<Command>,
 }
 
@@ -24,8 +25,8 @@ pub struct MessageFaultCommands {
 const INJECTED_DELAY: Micros = SECOND;
 
 impl Cluster {
-    /// The fault commands for the message in flight with this id. `None` if a cut link holds the message, or if no command can name its
-    /// client.
+    /// Returns the commands that inject faults into the in-flight message with this id. Returns `None` if the message is stuck on a cut
+    /// network link, or if commands cannot refer to its client.
     pub fn fault_commands_for(&self, flight: u64) -> Option<MessageFaultCommands> {
         let flight = self.network.flights().find(|f| f.id == flight && !f.held)?;
         let (part, client, server) = match flight.body {
@@ -40,9 +41,9 @@ impl Cluster {
             Command::Fault { fault, call: Some(RequestSelector { client, server, nth: index as u32 + 1 }) }
         };
         let (FlightBody::Request { call, .. } | FlightBody::Response { call, .. }) = flight.body else { return None };
-        let response = self.network.calls(client, server).position(|(found, _)| found == (flight.connection, call));
+        let response = self.network.pending_calls(client, server).position(|(found, _)| found == (flight.connection, call));
         let index = match part {
-            CallPart::Request => self.network.requests(client, server).position(|(id, _)| id == flight.id),
+            CallPart::Request => self.network.requests_in_flight(client, server).position(|(id, _)| id == flight.id),
             CallPart::Response => response,
         }?;
         let duplicate = response.filter(|_| part == CallPart::Request).map(|index| command(RequestFault::Lose(CallPart::Response), index));
@@ -76,16 +77,17 @@ impl Cluster {
     pub(super) fn inject_in_flight(&mut self, fault: RequestFault, call: &RequestSelector) -> Result<(), Refusal> {
         let (client, server) = (self.node(&call.client)?, self.node(&call.server)?);
         let index = call.nth as usize - 1;
-        let none = |expected: fn(_) -> Requirement| self.unexpected(client, expected(self.name(server)));
+        let none = |expected: fn(_) -> Requirement| self.requirement_refusal(client, expected(self.name(server)));
         match fault {
             RequestFault::Delay(CallPart::Response, _) | RequestFault::Lose(CallPart::Response) => {
-                let (found, request) = self.network.calls(client, server).nth(index).ok_or_else(|| none(Requirement::Response))?;
+                let (found, request) = self.network.pending_calls(client, server).nth(index).ok_or_else(|| none(Requirement::Response))?;
                 let api = request.api();
                 self.emit_fault(server, client, api, fault);
                 self.network.inject_response_fault(self.now, &mut self.network_rng, found, delay(fault));
             }
             _ => {
-                let (found, request) = self.network.requests(client, server).nth(index).ok_or_else(|| none(Requirement::Request))?;
+                let (found, request) =
+                    self.network.requests_in_flight(client, server).nth(index).ok_or_else(|| none(Requirement::Request))?;
                 let api = request.api();
                 self.emit_fault(server, client, api, fault);
                 self.network.inject_request_fault(self.now, &mut self.network_rng, found, delay(fault));
@@ -94,7 +96,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Emits a `FaultInjected` fact and makes it the origin of what follows.
+    /// Emits a `FaultInjected` fact and makes it the origin of subsequent facts and messages.
     fn emit_fault(&mut self, server: NodeId, client: NodeId, api: Api, fault: RequestFault) {
         let origin = Origin::Fact(self.fact_count);
         self.add_fact(server, Fact::FaultInjected { api, client, fault });

@@ -1,4 +1,4 @@
-//! Whether the cluster has healed, for every part of the program that waits for that.
+//! Health checks that decide whether the cluster has recovered from its faults.
 
 use super::Cluster;
 use crate::kafka::metadata::registration::NO_LEADER;
@@ -12,27 +12,28 @@ impl Cluster {
         Some(self.metadata()?.partition(partition)?.leader).filter(|leader| *leader != NO_LEADER)
     }
 
-    /// Whether at most `tolerated` things are degraded, as [`Cluster::degradation`] counts them.
+    /// Whether [`Cluster::degradation`] is at most `tolerated`.
     pub(crate) fn has_healed(&self, tolerated: usize) -> bool {
         self.degradation() <= tolerated
     }
 
-    /// Counts the nodes that are down, paused or fenced, the replicas that are out of sync, and the partitions without a leader.
+    /// Returns the sum of three counts: unavailable nodes (down, paused or fenced), out-of-sync replicas, and leaderless partitions.
     /// Returns `usize::MAX` if there is no metadata.
     pub(crate) fn degradation(&self) -> usize {
         let Some(image) = self.metadata() else { return usize::MAX };
         let brokers = self.member_brokers().filter(|id| !self.is_running(*id) || !image.is_active(*id)).count();
         let partitions = image.topics.values().flat_map(|topic| &topic.partitions);
         let replicas = partitions.map(|of| of.replicas.len().saturating_sub(of.isr.len()) + usize::from(of.leader == NO_LEADER));
-        brokers + self.unavailable_controllers() + replicas.sum::<usize>()
+        brokers + self.unavailable_controller_count() + replicas.sum::<usize>()
     }
 
     /// Counts the controllers that are down or paused.
-    pub(crate) fn unavailable_controllers(&self) -> usize {
+    pub(crate) fn unavailable_controller_count(&self) -> usize {
         self.controllers.keys().filter(|id| !self.is_running(**id)).count()
     }
 
-    /// The ids of all brokers except those that were unregistered. ZooKeeper has no such state: it forgets every broker that is down.
+    /// The ids of all brokers except those that were unregistered. In ZooKeeper mode all brokers are included, because ZooKeeper does not
+    /// distinguish an unregistered broker from one that is down.
     pub(crate) fn member_brokers(&self) -> impl Iterator<Item = i32> {
         let registered = self.metadata().filter(|_| self.zookeeper.is_none());
         self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))

@@ -69,13 +69,13 @@ pub(super) enum Event {
         node: NodeId,
         origin: Origin,
     },
-    /// Has no effect on the cluster. It wakes the observers, so that they check pending and deferred commands.
+    /// A wake-up call that makes the observers check pending and deferred commands. It has no effect on the cluster.
     Alarm {
         origin: Origin,
     },
 }
 
-/// An input that is queued while a process is paused, including the actions of a paused external client.
+/// An input that is queued until a paused process resumes. The actions of a paused external client are queued in the same way.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum DeferredInput {
     Delivery(Origin, NetworkDelivery<Request, Response>),
@@ -98,13 +98,13 @@ pub(crate) struct Process {
 /// A cluster with its clients at one instant.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Cluster {
-    /// Microseconds since 1970.
+    /// The current simulated time, in microseconds since 1970.
     pub now: Micros,
     /// How many events have been handled.
     pub step: u64,
     /// How many events had been handled before the clock reached `now`.
     steps_before_now: u64,
-    /// Seeds all randomness.
+    /// The seed of all random number generators.
     pub(crate) seed: u64,
     /// The command that created the cluster.
     pub created: Option<NewCluster>,
@@ -120,7 +120,7 @@ pub struct Cluster {
     unreported_facts: Vec<TraceEntry>,
     pub(super) admin: Admin,
     config: Config,
-    /// The configurations of nodes that were started with their own.
+    /// Per-node configurations, for the nodes that were started with their own settings.
     node_configs: SortedMap<NodeId, Config>,
     processes: SortedMap<NodeId, Process>,
     paused: BTreeSet<NodeId>,
@@ -202,7 +202,7 @@ impl Cluster {
         self.brokers.iter_mut().flat_map(|(_, broker)| broker.logs_mut())
     }
 
-    /// When the next event is due.
+    /// The time at which the next event is due, or `None` if the queue is empty.
     pub fn next_at(&self) -> Option<Micros> {
         self.queue.next_at()
     }
@@ -211,14 +211,14 @@ impl Cluster {
         self.network_rng = Rng::stream(self.seed ^ number, "other network");
     }
 
-    /// The node of a client.
+    /// Looks up a client's node id by the client's name.
     pub fn client(&self, name: &str) -> Option<NodeId> {
         self.names.get(name).copied()
     }
 
     /// A node's name: `broker-1`, `controller-3001`, `p1`, `admin`.
     pub fn name(&self, node: NodeId) -> Rc<str> {
-        match NodeKind::of(node) {
+        match NodeKind::from_id(node) {
             NodeKind::Admin => "admin".into(),
             NodeKind::ZooKeeper => "zk".into(),
             NodeKind::Broker => format!("broker-{}", node.0).into(),
@@ -230,9 +230,9 @@ impl Cluster {
         }
     }
 
-    /// A node as commands name it.
+    /// Converts a node id to the `NodeName` that commands use for the node.
     pub fn node_name(&self, node: NodeId) -> NodeName {
-        match NodeKind::of(node) {
+        match NodeKind::from_id(node) {
             NodeKind::ZooKeeper => NodeName::Zk,
             NodeKind::Broker | NodeKind::Controller => NodeName::Node(node.0),
             NodeKind::Admin | NodeKind::Client => NodeName::Client(self.name(node)),
@@ -257,7 +257,7 @@ impl Cluster {
         zookeeper.or_else(|| self.controllers.values().map(|c| c.settings.session_timeout).max()).unwrap_or(0)
     }
 
-    /// When a broker's session expires unless it sends another heartbeat.
+    /// The time at which a broker's session expires unless the broker sends another heartbeat.
     pub fn session_ends_at(&self, broker: i32) -> Option<Micros> {
         if let Some(zookeeper) = &self.zookeeper {
             return zookeeper.sessions.iter().find(|s| s.client == NodeId(broker)).map(|s| s.expires_at);
@@ -266,13 +266,15 @@ impl Cluster {
         Some(c.contacts.get(&broker)?.last_at + c.settings.session_timeout)
     }
 
-    /// The committed metadata, or ZooKeeper's. It is authoritative for leaders and ISRs, even if no broker has read it yet.
+    /// The committed KRaft metadata, or the metadata in ZooKeeper. It is authoritative for leaders and ISRs, even if no broker has read it
+    /// yet.
     pub fn metadata(&self) -> Option<&Rc<MetadataImage>> {
-        let committed = || self.controllers.values().map(Controller::committed).max_by_key(|image| image.end_offset);
+        let committed = || self.controllers.values().map(Controller::committed_image).max_by_key(|image| image.end_offset);
         self.zookeeper.as_ref().map(|zookeeper| &zookeeper.image).or_else(committed)
     }
 
-    /// The messages in flight, with the request and, for a response, the response. Connection packets are left out.
+    /// The requests and responses in flight. Each item holds the message, its request, and the response if the message is one. Packets that
+    /// open or close connections are left out.
     pub fn messages(&self) -> impl Iterator<Item = (&Flight<Request, Response>, &Request, Option<&Response>)> {
         self.network.flights().filter_map(|flight| match &flight.body {
             FlightBody::Request { request, .. } => Some((flight, &**request, None)),

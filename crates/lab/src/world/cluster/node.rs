@@ -22,7 +22,7 @@ pub(super) enum NodeKind {
 
 impl NodeKind {
     /// The kind of a node, derived from its id.
-    pub(super) fn of(node: NodeId) -> NodeKind {
+    pub(super) fn from_id(node: NodeId) -> NodeKind {
         match node {
             ADMIN => NodeKind::Admin,
             ZOOKEEPER => NodeKind::ZooKeeper,
@@ -47,7 +47,7 @@ pub(super) enum Node<'a> {
 
 impl Cluster {
     pub(super) fn node_mut(&mut self, node: NodeId) -> Option<Node<'_>> {
-        match NodeKind::of(node) {
+        match NodeKind::from_id(node) {
             NodeKind::Admin => Some(Node::Admin(&mut self.admin)),
             NodeKind::ZooKeeper => self.zookeeper.as_mut().map(Node::ZooKeeper),
             NodeKind::Broker => self.brokers.get_mut(&node.0).map(Node::Broker),
@@ -133,10 +133,10 @@ impl Node<'_> {
         }
     }
 
-    /// Handles a broken connection; the calls on it fail separately.
-    pub(super) fn on_lost(self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
+    /// Handles a broken connection. The failure of each request on that connection is reported separately.
+    pub(super) fn on_connection_lost(self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         match self {
-            Node::Admin(admin) => admin.on_lost(out),
+            Node::Admin(admin) => admin.on_connection_lost(out),
             Node::Producer(producer) => producer.client.on_lost(now, peer, why, out),
             Node::Consumer(consumer) => consumer.client.on_lost(now, peer, why, out),
             Node::Share(consumer) => consumer.client.on_lost(now, peer, why, out),
@@ -160,7 +160,7 @@ impl Node<'_> {
             (Node::Producer(producer), Timer::Producer(timer)) => producer.client.on_timer(now, timer, out),
             (Node::Consumer(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
             (Node::Share(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
-            // The timer is stale: it belongs to an earlier client of another kind with the same name.
+            // The timer is stale. It was set by an earlier client that had the same name but was of a different kind.
             _ => {}
         }
     }

@@ -66,12 +66,12 @@ impl Cluster {
     }
 
     /// The client of each open external connection. A client with several connections appears several times.
-    pub fn connected(&self) -> impl Iterator<Item = NodeId> {
+    pub fn connected_clients(&self) -> impl Iterator<Item = NodeId> {
         self.connections.values().map(|(client, _)| *client)
     }
 
     /// Whether any external client is or has been connected.
-    pub fn has_been_connected(&self) -> bool {
+    pub fn has_outside_clients(&self) -> bool {
         self.clients.values().any(|client| matches!(client, ClientNode::Outside(_)))
     }
 
@@ -100,14 +100,15 @@ impl Cluster {
         Some(Outside::Request { connection: *connection, call: *call, request: Rc::new(request) })
     }
 
-    /// The command in the form in which it is recorded: without most records of stock clients.
+    /// Returns a copy of the command for a recording. The copy omits most records from stock clients.
     pub fn for_recording(&self, command: &Command) -> Command {
         let Command::Outside(input) = command else { return command.clone() };
         let recorded = self.with_batches(input, |partition, batch| batch.for_recording(self.is_compacted(&partition.topic)));
         Command::Outside(recorded.unwrap_or_else(|| input.clone()))
     }
 
-    /// Marks the input's batches for compacted topics, so that a recording keeps their records. `None` if it has no such batches.
+    /// Returns a copy of the input in which batches for compacted topics are marked, so that a recording keeps their records. Returns
+    /// `None` if the input has no such batches.
     pub(super) fn with_kept_records(&self, input: &Outside) -> Option<Outside> {
         let Outside::Request { request, .. } = input else { return None };
         let Request::Produce { batches, .. } = &**request else { return None };
@@ -155,8 +156,8 @@ impl Cluster {
         }
     }
 
-    /// The node name for an external client: its client id, adjusted if that is not a valid name in commands or a running simulated client
-    /// has it.
+    /// The node name for an external client. This is its client id, changed if the id is not a valid name in commands or is already used by
+    /// a running simulated client.
     fn name_for(&self, client: &str) -> Rc<str> {
         let is_free = |name: &String| match self.client(name) {
             Some(node) => !self.is_up(node) || matches!(self.clients.get(&node), Some(ClientNode::Outside(_))),

@@ -17,11 +17,11 @@ use crate::sim::{MILLISECOND, SortedMap};
 use crate::world::command::{Command, NewCluster, Profile};
 use std::rc::Rc;
 
-pub(super) fn producer(configs: &Configs) -> Result<ProducerConfig, ConfigError> {
+pub(super) fn producer_config(configs: &Configs) -> Result<ProducerConfig, ConfigError> {
     ProducerConfig::new(&Config::new(Scope::Producer, configs)?)
 }
 
-pub(super) fn consumer(group: Option<&Rc<str>>, configs: &Configs) -> Result<ConsumerConfig, ConfigError> {
+pub(super) fn consumer_config(group: Option<&Rc<str>>, configs: &Configs) -> Result<ConsumerConfig, ConfigError> {
     let given = match group {
         Some(group) => ("group.id".into(), group.clone()),
         None => ("enable.auto.commit".into(), "false".into()),
@@ -29,23 +29,24 @@ pub(super) fn consumer(group: Option<&Rc<str>>, configs: &Configs) -> Result<Con
     ConsumerConfig::new(&Config::new(Scope::Consumer, &[&configs[..], &[given]].concat())?)
 }
 
-pub(super) fn share_consumer(configs: &Configs) -> Result<ShareConsumerConfig, ConfigError> {
+pub(super) fn share_consumer_config(configs: &Configs) -> Result<ShareConsumerConfig, ConfigError> {
     ShareConsumerConfig::new(&Config::new(Scope::Consumer, configs)?)
 }
 
 impl Command {
-    /// The configuration error of the client that this command opens, if any. Kafka's clients only throw a bare `ConfigException`.
+    /// The error in the configuration of the client that this command starts, if any. It has more detail than the bare `ConfigException`
+    /// that Kafka's clients throw.
     pub fn config_error(&self) -> Option<ConfigError> {
         match self {
-            Command::Producer { configs, .. } => producer(configs).err(),
-            Command::Consumer { group, configs, .. } => consumer(group.as_ref(), configs).err(),
-            Command::Share { configs, .. } => share_consumer(configs).err(),
+            Command::Producer { configs, .. } => producer_config(configs).err(),
+            Command::Consumer { group, configs, .. } => consumer_config(group.as_ref(), configs).err(),
+            Command::Share { configs, .. } => share_consumer_config(configs).err(),
             _ => None,
         }
     }
 }
 
-pub(super) fn broker(config: &Config, cluster: &NewCluster) -> BrokerSettings {
+pub(super) fn broker_settings(config: &Config, cluster: &NewCluster) -> BrokerSettings {
     let session_timeout = config.micros("broker.session.timeout.ms");
     BrokerSettings {
         heartbeat_interval: config.micros("broker.heartbeat.interval.ms"),
@@ -80,7 +81,7 @@ pub(super) fn broker(config: &Config, cluster: &NewCluster) -> BrokerSettings {
         retention_check_interval: config.micros("log.retention.check.interval.ms"),
         cleaner_backoff: config.bool("log.cleaner.enable").then(|| config.micros("log.cleaner.backoff.ms")),
         server: Rc::new(config.clone()),
-        topic_defaults: Rc::new(Config::of_topic(&SortedMap::new(), config)),
+        topic_defaults: Rc::new(Config::for_topic(&SortedMap::new(), config)),
         truncation: cluster.truncate,
         min_isr_gates_high_watermark: cluster.profile.min_isr_gates_high_watermark(),
         groups: groups(config, cluster.profile),
@@ -90,7 +91,7 @@ pub(super) fn broker(config: &Config, cluster: &NewCluster) -> BrokerSettings {
     }
 }
 
-pub(super) fn controller(config: &Config, cluster: &NewCluster) -> ControllerSettings {
+pub(super) fn controller_settings(config: &Config, cluster: &NewCluster) -> ControllerSettings {
     ControllerSettings {
         session_timeout: config.micros("broker.session.timeout.ms"),
         auto_leader_rebalance_enable: config.bool("auto.leader.rebalance.enable"),
@@ -123,7 +124,7 @@ fn zk(config: &Config, cluster: &NewCluster) -> ZkSettings {
         controlled_shutdown_max_retries: config.int("controlled.shutdown.max.retries"),
         controlled_shutdown_retry_backoff: config.micros("controlled.shutdown.retry.backoff.ms"),
         leader_imbalance_per_broker_percentage: config.int("leader.imbalance.per.broker.percentage"),
-        controller: controller(config, cluster),
+        controller: controller_settings(config, cluster),
     }
 }
 

@@ -6,8 +6,8 @@ use std::hash::{Hash, Hasher};
 
 const YEAR: Micros = 365 * 24 * 3_600 * SECOND;
 
-/// Hashes instants relative to `now`. Instants are recognized by their magnitude: the clock starts so far from zero that no offset, count
-/// or duration comes close.
+/// A hasher that hashes timestamps relative to `now`. It recognizes a timestamp by its magnitude: the clock starts at such a large value
+/// that no offset, count or duration comes close.
 struct RelativeTimeHasher {
     now: Micros,
     hasher: PortableHasher,

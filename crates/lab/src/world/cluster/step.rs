@@ -28,7 +28,7 @@ impl Cluster {
             Event::Timer { node, process, timer, origin } => self.timer_due(node, process, timer, origin),
             Event::Rate { node, number, origin } => {
                 (self.cause, self.origin) = (TraceCause::Stream, origin);
-                self.rate_due(node, number);
+                self.send_next_stream_record(node, number);
             }
             Event::Start { node, origin } => {
                 (self.cause, self.origin) = (TraceCause::Command, origin);
@@ -58,13 +58,13 @@ impl Cluster {
         self.step - self.steps_before_now
     }
 
-    /// The position in the run of a command that is applied now.
+    /// The current position in the run. A command that is applied now is recorded at this position.
     pub fn when(&self) -> When {
         let more_are_due = self.next_at().is_some_and(|next| next <= self.now);
         When { at: self.now, steps: more_are_due.then(|| self.steps_now()) }
     }
 
-    /// Whether the next step comes before the position `when`.
+    /// Whether the next event is due before the run reaches the position `when`.
     pub fn is_due_before(&self, when: When) -> bool {
         let done = if self.now == when.at { self.steps_now() } else { 0 };
         let is_counted = || when.steps.is_none_or(|steps| done < steps);
@@ -123,7 +123,7 @@ impl Cluster {
     }
 
     /// Lets a resumed process handle, in order, the inputs that were deferred while it was paused.
-    pub(super) fn catch_up(&mut self, node: NodeId) {
+    pub(super) fn handle_deferred_inputs(&mut self, node: NodeId) {
         let deferred = self.processes.get_mut(&node).map(|p| std::mem::take(&mut p.deferred)).unwrap_or_default();
         for what in deferred {
             match what {
@@ -169,7 +169,7 @@ impl Cluster {
                     if why != CallError::Unreachable {
                         out.fact(Fact::ConnectionLost { to: peer, why });
                     }
-                    node.on_lost(now, peer, why, out);
+                    node.on_connection_lost(now, peer, why, out);
                 });
                 self.connection_lost(to, number);
             }
@@ -195,7 +195,7 @@ impl Cluster {
         let mut next_call = self.next_call;
         let mut out = Effects::new(&mut rng, &mut next_call, std::mem::take(&mut self.buffer));
         let result = handler(self, self.now, &mut out);
-        let effects = out.into_list();
+        let effects = out.into_vec();
         self.next_call = next_call;
         if rng != before
             && let Some(process) = self.processes.get_mut(&node)
@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     fn apply_effects(&mut self, node: NodeId, process: u64, mut effects: Vec<Effect>) {
-        // Only facts serve as causes. Fetches and heartbeats that emit no fact pass on the origin that they received.
+        // If the node emitted no fact, as for most fetches and heartbeats, its messages keep the origin of the input that it handled.
         let has_facts = effects.iter().any(|effect| matches!(effect, Effect::Fact(_)));
         let origin = if has_facts { Origin::Fact(self.fact_count) } else { self.origin };
         self.network.set_origin(origin);

@@ -24,7 +24,7 @@ impl Cluster {
     }
 
     /// How long an application is interrupted before it sends its next record.
-    pub(super) fn interruption(&mut self) -> Micros {
-        if self.is_uneven() && self.network_rng.ratio(1, 2) { self.network_rng.mostly_short(MAX_INTERRUPTION_DURATION) } else { 0 }
+    pub(super) fn interruption_duration(&mut self) -> Micros {
+        if self.is_uneven() && self.network_rng.ratio(1, 2) { self.network_rng.skewed_up_to(MAX_INTERRUPTION_DURATION) } else { 0 }
     }
 }

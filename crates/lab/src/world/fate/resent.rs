@@ -22,11 +22,11 @@ struct RecentBatch {
     latest_ms: i64,
     /// Whether the client had sent this batch before.
     is_retry: bool,
-    /// `None` while the client is waiting for the response.
+    /// Whether the batch was acknowledged, or `None` while the client is waiting for the response.
     acknowledged: Option<bool>,
 }
 
-/// The latest batches of a partition from clients that aren't idempotent.
+/// Detects retries in one partition by remembering the latest batches from clients that aren't idempotent.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct RetryDetector {
     recent: VecDeque<RecentBatch>,
@@ -38,7 +38,7 @@ pub(super) struct RetryDetector {
 pub(super) enum RetryAnomaly {
     /// The log has these records already.
     Duplicate(Vec<OffsetRange>),
-    /// The batch was stored after later records with the same key. Keys that the recording omits are assumed to match.
+    /// The batch was stored after later records with the same key. If the recording omits the keys, they are assumed to be equal.
     Reordered,
 }
 
@@ -75,7 +75,7 @@ impl RetryDetector {
 
     fn find(&mut self, new: &RecentBatch, batch: &RecordBatch, log: &Log) -> Option<RetryAnomaly> {
         let own = || self.recent.iter().filter(|old| old.client == new.client);
-        // An original that a cut link delayed can also arrive after its retry.
+        // The original batch can also arrive after its retry, if a cut network link delayed it.
         let is_same = |old: &&RecentBatch| {
             let is_one_of_two = if new.is_retry { !old.is_retry && old.acknowledged != Some(true) } else { old.is_retry };
             is_one_of_two && (old.crc, old.first_ms) == (new.crc, new.first_ms)

@@ -29,7 +29,7 @@ pub(crate) fn starts_action(word: &str) -> bool {
 }
 
 /// Parses `on Produce orders-0 nth=3 kill 1`, or `on off`.
-pub(super) fn on(line: &mut LineParser) -> Parsed<Command> {
+pub(super) fn parse_on(line: &mut LineParser) -> Parsed<Command> {
     if is_last(line, "off") {
         line.words.next();
         return Ok(Command::Off(None));
@@ -41,7 +41,7 @@ pub(super) fn on(line: &mut LineParser) -> Parsed<Command> {
         line.words.next();
         return Ok(Command::Off(Some(occurrence)));
     }
-    line.request = Api::awaitable_named(&occurrence.name);
+    line.request = Api::find_awaitable(&occurrence.name);
     let errors = line.request.map(injectable_errors).unwrap_or_default();
     let command = match line.next_if(|word| word.text == "error" && !errors.is_empty()) {
         Some(_) => {
@@ -54,7 +54,7 @@ pub(super) fn on(line: &mut LineParser) -> Parsed<Command> {
 }
 
 /// Parses the optional trigger of `wait on`.
-pub(super) fn wait_trigger(line: &mut LineParser) -> Parsed<Option<Trigger>> {
+pub(super) fn parse_wait_trigger(line: &mut LineParser) -> Parsed<Option<Trigger>> {
     if line.words.as_slice().is_empty() {
         return Ok(None);
     }
@@ -81,7 +81,7 @@ fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
     let given: Vec<Word> = line.words.by_ref().take(count).collect();
     let end = line.words.as_slice().first().map_or(line.end, |word| word.column);
     let mut given = LineParser { words: given.into_iter(), end, request: None, nesting_depth: 0 };
-    let known = if Api::awaitable_named(name).is_some() { REQUEST_TRIGGER_OPTIONS } else { FACT_TRIGGER_OPTIONS };
+    let known = if Api::find_awaitable(name).is_some() { REQUEST_TRIGGER_OPTIONS } else { FACT_TRIGGER_OPTIONS };
     let mut options = given.options(known, None).map_err(|error| match error.expected {
         Expected::Option(known) => ParseError { expected: Expected::Then(known), ..error },
         _ => error,
@@ -96,9 +96,9 @@ fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
     Ok((occurrence, options))
 }
 
-/// Parses `delay request 2s` or `lose response`. The fault applies to the triggering request or, as in `lose response p1 1`, to a request
-/// in flight.
-pub(super) fn fault(word: &Word, request: Option<Api>, line: &mut LineParser) -> Parsed<Command> {
+/// Parses a request fault, such as `delay request 2s` or `lose response`. By default the fault applies to the triggering request. If a
+/// client and a server are named, as in `lose response p1 1`, it applies to a request in flight between them.
+pub(super) fn parse_request_fault(word: &Word, request: Option<Api>, line: &mut LineParser) -> Parsed<Command> {
     let part = line.choice(PARTS)?;
     let fault = match word.text.as_str() {
         "delay" => RequestFault::Delay(part, line.next(Expected::Duration)?.duration()?),

@@ -10,7 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::{GeneralPurpose, URL_SAFE_NO_PAD};
 use std::rc::Rc;
 
-/// The base64 encoding of a request's bytes in a line.
+/// The base64 variant that encodes a request's bytes in an `outside` command.
 pub(in crate::world) const REQUEST_BASE64: GeneralPurpose = URL_SAFE_NO_PAD;
 
 /// Converts a client id into a name that is valid in commands.
@@ -23,7 +23,7 @@ pub(in crate::world) fn client_name(text: &str) -> String {
     }
 }
 
-pub(super) fn outside(line: &mut LineParser) -> Parsed<Outside> {
+pub(super) fn parse_outside(line: &mut LineParser) -> Parsed<Outside> {
     let connection = line.next(Expected::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
     Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x')])? {
         'c' => {
@@ -56,6 +56,6 @@ fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
 fn is_nested(bytes: &[u8]) -> bool {
     let wrapped = |request| AdminRequest::Validate(Box::new(request));
     let twice = Request::Admin(wrapped(wrapped(AdminRequest::DeleteTopics(Vec::new()))));
-    // The prefix is one tag byte for each of the three enum variants.
+    // The first three bytes are the tags of the three nested enum variants.
     postcard::to_allocvec(&twice).is_ok_and(|twice| bytes.starts_with(&twice[..3]))
 }

@@ -3,7 +3,7 @@
 use super::{Expected, LineParser, Parsed, describe};
 use crate::world::command::Promise;
 
-pub(super) fn promise(line: &mut LineParser) -> Parsed<Promise> {
+pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
     let within = |line: &mut LineParser| line.next(Expected::Duration)?.duration();
     let known = [
         ("nothing-lost", 'l'),

@@ -5,8 +5,8 @@ use crate::kafka::config::{Scope, lookup};
 use crate::world::command::Command;
 
 impl Command {
-    /// A copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the command neither has that setting
-    /// nor creates something that supports it. With `of`, only the command of that client or topic is changed.
+    /// Returns a copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the setting does not apply to
+    /// this command. If `of` names a client or topic, the setting applies only to the command for that client or topic.
     pub(crate) fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
@@ -26,13 +26,13 @@ impl Command {
         words.into_iter().find(|word| word.name.as_deref() == Some(name)).map(|word| word.text)
     }
 
-    /// The command's line, or `None` for `outside` and `world`, whose lines are long and have no settings.
+    /// The command as text, or `None` for `outside` and `world` commands, which are long and have no settings.
     fn settings_line(&self) -> Option<String> {
         (!matches!(self, Command::Outside(_) | Command::World(_))).then(|| self.to_string())
     }
 
-    /// Whether the command creates something that supports this setting. A name that exists in several scopes belongs to the first of
-    /// clients, topics and brokers.
+    /// Whether the command creates something that supports this setting. If the name exists in several scopes, clients take precedence over
+    /// topics, and topics over brokers.
     fn supports_setting(&self, name: &str) -> bool {
         let is_known = |scope| lookup(scope, name).is_some();
         let is_of_clients = is_known(Scope::Producer) || is_known(Scope::Consumer);

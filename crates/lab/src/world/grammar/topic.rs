@@ -1,4 +1,4 @@
-//! Parses `topic …`: a new topic, or one that starts in the state that it has in another cluster.
+//! Parses the `topic` command. It creates either a new topic or a topic with partition states copied from another cluster.
 
 use super::{Expected, LineParser, Options, Parsed, Word, brokers, node_id};
 use crate::kafka::config::Scope;
@@ -6,7 +6,7 @@ use crate::world::command::{Command, NO_LEADER, PARTITION_LISTS, PartitionRegist
 
 const TOPIC_OPTIONS: &[&str] = &["partitions", "replication", "replicas", "leader", "isr", "elr", "lastKnownElr", "adding", "removing"];
 
-pub(super) fn topic(line: &mut LineParser) -> Parsed<Command> {
+pub(super) fn parse_topic(line: &mut LineParser) -> Parsed<Command> {
     let topic = line.topic()?;
     let mut options = line.options(TOPIC_OPTIONS, Some(Scope::Topic))?;
     let placement = match options.take("replicas") {
@@ -33,7 +33,7 @@ pub(super) fn topic(line: &mut LineParser) -> Parsed<Command> {
     }
 }
 
-/// Broker ids for each partition: `1,2/2,3`.
+/// Parses one list of broker ids per partition, such as `1,2/2,3`.
 fn lists(word: &Word) -> Parsed<Vec<Vec<i32>>> {
     word.text.split('/').map(brokers).collect::<Option<_>>().ok_or_else(|| word.error(Expected::Brokers))
 }

@@ -26,8 +26,8 @@ impl Paste {
         Some(whole.commands().iter().map(|command| format!("{command}\n")).collect())
     }
 
-    /// Adds the partitions that are not described or not understood. Each is assumed to be in sync on the brokers of the nearest described
-    /// partition, because `--under-replicated-partitions` prints only unhealthy partitions.
+    /// Adds the partitions that are missing from the text or could not be parsed. Each is placed on the brokers of the nearest described
+    /// partition. They are assumed to be in sync, because `--under-replicated-partitions` omits healthy partitions.
     fn add_missing_partitions(&mut self) {
         let down = self.down_brokers();
         let running = self.brokers.iter().map(|broker| broker.id).find(|id| !down.contains(id));
@@ -92,21 +92,22 @@ impl Paste {
         self.remarks.append(&mut remarks);
     }
 
-    /// The brokers that are assumed to be down: they have replicas, but are neither in the ISR nor an adding replica of any partition with
-    /// a leader.
+    /// The brokers that are assumed to be down. A broker that has replicas is assumed to be down unless some partition with a leader lists
+    /// it in its ISR or its adding replicas.
     fn down_brokers(&self) -> Vec<i32> {
-        let of = |id: i32| self.states().filter(move |state| state.replicas.contains(&id));
+        let of = |id: i32| self.partition_states().filter(move |state| state.replicas.contains(&id));
         let lives = |id: i32| of(id).any(|p| p.leader != NO_LEADER && (p.isr.contains(&id) || p.adding_replicas.contains(&id)));
         let ids = self.brokers.iter().map(|broker| broker.id);
         ids.filter(|id| of(*id).next().is_some() && !lives(*id) && !self.running.contains(id)).collect()
     }
 
     /// The states of all partitions that were parsed successfully.
-    pub fn states(&self) -> impl Iterator<Item = &PartitionRegistration> {
+    pub fn partition_states(&self) -> impl Iterator<Item = &PartitionRegistration> {
         self.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|partition| partition.state.as_ref())
     }
 
-    /// Whether the cluster has no eligible leader replicas: the tools print `N/A`, or an ISR is below the minimum and every ELR is empty.
+    /// Whether the cluster appears to have eligible leader replicas (ELR) disabled. One sign is that the tools print `N/A`. The other is
+    /// that every ELR is empty although some ISR is below `min.insync.replicas`.
     fn has_no_elr(&self) -> bool {
         let default = self.defaults().int("min.insync.replicas");
         let (mut short, mut kept) = (false, false);

@@ -19,10 +19,10 @@ use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::job::{JobControl, JobProgress, JobRequest};
 use kafka_playground::search::odds::{Disruption, OddsPlan, TrialOutcome};
 use kafka_playground::search::schedule::ReportedRun;
-use kafka_playground::search::traffic::{has_stream, senders};
+use kafka_playground::search::traffic::{has_stream, writing_producers};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
-use kafka_playground::text::odds::{chart, decided_here, decided_now, result, run_name};
+use kafka_playground::text::odds::{chart_title, describe_result, point_of_no_return_caption, point_of_no_return_label, run_name};
 use kafka_playground::world::World;
 use kafka_playground::world::command::Promise;
 use std::collections::BTreeSet;
@@ -31,7 +31,7 @@ use view::{OddsPanel, OddsResultView, OddsView, OpenedRunView};
 use yew::{Html, html};
 
 const RUNS_PER_SETTING: usize = 1_000;
-/// The first producer's default send rate, which is high enough for a loss to occur.
+/// The default send rate of the first producer. It is high enough that records can be lost.
 const DEFAULT_RECORDS_PER_SECOND: u32 = 10;
 /// The height of the chart above the timeline, as a multiple of a small chart's height.
 const CHART_ROWS: usize = 3;
@@ -54,7 +54,7 @@ impl Default for OddsState {
 
 /// An odds calculation that is running, stopped or finished.
 struct OddsJob {
-    /// The instant from which the runs differ. `commands` is the number of commands applied by then.
+    /// The formatted time at which the simulated runs start to diverge.
     at: Rc<str>,
     commands: usize,
     /// The names of the producers that send in the runs.
@@ -63,7 +63,7 @@ struct OddsJob {
     is_running: bool,
     has_worker_failed: bool,
     pace: TimeEstimator,
-    /// The index of the setting for which the user last requested a run.
+    /// The index of the setting whose example run the user last asked to open.
     requested_setting: usize,
     opened: Option<OpenedRun>,
 }
@@ -74,7 +74,7 @@ struct OpenedRun {
     outcome: TrialOutcome,
     run: FoundRun,
     lang: Lang,
-    /// The instant from which the loss of the record was unavoidable, once that is known.
+    /// The instant at which the loss of the record became unavoidable, or `None` until that has been computed.
     decided: Option<Micros>,
     id: RunId,
 }
@@ -113,7 +113,7 @@ impl OddsState {
                     opened.show(screen);
                 }
                 screen.run.session.borrow_mut().player.playing = false;
-                screen.run.time(TimeAct::At(*at));
+                screen.run.apply_time_act(TimeAct::At(*at));
             }
         }
     }
@@ -131,7 +131,7 @@ impl OddsState {
         self.error = None;
         self.job = Some(OddsJob {
             at: clock_at(lab.now()),
-            commands: lab.applied(),
+            commands: lab.applied_count(),
             senders: sender_names(lab.world()),
             counts: Rc::default(),
             is_running: self.worker.is_some(),
@@ -204,7 +204,7 @@ impl OddsJob {
     /// A text summary of the results for each setting.
     fn result(&self, lang: Lang) -> String {
         let told = self.counts.iter().map(|count| {
-            let result = result(lang, [count.lost_at.len(), count.runs]);
+            let result = describe_result(lang, [count.lost_at.len(), count.runs]);
             if count.setting.is_empty() { result } else { format!("{}: {result}", count.setting) }
         });
         told.collect::<Vec<_>>().join(". ")
@@ -213,13 +213,13 @@ impl OddsJob {
     fn open(&mut self, event: &Disruption, outcome: &TrialOutcome, screen: &mut Screen) {
         let lang = screen.ui.lang;
         let Some(run) = FoundRun::of_odds(lang, event, outcome, self.commands) else { return };
-        let id = screen.run.session.borrow().runs.present();
+        let id = screen.run.session.borrow().runs.current_id();
         let mut opened = OpenedRun { setting_index: self.requested_setting, outcome: outcome.clone(), run, lang, decided: None, id };
         opened.show(screen);
         self.opened = Some(opened);
     }
 
-    /// Updates the overlays of the opened run, including the chart above its timeline that shows when the other runs lost records.
+    /// Updates the overlays of the opened run. One of them is a chart above the timeline, which shows when the other runs lost records.
     fn refresh(&mut self, event: &Disruption, screen: &mut Screen) {
         let Some(opened) = self.opened.as_mut().filter(|opened| opened.is_shown(screen)) else { return };
         let lang = screen.ui.lang;
@@ -237,14 +237,14 @@ impl OddsJob {
             screen.run.overlay.chain = Some(opened.run.view.steps.clone());
         }
         if opened.decided.is_some_and(|at| at + EPOCH == now) {
-            let (headline, because) = decided_now(lang);
+            let (headline, because) = point_of_no_return_caption(lang);
             screen.run.narration.set_caption(headline, because);
             // The rail already shows the explanation.
             screen.run.narration.why = None;
         }
         // A phone has no room for the chart.
         if let Some(count) = self.counts.get(opened.setting_index).filter(|_| screen.run.scene.layout.mode != LayoutMode::Narrow) {
-            let mark = opened.decided.map(|at| (at + EPOCH, decided_here(lang)));
+            let mark = opened.decided.map(|at| (at + EPOCH, point_of_no_return_label(lang)));
             screen.run.overlay.odds = Some(loss_chart(lang, count, &screen.run.timeline.axes.axis, [now, end], mark));
         }
     }
@@ -270,12 +270,12 @@ impl OddsJob {
 impl OpenedRun {
     /// Whether this run is displayed.
     fn is_shown(&self, screen: &Screen) -> bool {
-        self.id == screen.run.session.borrow().runs.present()
+        self.id == screen.run.session.borrow().runs.current_id()
     }
 
     fn show(&mut self, screen: &mut Screen) {
         open_run(&self.run.player, &self.run.name, screen);
-        self.id = screen.run.session.borrow().runs.present();
+        self.id = screen.run.session.borrow().runs.current_id();
     }
 }
 
@@ -289,24 +289,24 @@ impl FoundRun {
 
 /// The names of the producers that send in the runs, separated by commas.
 fn sender_names(world: &World) -> Rc<str> {
-    senders(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
+    writing_producers(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
 /// Charts the cumulative number of runs that lost a record, up to the end of the displayed run.
 fn loss_chart(lang: Lang, count: &LossCount, axis: &TimeAxis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {
     let mut points: Vec<(X, i64)> = Vec::new();
     for (lost, at) in (1..).zip(count.lost_at.iter().take_while(|at| **at + EPOCH <= end)) {
-        let x = axis.x(at + EPOCH);
+        let x = axis.x_at(at + EPOCH);
         points.pop_if(|(before, _)| *before == x);
         points.push((x, lost));
     }
     ChartView {
-        name: chart(lang, &count.setting, count.runs).into(),
+        name: chart_title(lang, &count.setting, count.runs).into(),
         is_meter: false,
-        is_trouble: true,
+        indicates_problem: true,
         rows: CHART_ROWS,
         points,
-        now: count.lost_at.iter().take_while(|at| **at + EPOCH <= now).count() as i64,
-        mark: mark.map(|(at, words)| (axis.x(at), words.into())),
+        value_at_playhead: count.lost_at.iter().take_while(|at| **at + EPOCH <= now).count() as i64,
+        mark: mark.map(|(at, words)| (axis.x_at(at), words.into())),
     }
 }

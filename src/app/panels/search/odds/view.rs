@@ -1,14 +1,17 @@
 //! Renders the "How likely is it?" panel: the plan for each run, the result bars, and the explanation of an opened run.
 
 use crate::app::act::{Act, OddsAct};
-use crate::app::stage::why::{ChainLine, row_with_action};
+use crate::app::stage::why::{ChainLine, render_row_with_action};
 use crate::app::ui::{FormFields, Ui, ViewProps, rich};
 use kafka_playground::search::counting::LossCount;
 use kafka_playground::search::odds::{Disruption, OddsPlan};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
-use kafka_playground::text::odds::{conditions, decided, event, margin, outcome_label, progress, result, sends};
-use kafka_playground::text::search::{number, time_left};
+use kafka_playground::text::odds::{
+    confidence_interval_label, describe_conditions, describe_point_of_no_return, describe_result, disruption_label, outcome_label,
+    progress_label, send_rate_label,
+};
+use kafka_playground::text::search::{format_thousands, time_left_label};
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
@@ -38,7 +41,7 @@ impl Default for OddsView {
 /// The results of the runs so far.
 #[derive(Clone, PartialEq)]
 pub(super) struct OddsResultView {
-    /// The instant from which the runs differ.
+    /// The formatted time at which the simulated runs start to diverge.
     pub(super) at: Rc<str>,
     pub(super) senders: Rc<str>,
     pub(super) counts: Rc<Vec<LossCount>>,
@@ -61,7 +64,7 @@ pub(super) fn OddsPanel(ViewProps { ui, view }: &ViewProps<OddsView>) -> Html {
     let form = use_node_ref();
     html! {
         <section class="panel search odds">
-            { ui.title(Word::HowLikely, Html::default()) }
+            { ui.panel_header(Word::HowLikely, Html::default()) }
             { view.answer.as_ref().map_or_else(|| plan_form(ui, view, &form), |answer| result_section(ui, &view.plan, answer)) }
         </section>
     }
@@ -71,39 +74,39 @@ fn plan_form(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
     let OddsView { plan, events, has_stream, senders, refused, .. } = view;
     let oninput = {
         let (form, events) = (form.clone(), events.clone());
-        ui.act_of(move |_: InputEvent| {
-            let fields = FormFields::of(form.cast::<HtmlFormElement>()?)?;
+        ui.filter_callback(move |_: InputEvent| {
+            let fields = FormFields::from_form(form.cast::<HtmlFormElement>()?)?;
             let event = events.get(fields.number("event").unwrap_or(0) as usize)?.clone();
             Some(Act::Odds(OddsAct::Choose(OddsPlan { event, rate: fields.number("rate").map(|rate| rate as u32) })))
         })
     };
     let done = |(index, of): (usize, &Disruption)| {
-        html! { <label><input type="radio" name="event" value={index.to_string()} checked={plan.event == *of} />{ event(ui.lang, of) }</label> }
+        html! { <label><input type="radio" name="event" value={index.to_string()} checked={plan.event == *of} />{ disruption_label(ui.lang, of) }</label> }
     };
     let sent = |rate: &Option<u32>| {
         let value = rate.map(|rate| rate.to_string()).unwrap_or_default();
-        html! { <label><input type="radio" name="rate" {value} checked={plan.rate == *rate} />{ sends(ui.lang, *rate) }</label> }
+        html! { <label><input type="radio" name="rate" {value} checked={plan.rate == *rate} />{ send_rate_label(ui.lang, *rate) }</label> }
     };
     html! {
-        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Odds(OddsAct::Begin)))}>
+        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit_callback(|_| Some(Act::Odds(OddsAct::Begin)))}>
             if events.len() > 1 {
-                <fieldset><legend>{ ui.say(Word::WhatIsDone) }</legend>{ for events.iter().enumerate().map(done) }</fieldset>
+                <fieldset><legend>{ ui.translate(Word::WhatIsDone) }</legend>{ for events.iter().enumerate().map(done) }</fieldset>
             } else {
-                <h3>{ event(ui.lang, &plan.event) }</h3>
+                <h3>{ disruption_label(ui.lang, &plan.event) }</h3>
             }
-            <p>{ ui.say(Word::HowLikelyLead) }</p>
+            <p>{ ui.translate(Word::HowLikelyLead) }</p>
             if !senders.is_empty() {
                 <fieldset>
-                    <legend>{ ui.say(Word::SentMeanwhile) }{ " " }<span class="kicker">{ &**senders }</span></legend>
+                    <legend>{ ui.translate(Word::SentMeanwhile) }{ " " }<span class="kicker">{ &**senders }</span></legend>
                     { for RATES.iter().filter(|rate| rate.is_some() || *has_stream).map(sent) }
                 </fieldset>
             } else {
-                <p class="bad">{ ui.say(Word::NothingToLose) }</p>
+                <p class="bad">{ ui.translate(Word::NothingToLose) }</p>
             }
             if let Some(refused) = refused {
                 <p class="bad" role="alert">{ refused }</p>
             }
-            <button class="button is-primary">{ ui.say(Word::CountRuns) }{ " " }<kbd>{ "Enter" }</kbd></button>
+            <button class="button is-primary">{ ui.translate(Word::CountRuns) }{ " " }<kbd>{ "Enter" }</kbd></button>
         </form>
     }
 }
@@ -111,19 +114,19 @@ fn plan_form(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
 fn result_section(ui: &Ui, plan: &OddsPlan, answer: &OddsResultView) -> Html {
     let runs = answer.counts.iter().map(|count| count.runs).min().unwrap_or_default();
     let button = |word: Word, act: OddsAct| {
-        html! { <button type="button" class="button" onclick={ui.act(Act::Odds(act))}>{ ui.say(word) }</button> }
+        html! { <button type="button" class="button" onclick={ui.callback(Act::Odds(act))}>{ ui.translate(word) }</button> }
     };
     let can_open = !answer.has_worker_failed && runs > 0;
     html! {
         <>
-            <p>{ rich(&conditions(ui.lang, plan, &answer.senders, &answer.at)) }</p>
+            <p>{ rich(&describe_conditions(ui.lang, plan, &answer.senders, &answer.at)) }</p>
             { for answer.counts.iter().enumerate().map(|(of, count)| bars(ui, of, count, can_open)) }
             if can_open {
-                <p class="dim">{ ui.say(Word::ClickBar) }{ " " }{ ui.say(Word::OddsDependOn) }</p>
+                <p class="dim">{ ui.translate(Word::ClickBar) }{ " " }{ ui.translate(Word::OddsDependOn) }</p>
             }
             if runs < super::RUNS_PER_SETTING {
                 <label class="odds-progress num">
-                    { progress(ui.lang, [runs, super::RUNS_PER_SETTING]) }
+                    { progress_label(ui.lang, [runs, super::RUNS_PER_SETTING]) }
                     <progress value={runs.to_string()} max={super::RUNS_PER_SETTING.to_string()} />
                 </label>
             }
@@ -138,10 +141,10 @@ fn result_section(ui: &Ui, plan: &OddsPlan, answer: &OddsResultView) -> Html {
                 }
             </div>
             if answer.is_running {
-                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left(ui.lang, time))) }{ ui.say(Word::CountingGoesOn) }</p>
+                <p class="dim">{ answer.remaining.map(|time| format!("{}. ", time_left_label(ui.lang, time))) }{ ui.translate(Word::CountingGoesOn) }</p>
             }
             if answer.has_worker_failed {
-                <p class="bad" role="alert">{ ui.say(Word::CountingBrokeOff) }</p>
+                <p class="bad" role="alert">{ ui.translate(Word::CountingBrokeOff) }</p>
             }
             { answer.opened.as_ref().map(|opened| why(ui, opened)) }
         </>
@@ -155,7 +158,7 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
         let width = format!("{}%", runs as f64 * 100.0 / count.runs.max(1) as f64);
         let inner = html! {
             <>
-                <b class="num">{ number(runs as u64) }</b>
+                <b class="num">{ format_thousands(runs as u64) }</b>
                 <svg width="100%" height="10" aria-hidden="true">
                     <rect class="odds-track" width="100%" height="10" rx="2" />
                     <rect class="odds-share" {width} height="10" rx="2" />
@@ -165,16 +168,16 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
         };
         let loses_too = loses.to_string();
         if can_open && runs > 0 {
-            html! { <button type="button" class="odds-bar" data-loses={loses_too} onclick={ui.act(Act::Odds(OddsAct::Open(of, loses)))}>{ inner }</button> }
+            html! { <button type="button" class="odds-bar" data-loses={loses_too} onclick={ui.callback(Act::Odds(OddsAct::Open(of, loses)))}>{ inner }</button> }
         } else {
             html! { <div class="odds-bar" data-loses={loses_too}>{ inner }</div> }
         }
     };
     html! {
         <div class="odds-setting" role="group" aria-label={count.setting.clone()}>
-            <h3><code>{ &count.setting }</code>{ " " }<span class="kicker">{ ui.say(if of == 0 { Word::PresentSetting } else { Word::OtherSetting }) }</span></h3>
+            <h3><code>{ &count.setting }</code>{ " " }<span class="kicker">{ ui.translate(if of == 0 { Word::PresentSetting } else { Word::OtherSetting }) }</span></h3>
             if count.runs > 0 {
-                <p><b>{ result(ui.lang, [lost, count.runs]) }</b><br /><span class="dim num">{ margin(ui.lang, [lost, count.runs]) }</span></p>
+                <p><b>{ describe_result(ui.lang, [lost, count.runs]) }</b><br /><span class="dim num">{ confidence_interval_label(ui.lang, [lost, count.runs]) }</span></p>
             }
             { bar(true, lost) }
             { bar(false, count.runs - lost) }
@@ -182,21 +185,21 @@ fn bars(ui: &Ui, of: usize, count: &LossCount, can_open: bool) -> Html {
     }
 }
 
-/// Renders why a run lost its record and when the loss became unavoidable. For a run without a loss, renders its steps.
+/// Renders why a run lost a record and when the loss became unavoidable. For a run without a loss, lists what happened instead.
 fn why(ui: &Ui, OpenedRunView { steps, loses, decided: at }: &OpenedRunView) -> Html {
     let title = if *loses { Word::HowItBreaks } else { Word::HowItWent };
-    let step = |line: (usize, &ChainLine)| row_with_action(ui, line, Act::Odds(OddsAct::At(steps[line.0].at)));
+    let step = |line: (usize, &ChainLine)| render_row_with_action(ui, line, Act::Odds(OddsAct::At(steps[line.0].at)));
     html! {
         <>
-            <h3>{ ui.say(title) }</h3>
+            <h3>{ ui.translate(title) }</h3>
             if let Some(at) = at {
-                <button type="button" class="odds-decided" onclick={ui.act(Act::Odds(OddsAct::At(at + EPOCH)))}>
-                    { rich(&decided(ui.lang, Some(*at))) }
+                <button type="button" class="odds-decided" onclick={ui.callback(Act::Odds(OddsAct::At(at + EPOCH)))}>
+                    { rich(&describe_point_of_no_return(ui.lang, Some(*at))) }
                 </button>
             } else if *loses {
-                <p class="odds-decided">{ rich(&decided(ui.lang, None)) }</p>
+                <p class="odds-decided">{ rich(&describe_point_of_no_return(ui.lang, None)) }</p>
             }
-            <ol class="chain" aria-label={ui.say(title)}>{ for steps.iter().enumerate().map(step) }</ol>
+            <ol class="chain" aria-label={ui.translate(title)}>{ for steps.iter().enumerate().map(step) }</ol>
         </>
     }
 }

@@ -19,7 +19,7 @@ pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentB
     assignment
 }
 
-/// The partitions that change owners, with their new owner.
+/// Maps each partition that changes owners to its new owner.
 fn transferring_partitions(members: &[Subscriber], assignment: &AssignmentByMember) -> SortedMap<TopicPartition, Rc<str>> {
     let mut added = SortedMap::new();
     let mut revoked = BTreeSet::new();

@@ -36,7 +36,7 @@ pub enum Assignor {
     Range,
     /// Distributes all partitions over the members in turn.
     RoundRobin,
-    /// Keeps partitions with their previous owners, although members revoke all partitions during a rebalance.
+    /// Keeps partitions with their previous owners where possible. Members still revoke all partitions during a rebalance.
     Sticky,
     /// Keeps partitions with their owners. A partition that moves is revoked in one rebalance and assigned in the next.
     CooperativeSticky,
@@ -56,7 +56,7 @@ impl Assignor {
     }
 
     /// The name of the assignor's Java class, without the package.
-    pub const fn class(self) -> &'static str {
+    pub const fn class_name(self) -> &'static str {
         match self {
             Assignor::Range => "RangeAssignor",
             Assignor::RoundRobin => "RoundRobinAssignor",
@@ -69,8 +69,8 @@ impl Assignor {
         Assignor::ALL.iter().copied().find(|assignor| assignor.name() == name)
     }
 
-    /// Assigns the partitions of all subscribed topics. Every member gets an entry in the result. Topics without partitions are ignored,
-    /// and the members' ownership claims may be stale or conflicting.
+    /// Assigns the partitions of all subscribed topics. Every member gets an entry in the result. Topics without partitions are ignored.
+    /// The owned partitions that members report may be stale or conflicting.
     pub fn assign(self, topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
         let subscribed = |topic: &Topic| members.iter().any(|member| member.subscription.topics.contains(topic));
         let known = topics.iter().filter(|(topic, partitions)| !partitions.is_empty() && subscribed(topic));

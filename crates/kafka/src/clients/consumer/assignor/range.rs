@@ -1,4 +1,4 @@
-//! The range assignor: each member gets consecutive partitions of every topic, in its own rack if that is possible.
+//! The range assignor: each member gets consecutive partitions of every topic, preferring partitions with a replica in the member's rack.
 
 use super::{AssignmentByMember, Subscriber, TopicRacks, empty_assignment, member_order, partition_order, rack_of, use_racks};
 use crate::java;
@@ -19,7 +19,7 @@ struct TopicState<'a> {
     unassigned: BTreeSet<i32>,
     assigned: SortedMap<Rc<str>, usize>,
     quota: usize,
-    /// How many members may still get one more than the quota.
+    /// How many more members may get one partition more than the quota.
     extras: usize,
 }
 
@@ -104,7 +104,8 @@ pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentB
     assignment
 }
 
-/// Topics with the same members and number of partitions are co-partitioned: equal partitions go to the same member.
+/// Assigns partitions to members in a matching rack. Topics with the same subscribers and partition count are co-partitioned: partitions
+/// with the same number go to the same member.
 fn assign_matching_racks(states: &mut [TopicState<'_>], assignment: &mut AssignmentByMember) {
     let mut groups: SortedMap<(Vec<Rc<str>>, usize), Vec<usize>> = SortedMap::new();
     for (i, state) in states.iter().enumerate() {

@@ -22,11 +22,11 @@ const MAX_FAILED_BATCHES: usize = 16;
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct OutsideNode {
     pub name: Rc<str>,
-    /// `None` if the client does not report its library.
+    /// The client's Kafka library, or `None` if the client does not report it.
     pub library: Option<Library>,
-    /// When the client connected.
+    /// The time at which the client connected.
     pub since: Micros,
-    /// When the client last sent a request.
+    /// The time at which the client last sent a request.
     pub last_request_at: Micros,
     /// The partitions that the client writes to.
     pub writes: SortedMap<TopicPartition, OutsideWrite>,
@@ -35,7 +35,8 @@ pub struct OutsideNode {
     pub reads: SortedMap<TopicPartition, OutsideRead>,
     /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
-    /// The assignment of each of the client's members in that group. Several programs can share a client id.
+    /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
+    /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
     /// The checksums and errors of failed batches, which the client may retry.
     failed: SortedMap<TopicPartition, Vec<(u32, OutsideFailure)>>,
@@ -45,7 +46,7 @@ pub struct OutsideNode {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct OutsideWrite {
     pub acks: i16,
-    /// When the client started waiting for an ack, if it is still waiting.
+    /// The time at which the client started waiting for an ack, or `None` if it is not waiting.
     pub waits_since: Option<Micros>,
     /// The number of requests without a response.
     pub open: u32,
@@ -92,8 +93,8 @@ pub struct OutsideRead {
 }
 
 impl OutsideNode {
-    /// `before` is the disconnected client that had this name. It may be the same program, so its failed batches are kept to recognize
-    /// retries.
+    /// Creates the state of a newly connected client. `before` is the disconnected client that last had this name. Its failed batches are
+    /// carried over to recognize retries, because both clients may be the same program.
     pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
         OutsideNode {
             name,
@@ -109,8 +110,8 @@ impl OutsideNode {
         }
     }
 
-    /// Since when the client has been waiting for acks without receiving any.
-    pub fn waits_since(&self) -> Option<Micros> {
+    /// The time since which the client has been waiting without receiving any ack, or `None` if it is not waiting.
+    pub fn waiting_since(&self) -> Option<Micros> {
         let first = self.writes.values().filter_map(|write| write.waits_since).min()?;
         Some(self.last_ack.map_or(first, |last| last.max(first)))
     }
@@ -141,7 +142,8 @@ impl OutsideNode {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
-            // Consumers with manual assignment commit too. So do tools that reset a group, but those read no partitions.
+            // An offset commit also reveals the group of a consumer with manual assignment. Ignore commits from tools that reset a group's
+            // offsets, which read no partitions.
             Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
             Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
@@ -198,7 +200,7 @@ impl OutsideNode {
         None
     }
 
-    /// Handles the end of a call on one of the client's connections.
+    /// Handles the response to, or the failure of, a request on one of the client's connections.
     pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
             self.on_request_failed(&reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));

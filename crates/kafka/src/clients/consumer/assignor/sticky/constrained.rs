@@ -7,7 +7,7 @@ use crate::record::TopicPartition;
 use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 
-/// The partitions of each member, and those that change owners with their new owner.
+/// The partitions of each member, and a map from each partition that changes owners to its new owner.
 type AssignmentAndTransfers = (Vec<Vec<TopicPartition>>, SortedMap<TopicPartition, usize>);
 
 struct Builder<'a> {
@@ -24,7 +24,7 @@ struct Builder<'a> {
     over_min: usize,
     /// The members with fewer than `min_quota` partitions.
     under_min: Vec<usize>,
-    /// The members with exactly `min_quota` partitions that may get one more.
+    /// The members that have exactly `min_quota` partitions and may get one more.
     at_min: Vec<usize>,
 }
 
@@ -82,8 +82,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the unassigned partitions, sorted by topic and number. With rack awareness, partitions that share a rack with fewer members
-    /// come first.
+    /// Returns the unassigned partitions, sorted by topic and number. With rack awareness, they are first sorted by how many members are in
+    /// a rack with a replica, fewest first.
     fn unassigned(&self) -> Vec<TopicPartition> {
         let assigned: BTreeSet<&TopicPartition> = self.lists.iter().flatten().collect();
         let mut unassigned = self.group.partitions(self.group.topics.keys());

@@ -174,11 +174,12 @@ impl<'a> Builder<'a> {
         reassigned
     }
 
-    /// Returns the member to move this partition to if that improves the balance: its previous owner, or else the least loaded subscriber.
+    /// Returns a new owner for this partition that would improve the balance, if any. Prefers the previous owner, then the least loaded
+    /// subscriber.
     fn better_owner(&self, partition: &TopicPartition) -> Option<usize> {
         let owner = self.owner.get(partition).copied()?;
         let helps = |other: usize| self.lists[owner].len() > self.lists[other].len() + 1;
-        // Kafka doesn't check this, and would assign a partition to a member that can't read it.
+        // Check that the member still subscribes to the topic. Kafka doesn't, and could assign a partition to a member that can't read it.
         let still_wants = |member: usize| !self.fixed[member] && self.subscriptions[member].contains(&partition.topic);
         if let Some(previous) = self.previous.get(partition).copied().filter(|p| still_wants(*p) && helps(*p)) {
             return Some(previous);
@@ -246,7 +247,8 @@ impl Movements {
         self.by_pair.entry((partition.topic.clone(), origin, to)).or_default().push(partition.clone());
     }
 
-    /// Returns the partition to move: one of the same topic that moved in the opposite direction, or else `partition` itself.
+    /// Returns the partition to move. If a partition of the same topic has moved in the opposite direction, that partition is moved back
+    /// instead of `partition`.
     fn partition_to_move(&self, partition: &TopicPartition, from: usize, to: usize) -> TopicPartition {
         let origin = self.by_partition.get(partition).map_or(from, |(origin, _)| *origin);
         let back = self.by_pair.get(&(partition.topic.clone(), to, origin)).map_or(&[][..], Vec::as_slice);

@@ -1,4 +1,4 @@
-//! The sticky assignor: balanced, while members keep as many of their partitions as possible (AbstractStickyAssignor).
+//! The sticky assignor: balances the assignment while members keep as many of their partitions as possible (AbstractStickyAssignor).
 
 mod constrained;
 mod general;
@@ -15,21 +15,21 @@ use std::rc::Rc;
 /// The assignment that the group should converge to.
 pub(super) struct Target {
     pub(super) assignment: AssignmentByMember,
-    /// The partitions that change owners with their new owner; `None` if that wasn't computed.
+    /// Maps each partition that changes owners to its new owner, or `None` if the transfers weren't computed.
     pub(super) transferring: Option<SortedMap<TopicPartition, Rc<str>>>,
 }
 
 /// Encodes a member's last assignment as subscription user data. The member revokes all partitions before it joins, so the subscription's
 /// owned partitions are empty (StickyAssignor).
-pub fn user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u8> {
+pub fn encode_user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u8> {
     let mut bytes = Vec::new();
     subscription::put_partitions(assignment, &mut bytes);
     bytes.extend(generation.to_be_bytes());
     bytes
 }
 
-/// Decodes the assignment and generation that [`user_data`] encoded.
-pub fn last_assignment(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, i32)> {
+/// Decodes the assignment and generation that [`encode_user_data`] encoded.
+pub fn decode_user_data(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, i32)> {
     let mut fields = FieldReader(user_data);
     Some((subscription::read_partitions(&mut fields, known)?, fields.int32()?))
 }
@@ -84,7 +84,8 @@ impl<'a> Group<'a> {
         Group { topics, members, rank, rack_aware, members_in_rack }
     }
 
-    /// Whether all members subscribe to the same topics. Like Kafka, this starts with the first member that has a subscription.
+    /// Whether all members subscribe to the same topics. As in Kafka, members with empty subscriptions at the start of the list are
+    /// ignored.
     fn subscriptions_equal(&self) -> bool {
         let mut wanted: BTreeSet<&Topic> = BTreeSet::new();
         self.members.iter().all(|member| {
@@ -139,8 +140,8 @@ impl<'a> Group<'a> {
     }
 }
 
-/// The partitions that each member claims to own. Of two conflicting claims the later generation wins; in the same generation both are
-/// dropped.
+/// The partitions that each member claims to own. If two members claim a partition, the claim from the later generation wins. If the
+/// generations are equal, both claims are dropped.
 struct Claims {
     owned: Vec<Vec<TopicPartition>>,
     /// Partitions that were claimed twice in one generation.
@@ -152,7 +153,8 @@ impl Claims {
         let mut claims = Claims { owned: vec![Vec::new(); group.members.len()], disputed: BTreeSet::new() };
         let mut owner: SortedMap<&TopicPartition, usize> = SortedMap::new();
         for (member, joined) in group.members.iter().enumerate() {
-            // Kafka checks only the topic. If a topic was recreated with fewer partitions, members would keep partitions that don't exist.
+            // Ignore claims to partitions that don't exist. Kafka checks only the topic, so its members would keep such partitions after a
+            // topic was recreated with fewer partitions.
             for partition in joined.subscription.owned.iter().filter(|p| group.racks_of(p).is_some()) {
                 let Some(other) = owner.get(partition).copied() else {
                     claims.owned[member].push(partition.clone());
