@@ -6,7 +6,7 @@ use kafka_playground::scene::compose::{Composer, FrameInput, NodeIndex};
 use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, messages_in_flight};
 use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCounts};
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
 use std::time::{Duration, Instant};
@@ -68,11 +68,11 @@ fn main() {
     let lab = &player.lab;
     let mut memory = SceneHistory::default();
     memory.catch_up(lab.facts());
-    let standing = view(lab.world(), &memory, &ViewOptions::default());
+    let standing = build_cluster_view(lab.world(), &memory, &ViewOptions::default());
     let counts = SceneCounts::from_view(&standing);
     let layout = Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() });
     let node_index = NodeIndex::from_view(&standing);
-    println!("read the view          {:>9.1?}", median(|| drop(view(lab.world(), &memory, &ViewOptions::default()))));
+    println!("read the view          {:>9.1?}", median(|| drop(build_cluster_view(lab.world(), &memory, &ViewOptions::default()))));
     println!(
         "lay out                {:>9.1?}",
         median(|| drop(Layout::new(LayoutInput { mode: LayoutMode::Wide, size: (1116.0, 610.0), counts: counts.clone() })))

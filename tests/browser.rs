@@ -255,7 +255,7 @@ struct Acts(Vec<(i64, &'static str)>);
 fn failover_by_clicks_loses_no_acknowledged_record() -> TestResult {
     // Why: this is the page's main use case: send a record, see it arrive, kill the leader, see a new one elected, and lose nothing.
     let (browser, _site) = open_paused()?;
-    // Move past the instant where the opening scene ends: events due at that instant may or may not have run.
+    // Move past the instant at which the opening scene ends, because events due at exactly that instant may or may not have run.
     advance_seconds(&browser, 1)?;
     let mut acts = Acts(Vec::new());
 
@@ -263,7 +263,7 @@ fn failover_by_clicks_loses_no_acknowledged_record() -> TestResult {
     keep_sending(&browser)?;
     advance_seconds(&browser, 1)?;
 
-    // Send a record. The key on the card is apple, which belongs to orders-1.
+    // Send a record. The producer's card has the key `apple`, which maps to orders-1.
     acts.0.push((time(&browser)?, "send p1 orders key=apple value=1"));
     browser.click("one('button', 'Send')")?;
     advance_seconds(&browser, 2)?;
@@ -402,8 +402,8 @@ fn the_lab_works_by_keyboard_alone() -> TestResult {
     Ok(())
 }
 
-/// Measures the focus ring of the focused element, and then removes the focus. Returns the number of pixels that the ring changes with a
-/// contrast ratio of at least 3, and the element's perimeter in pixels.
+/// Measures the focus ring of the focused element, and then removes the focus. Returns the ring's area and the element's perimeter, both in
+/// pixels. Only ring pixels with a contrast ratio of at least 3 count.
 fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
     const COUNT: &str = "
         const [focused, blurred] = await Promise.all([...arguments].map(async (png) => {
@@ -634,7 +634,7 @@ fn a_failover_marks_surviving_records_as_safe() -> TestResult {
 
 #[test]
 fn earlier_captions_can_be_read_again() -> TestResult {
-    // Why: users who missed a caption, do not know one of its terms, or rewound the run must find their way without help.
+    // Why: users may miss a caption, not know one of its terms, or rewind the run. They must still find their way without help.
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.apply('kill 3')")?;
     browser.wait_for("return /controller does not know it yet/.test(caption().textContent)")?;
@@ -672,13 +672,13 @@ fn a_retried_write_explains_why_it_is_waiting() -> TestResult {
 
 #[test]
 fn a_lost_record_is_reported_and_explained() -> TestResult {
-    // Why: losing an acknowledged record is the risk of acks=1. The page must not call the record safe, and "Why?" must lead to the clicks
-    // that lost it.
+    // Why: with acks=1, an acknowledged record can be lost. The page must not call such a record safe, and "Why?" must trace the loss back
+    // to the user's clicks.
     let (browser, _site) = open_paused()?;
     browser.js("const acks = one('combobox', 'acks'); acks.value = '1'; acks.dispatchEvent(new Event('change', { bubbles: true }))")?;
     advance_seconds(&browser, 2)?;
     browser.wait_for("return one('combobox', 'acks').value === '1'")?;
-    // Broker 2 leads orders-1, the partition of the key on the producer's card. Cut its links, so that no follower can fetch from it.
+    // The producer's key maps to orders-1, which broker 2 leads. Cut broker 2's network links, so that no follower can fetch from it.
     browser.js("for (const link of hits('l')) \
            if (/broker-1 – broker-2|broker-2 – broker-3/.test(link.getAttribute('aria-label'))) \
              link.dispatchEvent(new KeyboardEvent('keydown', { key: 'x', bubbles: true }))")?;
@@ -896,7 +896,8 @@ fn a_card_sends_to_the_topic_that_it_names() -> TestResult {
 
 #[test]
 fn a_pasted_cluster_is_loaded() -> TestResult {
-    // Why: people try their own cluster. An error in the pasted text must say what to correct, and must not keep the rest from being loaded.
+    // Why: users paste a description of their own cluster. An invalid line must get a helpful error, and the other lines must still be
+    // loaded.
     let (browser, _site) = open_paused()?;
     browser.press(&["i"])?;
     browser.wait_for("return !!one('textbox', 'Pasted text')")?;

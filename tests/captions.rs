@@ -14,10 +14,10 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::scene::director::Director;
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::narrator::{Narrator, ReadingTime};
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::text::{self, Lang, ids};
+use kafka_playground::text::{self, Lang, format_ids};
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, Outside};
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +44,7 @@ struct Oracle {
     outside: BTreeMap<(TopicPartition, i32, i64), RecordId>,
     /// The number of the stock client's requests that have no response yet.
     unanswered: usize,
-    /// The time since which the stock client has been waiting without receiving any acknowledgement, or `None` if it is not waiting.
+    /// The time at which the stock client's current wait for an acknowledgement began, or `None` if the client is not waiting.
     no_ack_since: Option<Micros>,
     /// The partition registrations as of the previous step.
     before: BTreeMap<TopicPartition, PartitionRegistration>,
@@ -56,12 +56,12 @@ struct Oracle {
 struct Election {
     leader: i32,
     epoch: i32,
-    /// The acknowledged records that this election lost, including those whose ack arrived after it, with their offsets.
+    /// The acknowledged records that were lost in this election, with their offsets. Includes records whose ack arrived after the election.
     gone: BTreeMap<RecordId, i64>,
     /// The broker whose session had expired before this election, if any.
     expired: Option<i32>,
     was_in_sync: bool,
-    /// Whether every replica ahead of the new leader in the assignment is out of sync or not active.
+    /// Whether the new leader is the first replica in the assignment that is both in sync and active.
     came_first: bool,
 }
 
@@ -164,7 +164,7 @@ impl Oracle {
                     let before = self.missing.insert(partition.clone(), missing.clone()).unwrap_or_default();
                     let gone = missing.into_iter().filter(|(record, _)| !before.contains_key(record));
                     let election = self.elections.entry(partition.clone()).or_default();
-                    // If the same broker leads in the new epoch, keep the records that its earlier election lost.
+                    // If the same broker is elected again, keep the list of records that were lost in its earlier election.
                     if election.leader != entry.node.0 {
                         election.gone.clear();
                     }
@@ -194,7 +194,7 @@ impl Oracle {
         }
     }
 
-    /// Returns the first false claim in the caption `said`, if any. Marks in `heard` which of the known phrases the caption contains.
+    /// Returns the first false claim in the caption `said`, if any. Also updates `heard` with the known phrases that the caption contains.
     fn find_false_claim(&self, world: &World, said: &str, heard: &mut BTreeMap<&'static str, bool>) -> Option<String> {
         let words: Vec<&str> = said.split([' ', ',', '.', ':', ';']).filter(|word| !word.is_empty()).collect();
         let broker = |word: &str| word.strip_prefix("broker-").and_then(|id| id.parse::<i32>().ok());
@@ -245,15 +245,15 @@ impl Oracle {
                 (" is gone.", gone.len() == 1 && *offset == gone.first().copied()),
                 (" are gone, from", Some(gone.len()) == count && *offset == gone.iter().min().copied()),
                 (" is lost, though", self.missing.get(partition).is_some_and(|m| m.values().any(|at| Some(*at) == *offset))),
-                ("It was not in sync", !election.was_in_sync),
-                ("that may lead", election.came_first && says(&format!("Of the replicas {},", ids(&known.replicas)))),
+                (" was not in sync, so ", !election.was_in_sync),
+                ("that may lead", election.came_first && says(&format!("Of the replicas {},", format_ids(&known.replicas)))),
                 (" may not lead:", brokers.iter().all(|id| is_active(world, *id) && !known.isr.contains(id) && !known.elr.contains(id))),
                 (" still listed as leader of", brokers.first() == Some(&known.leader)),
                 ("there is only", brokers.iter().all(|id| known.isr.contains(id)) && brokers.len() == known.isr.len()),
                 (" sent no heartbeat", election.expired.is_some() && election.expired == brokers.get(1).copied()),
                 (" left the ISR", !left.iter().any(|id| known.isr.contains(id))),
                 (" in the ISR of ", brokers.iter().all(|id| known.isr.contains(id))),
-                ("In sync", says(&format!(": {}.", ids(&in_sync))) || says(&format!("In sync are {} now", ids(&in_sync)))),
+                ("In sync", says(&format!(": {}.", format_ids(&in_sync))) || says(&format!("In sync are {} now", format_ids(&in_sync)))),
             ]);
         }
         for (phrase, _) in &claims {
@@ -352,8 +352,9 @@ fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, b
             }
             witness.follow(lab);
             memory.catch_up(lab.facts());
-            let cluster = view(lab.world(), &memory, &ViewOptions::default());
-            // A caption stays for 20 to 60 frames, provided that it remains true. The test, not the narrator, advances the simulation.
+            let cluster = build_cluster_view(lab.world(), &memory, &ViewOptions::default());
+            // A caption stays on screen for 20 to 60 frames, unless it becomes false. The test advances the simulation itself; the narrator
+            // does not.
             let reading = |_: &_| ReadingTime { headline: 400_000, whole: 1_200_000 };
             narrator.play(&mut player, &mut director, Some(0), 20_000);
             let (headline, because) = text::describe_caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::scene::complete::complete;
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::text::{Lang, PieceStyle, describe_line_error, help};
 use kafka_playground::world::command::{Command, Placement};
 use kafka_playground::world::grammar::COMMANDS;
@@ -327,7 +327,7 @@ fn help_has_an_example_of_every_command() {
 #[test]
 fn tab_completes_what_the_parser_expects() {
     let player = Player::open(DEFAULT_SCENARIO).expect("the opening scene");
-    let cluster = view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
     let completed = |line: &str| {
         let completion = complete(line, &cluster);
         (completion.line, completion.choices.join(" "))

@@ -2,11 +2,11 @@
 //! [`tests/kafka/incidents`](kafka/incidents) describes how the logs were recorded. `INCIDENT_DIR` selects another folder.
 
 use kafka_playground::incident::past::MissingRange;
-use kafka_playground::incident::report::{AbsenceReason, IncidentReport, IndexedPartition, Risk};
+use kafka_playground::incident::report::{AbsenceReason, ElectionRisk, IncidentReport, IndexedPartition};
 use kafka_playground::incident::why::{self, ChangeCause};
-use kafka_playground::incident::{DamageKind, File, Incident, ReadLogError, reader, simulate};
+use kafka_playground::incident::{DamageKind, Incident, InputFile, ReadLogError, reader, simulate};
 use kafka_playground::lab::runner;
-use kafka_playground::text::{Lang, incident as text, time_of_day};
+use kafka_playground::text::{Lang, format_time_of_day, incident as text};
 use std::path::{Path, PathBuf};
 
 fn incidents() -> Vec<PathBuf> {
@@ -19,17 +19,17 @@ fn incidents() -> Vec<PathBuf> {
     folders
 }
 
-fn file(path: &Path) -> File {
-    File { path: path.to_string_lossy().into_owned(), data: std::fs::read(path).expect("a file") }
+fn file(path: &Path) -> InputFile {
+    InputFile { path: path.to_string_lossy().into_owned(), data: std::fs::read(path).expect("a file") }
 }
 
 /// Reads the files of an incident's metadata log, as Kafka wrote them to disk.
-fn log_files(incident: &Path) -> Vec<File> {
+fn log_files(incident: &Path) -> Vec<InputFile> {
     let entries = std::fs::read_dir(incident.join("__cluster_metadata-0")).expect("a log").map(|entry| entry.expect("an entry").path());
     entries.map(|path| file(&path)).collect()
 }
 
-fn read(files: Vec<File>) -> Incident {
+fn read(files: Vec<InputFile>) -> Incident {
     reader::read(files).expect("a metadata log")
 }
 
@@ -114,7 +114,8 @@ fn the_report_matches_the_recorded_failures() {
         let incident = read(log_files(&incidents()[0].with_file_name(name)));
         let report = IncidentReport::new(&incident);
         let names = |ids: &[IndexedPartition]| text::format_partitions(Lang::En, &incident, ids);
-        let lost = report.elections.iter().filter(|election| matches!(election.risk, Risk::Unclean { .. })).map(|e| names(&e.partitions));
+        let lost =
+            report.elections.iter().filter(|election| matches!(election.risk, ElectionRisk::Unclean { .. })).map(|e| names(&e.partitions));
         let offline = report.offline.iter().map(|outage| names(&outage.partitions));
         let away = report.absences.iter().map(|absence| format!("{} {:?} {:?}", absence.broker, absence.reason, absence.same_process));
         [lost.collect::<Vec<_>>().join("; "), offline.collect::<Vec<_>>().join("; "), away.collect::<Vec<_>>().join("; ")]
@@ -162,7 +163,7 @@ fn an_outage_can_be_replayed() {
     // To try an outage with other settings, the user needs the cluster before the first failure, and the order in which brokers failed.
     let incident = read(log_files(&incidents()[0].with_file_name("lost-orders")));
     let again = simulate::simulation_before_outage(&incident, &IncidentReport::new(&incident)).expect("an outage");
-    assert_eq!((again.failing.as_slice(), time_of_day(again.time).as_str()), (&[2, 3, 1][..], "07:11:38.262"));
+    assert_eq!((again.failing.as_slice(), format_time_of_day(again.time).as_str()), (&[2, 3, 1][..], "07:11:38.262"));
     let outage = "kill 2\nwait 12s\nkill 3\nwait 12s\nkill 1\nwait 12s\nstart 2\nwait 12s\nelect unclean orders-0\nwait 5s\n";
     let outcome = runner::run(&(again.scenario.clone() + outage));
     assert_eq!(outcome.stopped, None);
@@ -182,7 +183,7 @@ fn dump(records: &[(i64, &str)]) -> Result<Incident, ReadLogError> {
 }
 
 fn parse_dump(text: &str) -> Result<Incident, ReadLogError> {
-    reader::read(vec![File { path: "dump.txt".into(), data: text.as_bytes().to_vec() }])
+    reader::read(vec![InputFile { path: "dump.txt".into(), data: text.as_bytes().to_vec() }])
 }
 
 fn leader_change_record(controller: i32) -> String {
@@ -218,8 +219,8 @@ fn report_text(incident: &Incident) -> String {
 
 #[test]
 fn a_broker_that_led_nothing_may_have_shut_down_cleanly() {
-    // Why: the controller immediately grants the shutdown of a broker that leads no partition, so in the log it looks like a crash. The
-    // report must not claim that the broker crashed.
+    // Why: if a broker leads no partition, the controller grants its shutdown immediately. In the log, that shutdown looks like a crash,
+    // but the report must not call it one.
     let incident = dump(&[
         (0, &leader_change_record(3001)),
         (1, &register_broker_record(1, 'Q')),
@@ -295,8 +296,8 @@ fn a_setting_that_the_log_lacks_is_not_asserted() {
 
 #[test]
 fn a_failed_rack_and_a_topic_that_tolerates_no_failure_are_reported() {
-    // Why: a report once failed to mention that a whole rack was down, and that `min.insync.replicas` equalled the number of replicas. A
-    // reader would then investigate broker-2 and broker-4 separately.
+    // Why: a report once omitted two findings: a whole rack was down, and `min.insync.replicas` equalled the number of replicas. Its
+    // readers would have investigated broker-2 and broker-4 as separate failures.
     let in_rack = |broker: i32, process: char, rack: &str| {
         register_broker_record(broker, process).replace(r#""rack":null"#, &format!(r#""rack":"{rack}""#))
     };

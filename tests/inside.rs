@@ -90,11 +90,11 @@ fn the_producer_view_matches_sends_and_requests() {
     ];
     let (mut retrying, mut flying, mut numbered) = (0, 0, 0);
     for seed in 1..=6 {
-        // Pending Produce requests, keyed by their first record. Each value is the broker and whether the response is in flight.
+        // Pending Produce requests, keyed by their first record. Each value holds the broker's id, and whether the response is in flight.
         let open = std::cell::RefCell::new(BTreeMap::<RecordId, (i32, bool)>::new());
         let numbers = std::cell::RefCell::new(BTreeMap::<RecordId, i32>::new());
-        // Brokers whose connection to the producer broke. A broken connection fails pending requests, and later requests wait for a new
-        // one.
+        // The brokers whose connection to the producer broke. Pending requests to such a broker fail, and later requests wait for a new
+        // connection.
         let apart = std::cell::RefCell::new(BTreeSet::<i32>::new());
         let (lost, read) = (std::cell::RefCell::new(BTreeMap::<i32, Micros>::new()), std::cell::Cell::new(0));
         let watch = |lab: &Lab| {
@@ -136,7 +136,7 @@ fn the_producer_view_matches_sends_and_requests() {
         };
         storm(seed, SET_UP, &LINES, watch, |lab| {
             let node = lab.world().client("p1").expect("a producer");
-            let view = producer::read(lab.world(), node, None, MAX_SHOWN_RECORDS).expect("the producer view");
+            let view = producer::build_producer_view(lab.world(), node, None, MAX_SHOWN_RECORDS).expect("the producer view");
             let sends = Sends::of(lab, node);
             let mut seen = BTreeSet::new();
             for row in &view.rows {
@@ -209,7 +209,7 @@ fn the_transaction_view_matches_appends_and_markers() {
             &LINES,
             |_| {},
             |lab| {
-                let Some(view) = transaction::read(lab.world(), &orders, None, MAX_SHOWN_RECORDS) else {
+                let Some(view) = transaction::build_transaction_view(lab.world(), &orders, None, MAX_SHOWN_RECORDS) else {
                     panic!("seed {seed}: no transaction view")
                 };
                 let transactional = lab.world().client("t1").expect("a producer").0;
@@ -290,7 +290,7 @@ fn a_fenced_producer_is_shown_before_it_knows() {
                producer p2 transactional.id=tx\nwait 1s\n";
     let fenced = |run: &str| {
         let player = Player::open(run).expect("the scenario");
-        let writers = transaction::read(player.lab.world(), &partition("t", 0), None, MAX_SHOWN_RECORDS)
+        let writers = transaction::build_transaction_view(player.lab.world(), &partition("t", 0), None, MAX_SHOWN_RECORDS)
             .and_then(|view| view.writers)
             .expect("writers");
         let of = |name: &str| {
@@ -342,7 +342,7 @@ fn the_share_group_view_matches_the_facts() {
             |_| {},
             |lab| {
                 let world = lab.world();
-                let view = share::read(lab, &"m".into(), None, MAX_SHOWN_RECORDS).expect("the share group view");
+                let view = share::build_share_group_view(lab, &"m".into(), None, MAX_SHOWN_RECORDS).expect("the share group view");
                 let mut told: BTreeMap<i64, ExpectedShareRecord> = BTreeMap::new();
                 for entry in lab.all_facts().iter().take(lab.fact_count_at_playhead()) {
                     let Fact::RecordsShared { first_offset, last_offset, member, change, .. } = &entry.fact else { continue };

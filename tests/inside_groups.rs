@@ -70,7 +70,7 @@ struct ExpectedStats {
     unread: usize,
     longest: Micros,
     stopped: BTreeMap<String, Micros>,
-    /// A histogram of the final assignment: for each number of partitions, how many members own that many.
+    /// A histogram of the final assignment. It maps a partition count to the number of members that own that many partitions.
     members_by_partition_count: BTreeMap<usize, usize>,
 }
 
@@ -147,9 +147,9 @@ fn compare_protocols(lab: &Lab, protocols: &[GroupProtocol]) -> ProtocolComparis
 }
 
 fn rebalance(lab: &Lab) -> RebalanceInside {
-    let own = GroupProtocol::of(lab.world(), "g").expect("members");
+    let own = GroupProtocol::for_group(lab.world(), "g").expect("members");
     let mut compared = compare_protocols(lab, &rebalance::other_protocols(own));
-    rebalance::read(&mut compared, lab, &"g".into()).expect("a rebalance")
+    rebalance::build_rebalance_view(&mut compared, lab, &"g".into()).expect("a rebalance")
 }
 
 #[test]
@@ -176,8 +176,8 @@ fn rebalance_statistics_match_the_facts() {
 
 #[test]
 fn protocols_are_compared_over_the_whole_run() {
-    // Why: the page once concluded from five seconds of this run that the KIP-848 protocol is best, although with that protocol the slow
-    // consumers read most records twice over the whole run.
+    // Why: the page once recommended the KIP-848 protocol based on five seconds of this run. Over the whole run, that protocol makes the
+    // slow consumers read most records twice.
     let mut twice = 0;
     for (seed, process) in [(1, "1s"), (2, "300ms"), (3, "20ms"), (4, "1500ms")] {
         let member = format!("topics=orders group=g auto.offset.reset=earliest process={process} max.poll.interval.ms=10000");
@@ -217,13 +217,12 @@ fn an_eager_rebalance_also_stops_members_that_keep_their_partitions() {
 
 #[test]
 fn partition_counts_per_member_match_the_facts() {
-    // Why: seeing that 98 of 198 members are idle is a reason to change the assignor, and the view's comparison shows which assignor to
-    // choose.
+    // Why: users who see that 98 of 198 members are idle will want another assignor. The view's comparison shows which one to choose.
     for seed in 0..8 {
         let lab = run_scenario(&random_run(seed));
-        let own = GroupProtocol::of(lab.world(), "g").expect("members");
+        let own = GroupProtocol::for_group(lab.world(), "g").expect("members");
         let mut compared = compare_protocols(&lab, &members::other_protocols(own));
-        let view = members::read(&mut compared, &lab, &"g".into()).expect("members");
+        let view = members::build_members_view(&mut compared, &lab, &"g".into()).expect("members");
         let shares = recompute_stats(&lab, lab.now()).members_by_partition_count;
         for (glance, count) in &view.category_counts {
             if let MemberCategory::Partitions(partitions) = glance {
@@ -252,7 +251,7 @@ fn growing_lag_is_distinguished_from_constant_lag() {
         "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g\nconsumer c2 topics=t group=g\nwait 10s\n\
          rate p t 40/s key=a,b,c,d,e,f\nwait 10s\npoll c1 off\nwait 10s\n",
     );
-    let view = members::read(&mut ProtocolComparison::default(), &lab, &"g".into()).expect("members");
+    let view = members::build_members_view(&mut ProtocolComparison::default(), &lab, &"g".into()).expect("members");
     let grows: Vec<(&str, bool)> = view.tiles.iter().map(|tile| (&*tile.name, tile.is_lag_growing())).collect();
     assert_eq!(grows, [("c1", true), ("c2", false)]);
     assert_eq!(view.lag, view.tiles.iter().map(|tile| tile.lag()).sum::<i64>());

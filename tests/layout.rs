@@ -2,7 +2,7 @@
 
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::layout::{CardSize, Endpoint, Layout, LayoutInput, LayoutMode, Rect, SceneCounts, Zoom};
-use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_partition_name, truncate_to_width};
 use kafka_playground::scene::path::Point;
 
 fn first_visit() -> SceneCounts {
@@ -182,7 +182,7 @@ fn long_names_are_shortened_to_fit() {
     let partition = TopicPartition::new(&"payments-completed-v2".into(), 11);
     for room in [60.0, 80.0, 126.0, 200.0] {
         let name = truncate_partition_name(&partition, FontFace::Mono, 12.0, room);
-        assert!(width(&name, FontFace::Mono, 12.0) <= room, "{name:?} is wider than {room}");
+        assert!(estimate_text_width(&name, FontFace::Mono, 12.0) <= room, "{name:?} is wider than {room}");
         assert!(name.ends_with("-11") && name.starts_with("pa"), "{name:?}");
         assert_eq!(name.contains('…'), name != partition.to_string());
     }

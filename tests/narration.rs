@@ -14,7 +14,7 @@ use kafka_playground::scene::director::Director;
 use kafka_playground::scene::flight::{FlightView, Payload, messages_in_flight};
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::narrator::{CaptionOverride, Narrator};
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -36,8 +36,8 @@ pub(crate) struct HeadlessPage {
     pub(crate) caption: Caption,
     pub(crate) lang: Lang,
     fixed_rate: Option<PlaybackRate>,
-    /// The interval at which the page refreshes the view and the caption, unless the narrator requests an earlier refresh. A slow machine
-    /// refreshes less often.
+    /// The interval at which the page refreshes the view and the caption. The narrator can request an earlier refresh. The interval is
+    /// longer on a slow machine.
     refresh_interval: Micros,
     since_refresh: Micros,
 }
@@ -68,7 +68,7 @@ impl HeadlessPage {
 
     fn view(&mut self) -> ClusterView {
         self.memory.catch_up(self.player.lab.facts());
-        view(self.player.lab.world(), &self.memory, &ViewOptions::default())
+        build_cluster_view(self.player.lab.world(), &self.memory, &ViewOptions::default())
     }
 
     fn refresh(&mut self) {
@@ -176,7 +176,7 @@ fn a_lost_message_is_narrated_with_its_retry() {
 
 #[test]
 fn a_record_that_waits_for_a_dead_leader_is_narrated_with_the_election() {
-    // Why: the visitor's record has priority, but the captions about it make no sense unless the leader election is narrated too.
+    // Why: captions about the visitor's record have priority. But they make no sense unless the leader election is narrated too.
     let mut screen = HeadlessPage::with_opening_scene();
     screen.apply_line("kill 2");
     screen.apply_line("send p1 orders key=apple value=1");
@@ -219,6 +219,21 @@ fn a_return_to_the_preferred_leader_is_not_narrated_as_a_failover() {
 }
 
 #[test]
+fn a_broker_that_returns_to_offline_partitions_is_not_said_to_catch_up() {
+    // Why: with every partition offline, captions said that it catches up with the leader, and that it had fallen out of sync. It had crashed.
+    let mut screen = HeadlessPage::with_opening_scene();
+    for line in ["kill 1", "kill 2", "kill 3"] {
+        screen.apply_line(line);
+    }
+    screen.play_for(20);
+    screen.apply_line("start 1");
+    let captions = screen.play_for(20);
+    let is_barred = |caption: &Caption| matches!(caption, Caption::Offline { barred, .. } if *barred == [1]);
+    assert!(captions.iter().any(|(caption, _)| is_barred(caption)), "{captions:#?}");
+    assert!(captions.iter().all(|(caption, _)| !matches!(caption, Caption::Unfenced { .. })), "{captions:#?}");
+}
+
+#[test]
 fn a_new_cluster_opens_without_a_caption_about_its_start() {
     // Why: a pasted cluster once opened with the caption "The controller unfences broker-1. As a follower…", although the picture showed
     // broker-1 as the leader.
@@ -246,7 +261,7 @@ struct NarrationOracle {
     seen: usize,
 }
 
-/// The contents of the screen in one frame, and the world that they were read from.
+/// The contents of the screen in one frame, together with the `World` that the frame shows.
 struct FrameState<'a> {
     world: &'a World,
     view: &'a ClusterView,
@@ -304,8 +319,8 @@ impl NarrationOracle {
         let offset: Option<i64> = words.iter().find_map(|word| word.split_once('@')?.1.parse().ok());
         let mine =
             self.newest.as_ref().filter(|newest| format!("{said} ").replace(['.', ',', ':'], " ").contains(&format!(" {} ", newest.key)));
-        // A caption with an offset or a record count is about other records than the visitor's. The key alone can't tell them apart,
-        // because explanations also just say "the record".
+        // A caption that gives an offset or a record count is not about the visitor's record. Looking for the record's key is not enough,
+        // because some captions just say "the record".
         let is_other = offset.is_some() || words.windows(2).any(|pair| pair[0].parse::<u32>().is_ok() && pair[1].starts_with("record"));
         let mine = mine.filter(|_| !is_other);
         let named = words.iter().find_map(|word| view.partitions().find(|p| word.split('@').next() == Some(&p.partition.to_string())));
@@ -436,7 +451,7 @@ fn press_any(screen: &mut HeadlessPage, rng: &mut Rng) -> String {
     line
 }
 
-/// Phrases that appear only after a rare sequence of presses, or after a wait of minutes.
+/// Phrases that appear only after a rare sequence of button presses, or after a wait of several minutes.
 const RARE_PHRASES: &[&str] =
     &[" no longer leads ", " has given up on ", " truncated its log of ", " under-replicated.", " is rebalancing"];
 
@@ -492,8 +507,8 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
 
 #[test]
 fn no_question_plays_with_a_false_or_too_brief_caption() {
-    // Why: while a consumer's assignment was in flight, the caption said that the consumer had nothing to read, which supported the wrong
-    // answer.
+    // Why: while a consumer's assignment was in flight, the caption once said that the consumer had nothing to read. That suggested the
+    // wrong answer to the quiz question.
     let shelf = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("www/questions")).expect("the questions");
     let (mut wrong, mut played) = (BTreeSet::new(), 0);
     for folder in shelf.map(|entry| entry.expect("a folder").path()).filter(|path| path.is_dir()) {
@@ -521,7 +536,7 @@ fn no_question_plays_with_a_false_or_too_brief_caption() {
                 // This caption is false if an assignment is in flight to the consumer.
                 let mut world = screen.player.lab.world().clone();
                 world.advance_to(world.now + 10 * MILLISECOND);
-                let later = view(&world, &SceneHistory::default(), &ViewOptions::default());
+                let later = build_cluster_view(&world, &SceneHistory::default(), &ViewOptions::default());
                 let was_told = screen.player.lab.world().messages().any(|(flight, ..)| *world.name(flight.to) == *consumer);
                 let reads = later.consumers().any(|other| *other.name == *consumer && !other.positions.is_empty());
                 if reads && was_told || said.contains("None of the topics") && !later.topics.is_empty() {

@@ -1,7 +1,7 @@
 //! Tests how the page shows stock clients: their cards, the reason for a missing ack, and the caption about it.
 //!
-//! Users look here when their application stalls. The page must show only what follows from requests and responses, and use the error names
-//! of the client's own log.
+//! Users look at these cards when their application stalls. The page must show only information that requests and responses reveal, and
+//! must use the same error names as the client's own log.
 
 use crate::stock_clients::{TestServer, produce};
 use kafka_playground::kafka::clients::library::Library;
@@ -12,7 +12,7 @@ use kafka_playground::scene::caption::fallback_caption;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::Endpoint;
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::timeline::{TimelineBuilder, TimelineInput, TimelineMark};
 use kafka_playground::scene::view::{AckView, ClusterView, OutcomeView, RequestFailure};
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
@@ -23,7 +23,7 @@ const KILLED: &str = include_str!("clients/killed.txt");
 
 fn view_at(player: &mut Player, at: Micros) -> ClusterView {
     player.lab.seek(EPOCH + at);
-    view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default())
+    build_cluster_view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default())
 }
 
 fn open() -> Player {
@@ -131,17 +131,17 @@ fn many_short_lived_clients_leave_room() {
         server.close(number);
     }
     server.connect(40, "tool", 1);
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     let names: Vec<&str> = cluster.outside.iter().map(|client| &*client.name).collect();
     assert_eq!(names, ["service", "test-38", "test-39"], "the most recent clients stay, so that users see their results");
     server.run(2 * SECOND);
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     assert!(cluster.outside.iter().any(|client| &*client.name == "tool"), "a client that stays connected gets a card, even if it is idle");
     for number in 50..60 {
         server.connect(number, &format!("service-{number}"), 1);
         server.request(number, 1, produce(-1, &["a"]));
     }
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     assert_eq!((cluster.outside.len(), cluster.more_outside), (4, 10));
 }
 
@@ -155,7 +155,7 @@ fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     let fetch = crate::stock_clients::fetch(&server, 0);
     server.request(1, 2, fetch);
     server.run(SECOND);
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     let (node_index, node) = (NodeIndex::from_view(&cluster), server.world.client("rdkafka").expect("the client"));
     assert_eq!((node_index.producer_endpoint(node), node_index.endpoint(node)), (Some(Endpoint::Outside(0)), Some(Endpoint::Consumer(0))));
     let read = &cluster.ungrouped[0].positions[0];
@@ -174,7 +174,7 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     server.run(8 * SECOND);
     server.apply_line("heal");
     server.run(SECOND);
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     let caption = fallback_caption(&server.world, &cluster, &|_| true);
     let (headline, because) = text::describe_caption(Lang::En, &caption, true);
     assert_eq!(headline.text(), "checkout gets no ack.");
@@ -182,6 +182,6 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     let arrives = because.strip_prefix("Packets between checkout and broker-1, the leader of orders-0, were lost. ");
     assert!(arrives.is_some_and(|said| said.starts_with("TCP waits longer before each retry; the next one arrives at 0:")), "{because}");
     server.run(10 * SECOND);
-    let cluster = view(&server.world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
     assert!(matches!(cluster.outside[0].ack, AckView::Last(_)), "{:?}", cluster.outside[0].ack);
 }

@@ -8,7 +8,7 @@ use kafka_playground::lab::why::{WhyTarget, cause_chain};
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::SECOND;
 use kafka_playground::text::{self, Lang};
-use kafka_playground::world::account::{Account, ClientReport, ClientWait};
+use kafka_playground::world::account::{ClientAccounting, ClientReport, ClientWait};
 use kafka_playground::world::fate::OffsetAndEpoch;
 use kafka_playground::world::script::Script;
 
@@ -38,7 +38,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     let mut lab = runner.target;
     assert_eq!(lab.world().state_hash(), server.world.state_hash());
     lab.seek_command(3);
-    let (mut account, first) = (Account::begin(lab.world()), lab.facts().next_number());
+    let (mut account, first) = (ClientAccounting::begin(lab.world()), lab.facts().next_number());
     lab.seek(server.world.now);
     lab.facts().since(first).for_each(|(number, entry)| account.on_fact(number, entry));
     let report = account.report(lab.world());
@@ -56,7 +56,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     }
 }
 
-// Why: a user who kills a broker first asks how long their application stalled, and the page measures that from the time of the fault.
+// Why: a user who kills a broker wants to know how long their application stalled. The page measures the stall from the time of the fault.
 #[test]
 fn stalls_measured_from_the_fault_include_existing_clients() {
     let player = Player::open(include_str!("clients/killed.txt")).expect("a run that reaches its end");

@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, in_out};
-use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PasteExpected, Remark, parse_tool_output};
+use kafka_playground::world::paste::{ImportNote, LineStatus, PasteError, PasteExpected, PastedCluster, parse_tool_output};
 
 const ORDERS: &str = "\
 Topic: orders\tTopicId: 5k0HdmQ_Tn2pJ9oY1dJm6g\tPartitionCount: 4\tReplicationFactor: 3\tConfigs: min.insync.replicas=2,cleanup.policy=compact,delete
@@ -18,7 +18,7 @@ All configs for broker 103 are:
   broker.rack=c sensitive=false synonyms={STATIC_BROKER_CONFIG:broker.rack=c}
 ";
 
-fn problem(paste: &Paste, line: usize) -> &PasteError {
+fn problem(paste: &PastedCluster, line: usize) -> &PasteError {
     match &paste.lines[line - 1].status {
         LineStatus::Wrong(problem) => problem,
         other => panic!("line {line} is {other:?}"),
@@ -26,7 +26,7 @@ fn problem(paste: &Paste, line: usize) -> &PasteError {
 }
 
 /// Builds the cluster and asserts that its leaders, replicas, ISRs, ELRs and racks match the paste. Returns the scenario.
-fn assert_builds(paste: &Paste) -> String {
+fn assert_builds(paste: &PastedCluster) -> String {
     let text = paste.scenario().unwrap_or_else(|| panic!("{:?}", paste.lines));
     let outcome = runner::run(&text);
     assert!(outcome.stopped.is_none(), "{text}\n{:?}", outcome.stopped);
@@ -67,7 +67,7 @@ fn a_bad_line_is_reported_and_can_be_corrected() {
     assert_eq!((paste.error_count(), paste.relevant_line_count()), (1, 11));
     let found = problem(&paste, 4);
     assert_eq!((found.found.as_str(), &found.expected, found.suggestion.as_deref()), ("103;101", &PasteExpected::Ids, Some("103,101")));
-    assert!(paste.remarks.contains(&Remark::Undescribed { topic: "orders".into(), partitions: 1 }), "{:?}", paste.remarks);
+    assert!(paste.remarks.contains(&ImportNote::Undescribed { topic: "orders".into(), partitions: 1 }), "{:?}", paste.remarks);
     let text = paste.scenario().expect("the rest is built");
     let described = runner::run(&format!("{text}describe topic orders\n")).answers.pop().expect("an answer").join("\n");
     assert!(described.contains("orders-1 leader=102") && described.contains("orders-3 leader=103"), "{described}");
@@ -84,7 +84,7 @@ fn a_healthy_cluster_is_rebuilt() {
     let text = assert_builds(&paste);
     assert!(text.starts_with("cluster brokers=3 ids=101,102,103 racks=a,b,c\n"), "{text}");
     assert!(text.contains("min.insync.replicas=2 cleanup.policy=compact,delete\n"), "{text}");
-    let moved = Remark::NotPreferred { partition: "orders-3".into(), leader: 103, preferred: 101, is_in_isr: false };
+    let moved = ImportNote::NotPreferred { partition: "orders-3".into(), leader: 103, preferred: 101, is_in_isr: false };
     assert!(paste.remarks.contains(&moved), "{:?}", paste.remarks);
 }
 
@@ -102,7 +102,7 @@ fn a_cluster_in_trouble_is_rebuilt() {
     // Broker 3 is down.
     let paste = described(&["Leader: 1 Replicas: 1,2,3 Isr: 1,2 Elr:", "Leader: 1 Replicas: 3,1,2 Isr: 1,2 Elr:"]);
     assert_builds(&paste);
-    assert!(paste.remarks.contains(&Remark::Stopped { broker: 3 }));
+    assert!(paste.remarks.contains(&ImportNote::Stopped { broker: 3 }));
     // Broker 3 stopped first, then broker 2.
     assert_builds(&described(&["Leader: 1 Replicas: 1,2,3 Isr: 1 Elr: 2", "Leader: 1 Replicas: 2,3,1 Isr: 1 Elr: 2"]));
     // All brokers of the first partition are down.
@@ -197,12 +197,12 @@ fn the_output_of_a_real_cluster_is_fully_understood() {
     assert_builds(&recorded("two-stopped"));
 }
 
-fn remarks(paste: &Paste) -> Vec<String> {
-    paste.remarks.iter().map(|remark| in_out::describe_remark(Lang::En, remark).text()).collect()
+fn remarks(paste: &PastedCluster) -> Vec<String> {
+    paste.remarks.iter().map(|remark| in_out::describe_import_note(Lang::En, remark).text()).collect()
 }
 
 /// Parses `text` and asserts that no line has an error.
-fn read_without_errors(text: &str) -> Paste {
+fn read_without_errors(text: &str) -> PastedCluster {
     let paste = parse_tool_output(text);
     assert_eq!(paste.error_count(), 0, "{:?}", paste.lines);
     paste
@@ -235,7 +235,7 @@ fn other_kafka_versions_and_distributions_are_understood() {
     let topic =
         |configs: &str| read_without_errors(&format!("Topic: t PartitionCount: 1 ReplicationFactor: 4 Configs: {configs}\n{partition}\n"));
     let removed = topic("message.timestamp.difference.max.ms=9223372036854775807,min.insync.replicas=2");
-    assert!(removed.remarks.contains(&Remark::UnknownConfig { name: "message.timestamp.difference.max.ms".into() }));
+    assert!(removed.remarks.contains(&ImportNote::UnknownConfig { name: "message.timestamp.difference.max.ms".into() }));
     assert!(assert_builds(&removed).contains("min.insync.replicas=2"));
     let small = topic("segment.bytes=1000000");
     assert!(remarks(&small).contains(&"segment.bytes: Kafka 4.4 no longer allows 1000000, so here it is 1048576".into()), "{small:?}");
@@ -330,7 +330,7 @@ fn a_replica_stays_out_of_the_isr_until_its_broker_restarts() {
 
 #[test]
 fn brokers_with_high_ids_are_renumbered() {
-    // Why: many operators number their brokers by site or rack, far beyond 3000.
+    // Why: many operators number their brokers by site or rack, which gives ids far above 3000.
     let paste = read_without_errors("Topic: t Partition: 0 Leader: 5002 Replicas: 5002,3003,4001 Isr: 5002,4001\n");
     assert!(remarks(&paste).contains(&"Broker ids only go up to 3000 here, so brokers 3003,4001,5002 are renumbered from 1".into()));
     let outcome = runner::run(&(paste.scenario().expect("a cluster") + "describe topic t\n"));

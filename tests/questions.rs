@@ -1,4 +1,4 @@
-//! Tests quiz questions and lessons, above all that the author of an invalid question gets an error with the location and the reason.
+//! Tests quiz questions and lessons. Above all, an invalid question must give an error with a location and a reason.
 
 use kafka_playground::lab::comparison::DifferenceKind;
 use kafka_playground::lab::player::DEFAULT_SCENARIO;
@@ -55,7 +55,8 @@ fn an_invalid_question_is_rejected_with_the_error_location() {
 #[test]
 fn the_course_teaches_first_and_names_only_what_is_drawn() {
     // Why: a beginner can't answer a question that uses unexplained terms, or that mentions `apple=2` when the picture shows only offsets.
-    let sections = index::parse(&std::fs::read_to_string(questions_dir().join("index.txt")).expect("the index")).expect("its sections");
+    let sections =
+        index::parse_index(&std::fs::read_to_string(questions_dir().join("index.txt")).expect("the index")).expect("its sections");
     for folder in sections.iter().flat_map(|section| &section.entries).map(|entry| &entry.folder) {
         let texts = texts(folder);
         let question = question(&texts).expect("a question");
@@ -75,8 +76,8 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
 
 #[test]
 fn a_loss_is_shown_beside_a_twin_that_avoids_it() {
-    // Why: after seeing the record lost, the learner asks "and with acks=all?". The two runs must visibly differ at the time that decides
-    // the question.
+    // Why: after seeing the record lost, the learner asks "and with acks=all?". The two runs must visibly differ at the instant when the
+    // question's answer is revealed.
     let run = question(&texts("acks")).and_then(|question| question.run()).expect("a question");
     let mut lab = run.lab.clone();
     lab.seek(run.decided_at);
@@ -108,7 +109,8 @@ fn a_draft_generated_from_a_run_is_valid() {
     assert_eq!(question.run().expect("a run").correct_option, Some(0));
 }
 
-/// A lesson as a teacher writes it in the editor. It has one language and no answer choices, like a demonstration between two questions.
+/// A lesson as a teacher writes it in the editor. It is a demonstration, so it has no answer choices, and it is written in only one
+/// language.
 const LESSON: &str = "\
 === scenario.txt
 cluster brokers=3
@@ -134,20 +136,20 @@ fn a_lesson_round_trips_through_a_link() {
     let link = lesson_link(&text);
     assert_eq!(lesson_from_link(&link), Some(Ok(text.clone())));
     assert!(is_lesson(&text) && !is_lesson(DEFAULT_SCENARIO) && lesson_from_link("1.0.AAAA").is_none());
-    let section = IndexSection::of_lesson(&link).expect("a lesson");
+    let section = IndexSection::from_lesson_link(&link).expect("a lesson");
     let titles: Vec<&str> = section.entries.iter().map(|entry| entry.title(Lang::En)).collect();
     assert_eq!(
         titles,
         ["acks=1, and the leader dies. Is my record safe?", "Are records read in the order they were sent?", "리더가 죽었습니다"]
     );
     let run = |number: usize| {
-        let texts = QuestionFiles::of_link(&link, number).expect("its texts");
+        let texts = QuestionFiles::from_link(&link, number).expect("its texts");
         Question::parse(&texts).and_then(|question| question.run()).expect("a run")
     };
     assert_eq!(run(2).correct_option, Some(1));
     let shown = run(3);
     assert!(shown.correct_option.is_none() && shown.decided_at > shown.asked_at, "a demonstration plays to its end");
-    assert_eq!(QuestionFiles::of_link(&link, 4), None);
+    assert_eq!(QuestionFiles::from_link(&link, 4), None);
 }
 
 #[test]
@@ -160,7 +162,7 @@ fn a_mistake_in_a_lesson_has_its_line() {
         ("=== ko.txt", "=== scenario.txt", "found no words"),
     ] {
         let lesson = LESSON.replacen(from, to, 1);
-        let read = QuestionFiles::of_lesson(&lesson).and_then(|texts| Question::parse(&texts[0]));
+        let read = QuestionFiles::from_lesson(&lesson).and_then(|texts| Question::parse(&texts[0]));
         let error = read.expect_err("a mistake").without_file_name().to_string();
         assert!(error.contains(expected), "{error}\ndoes not say\n{expected}");
     }
@@ -190,6 +192,6 @@ fn no_text_breaks_the_reader() {
         }
         let _ = question(&texts);
         let lesson = texts.join("=== en.txt\n");
-        let _ = QuestionFiles::of_lesson(&lesson);
+        let _ = QuestionFiles::from_lesson(&lesson);
     }
 }

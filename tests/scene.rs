@@ -6,7 +6,7 @@ use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::Player;
 use kafka_playground::scene::caption::{Caption, fallback_caption};
-use kafka_playground::scene::compose::{Composer, DisplayList, Draw, FrameInput, MessageKind, NodeIndex};
+use kafka_playground::scene::compose::{Composer, DisplayList, DrawCommand, FrameInput, MessageKind, NodeIndex};
 use kafka_playground::scene::control::{control_view, next_fencing};
 use kafka_playground::scene::director::{Director, PaceReason};
 use kafka_playground::scene::flight::{FlightView, Payload, messages_in_flight};
@@ -16,14 +16,14 @@ use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::scene::narrator::{Narrator, ReadingTime};
 use kafka_playground::scene::path::{Path, Point};
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::timeline::{TimelineBuilder, TimelineInput, TimelineMark};
-use kafka_playground::scene::view::{BrokerStatus, ClusterView, DisplayedRole, Health, OutcomeView};
+use kafka_playground::scene::view::{BrokerStatus, ClusterView, DisplayedRole, HealthCounts, OutcomeView};
 use kafka_playground::sim::network::FlightBody;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{NodeId, SECOND};
 use kafka_playground::text::{Lang, caption_reading_time};
-use kafka_playground::world::command::Describe;
+use kafka_playground::world::command::DescribeTarget;
 use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,10 +55,10 @@ impl SceneHarness {
     fn view(&mut self) -> ClusterView {
         let lab = &self.player.lab;
         self.memory.catch_up(lab.facts());
-        view(lab.world(), &self.memory, &ViewOptions::default())
+        build_cluster_view(lab.world(), &self.memory, &ViewOptions::default())
     }
 
-    /// The caption after a jump to the playhead, while time is paused.
+    /// Pauses playback, and returns the caption that the page would show right after seeking to the playhead.
     fn caption(&mut self) -> Caption {
         let view = self.view();
         self.player.playing = false;
@@ -108,7 +108,7 @@ fn labels_in_flight_cover_no_row() {
     assert!(seen > 0, "no label was ever shown");
 }
 
-/// The animation must not invent a message or hide one, through a crash, a cut, an election and a rebalance.
+/// The animation must show exactly the messages in flight, even during a crash, a link cut, an election and a rebalance.
 #[test]
 fn every_flight_drawn_is_a_message_and_every_message_is_drawn() {
     let mut page = SceneHarness::open(&format!("{OPENING}\nconsumer c4 topics=orders group=g\nkill 1\n"));
@@ -298,7 +298,7 @@ fn many_messages_are_drawn_as_rectangles_then_as_bands() {
     assert_eq!(rects.rects.iter().map(|(_, r)| r.len()).sum::<usize>(), 30_000, "a fetch is three dots");
     assert_eq!(rects.rects.len(), 1, "rectangles are grouped by colour");
     let bands = draw(100_000);
-    let counted: usize = bands.draws.iter().filter_map(|d| if let Draw::Band { count, .. } = d { Some(*count) } else { None }).sum();
+    let counted: usize = bands.draws.iter().filter_map(|d| if let DrawCommand::Band { count, .. } = d { Some(*count) } else { None }).sum();
     assert_eq!(counted, 100_000);
     assert!(bands.hit_areas.iter().any(|s| s.message_id == 7), "the selected message must always be drawn");
 }
@@ -309,7 +309,7 @@ fn the_view_matches_the_cluster() {
     let mut page = SceneHarness::open(OPENING);
     page.player.lab.advance_to(page.player.lab.now() + 20 * SECOND, usize::MAX);
     let before = page.view();
-    assert_eq!(before.health, Health::default());
+    assert_eq!(before.health, HealthCounts::default());
     assert_eq!(before.topics.iter().map(|t| (&*t.name, t.min_insync_replicas, t.partitions.len())).collect::<Vec<_>>(), [("orders", 2, 4)]);
     assert!(before.partitions().all(|p| p.isr == p.replicas && p.logs.len() == 3), "in the order in which they would lead");
     assert_eq!(
@@ -491,7 +491,7 @@ fn the_caption_reports_unread_records() {
              consumer c2 {member}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d,e,f,g,h\nwait {seconds}s\n"
         ))
         .expect("the scenario");
-        let view = view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
+        let view = build_cluster_view(player.lab.world(), &SceneHistory::default(), &ViewOptions::default());
         fallback_caption(player.lab.world(), &view, &|_| false)
     };
     assert!(matches!(said(40), Caption::Unread { records: 500.., busy: Some(_), .. }), "{:?}", said(40));
@@ -621,7 +621,7 @@ fn the_fate_of_messages_is_shown_only_while_paused() {
     page.player.lab.seek(at + 5_000);
     let (_, flights, _) = page.picture(LayoutMode::Wide, &[]);
     assert!(flights.iter().any(|f| f.held), "the cut must hold the record");
-    let clocks = |list: &DisplayList| list.draws.iter().filter(|d| matches!(d, Draw::Clock { .. })).count();
+    let clocks = |list: &DisplayList| list.draws.iter().filter(|d| matches!(d, DrawCommand::Clock { .. })).count();
     page.paused = true;
     let (paused, ..) = page.picture(LayoutMode::Wide, &[]);
     page.paused = false;
@@ -645,8 +645,8 @@ fn scene_after(scene: &str, lines: &[&str]) -> SceneHarness {
     page
 }
 
-/// Like Kafka, the metrics do not count an ISR shrink when the controller removes a fenced broker, and do not count a partition as offline
-/// until its leader is fenced.
+/// The metrics follow Kafka's rules. The controller's removal of a fenced broker does not count as an ISR shrink. A partition counts as
+/// offline only once its leader is fenced.
 #[test]
 fn metrics_count_like_kafkas() {
     let read = |lines: &[&str]| {
@@ -698,7 +698,7 @@ fn the_opening_scene_is_settled() {
     let world = player.lab.world();
     assert!(world.producers().all(|(_, producer)| producer.rate.is_none() && producer.client.pending_records() == 0));
     let states: Vec<String> =
-        ["g", "audit"].iter().flat_map(|g| describe(world, &Describe::Group((*g).into())).into_iter().take(1)).collect();
+        ["g", "audit"].iter().flat_map(|g| describe(world, &DescribeTarget::Group((*g).into())).into_iter().take(1)).collect();
     assert_eq!(states, ["Stable protocol=range", "Stable protocol=range"]);
 }
 

@@ -183,8 +183,8 @@ fn the_reduced_search_finds_the_same_faults_as_a_full_search() {
 
 #[test]
 fn a_restart_is_tried_again_while_messages_cross() {
-    // Why: with acks=1, a restart loses a record that arrives after the next leader was elected but before the old leader learns of the
-    // election. The search must not skip this window, although the states just before and after it look the same.
+    // Why: with acks=1, a restart can lose a record in a short window: the next leader is elected, but the old leader doesn't know yet. The
+    // search must not skip this window, although the states before and after it look the same.
     let scenario = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1\nproduce p t value=x\nwait 1s\n");
     assert_eq!(found_fault_kinds(search_spec(&scenario, &[FaultKind::Stop], 1)), [FaultKind::Stop]);
 }
@@ -236,7 +236,7 @@ fn a_report_lists_the_roles_and_topics_that_were_not_searched() {
     let report = search(usual.clone());
     assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
     assert_eq!(report.other_roles, [NodeClass::Controllers, NodeClass::Clients]);
-    // A producer that has not written yet may be meant for any of the topics.
+    // A producer that has not written yet might write to any of the topics.
     assert_eq!(found_fault_kinds(SearchSpec { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
     let other = SearchSpec { topic: Some("b".into()), ..usual };
     assert_eq!(found_fault_kinds(other.clone()).len(), 1);
@@ -289,7 +289,7 @@ fn a_search_can_be_stopped_saved_and_resumed() {
 
 #[test]
 fn a_resumed_search_still_reports_how_records_are_lost() {
-    // Why: the search may have been stopped after it found a loss, but before it determined the mildest faults that cause it.
+    // Why: the user may stop the search after it finds a loss, but before it has found the mildest faults that cause the loss.
     let scenario =
         format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let mut stopped = FaultSearch::new(search_spec(&scenario, &[FaultKind::Stop], 1), Shard::ALL).expect("a search");
@@ -342,8 +342,8 @@ fn a_job_reports_the_estimate_the_result_and_the_remedies() {
 
 #[test]
 fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
-    // Why: with acks=1, one fault is enough to lose a record. acks=all survives one fault, so a user nearly missed that an unclean election
-    // can still lose records.
+    // Why: with acks=1, one fault is enough to lose a record, while acks=all survives one fault. A user therefore nearly missed that an
+    // unclean election can lose records even with acks=all.
     let scenario = format!(
         "cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
@@ -385,16 +385,16 @@ fn a_rolling_restart_loses_records_now_and_then() {
     let replayed = Player::open(&lost.scenario).expect("a scenario");
     assert!(replayed.lab.world().ledger.lost_after_ack().count() > 0);
     assert!(outcomes("all", 1).outcomes().iter().all(|outcome| outcome.lost_at.is_none()));
-    // The loss becomes inevitable when the leader acknowledges a record that no follower has, shortly before the next leader takes over
-    // without it.
+    // The loss becomes inevitable when the leader acknowledges a record that no follower has. Shortly afterwards, the next leader takes
+    // over without the record.
     let (decided_at, lost_at) = (odds.point_of_no_return(lost).expect("an instant"), lost.lost_at.expect("a loss"));
     assert!((lost_at - SECOND..=lost_at).contains(&decided_at), "{decided_at} of {lost_at}");
 }
 
 #[test]
 fn odds_use_the_same_traffic_whenever_they_are_computed() {
-    // Why: the probability of a loss differs by partition and grows with the rate. Records without keys used to all go to the producer's
-    // sticky partition, and a producer that had just been reopened sent at twice the configured rate.
+    // Why: the probability of a loss depends on the partition and the send rate, and both were once wrong. Records without keys all went to
+    // the sticky partition, and a reopened producer sent at twice the configured rate.
     let start = format!("cluster brokers=2 {SHORT_TIMEOUTS}\ntopic t replicas=1,2/2,1\nproducer p acks=1\nrate p t 1/3s\nwait 1s\n");
     for since in ["", "wait 7s\n", "close p\nproducer p acks=1\n"] {
         let mut odds =

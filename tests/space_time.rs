@@ -93,8 +93,8 @@ fn lines_are_the_messages_that_travelled() {
     }
 }
 
-/// Why: a leader bar that ends where the time axis is compressed looks like a lost leadership, and a message line without an arrowhead
-/// looks like a lost message.
+/// Why: leader bars and message lines must continue where the time axis is compressed. Otherwise users would see a lost leadership or a
+/// lost message.
 #[test]
 fn leaderships_and_messages_continue_into_folded_time() {
     let scenario = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nwait 2s\non Produce delay response 500ms\n\

@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::story::article::Article;
-use kafka_playground::story::{Playback, PlaybackControl, Press, StoryError};
+use kafka_playground::story::{ControlPress, Playback, PlaybackControl, StoryError};
 use kafka_playground::text::Lang;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -115,15 +115,15 @@ fn a_teachers_story_becomes_pages_and_a_mistake_fails_the_build() {
 
 #[test]
 fn every_figure_opens_in_the_lab_as_it_is() {
-    // "Open this in the lab" must show the same run at the same instant, even with messages in flight, and without the steps that the
-    // figure has planned ahead.
+    // "Open this in the lab" must show the same run at the same instant, even with messages in flight. The lab's run must not include the
+    // figure's planned future steps.
     let article = front_page(Lang::En);
     for worded in article.figures() {
         let mut playback = start_figure(&article, &worded.figure.name);
         for frame in 0..400 {
             if frame % 100 == 10 {
                 let step = if let Some(PlaybackControl::Step(step)) = playback.control() { step } else { 0 };
-                playback.press(Press::Action(step)).and_then(|()| playback.press(Press::Answer(0))).expect("a press");
+                playback.press(ControlPress::Action(step)).and_then(|()| playback.press(ControlPress::Answer(0))).expect("a press");
             }
             if frame % 50 == 15 {
                 let opened = link::open(&playback.url_fragment("A figure")).expect("a link that opens");

@@ -7,14 +7,14 @@ use crate::story::front_page;
 use kafka_playground::scene::view::{BrokerStatus, CellView, PartitionView};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use kafka_playground::story::picture::{FigureView, LastRecordStatus, Token, TokenPayload};
-use kafka_playground::story::{CaptionSubject, CaptionTrigger, FigureCaption, Playback, PlaybackControl, Press};
+use kafka_playground::story::picture::{FigureView, LastRecordStatus, MessageToken, MessageTokenPayload};
+use kafka_playground::story::{CaptionSubject, CaptionTrigger, ControlPress, FigureCaption, Playback, PlaybackControl};
 use kafka_playground::text::{Lang, reading_time};
 use std::collections::BTreeSet;
 
-/// The longest frame that the page allows. Long frames make the test faster and skip the most states.
+/// The longest frame duration that the page allows. Long frames make the test faster, and skip the most simulation states.
 const FRAME: Micros = 100 * MILLISECOND;
-/// The longest real time that a figure may keep playing after a press.
+/// The longest real time that a figure may keep playing after a button press.
 const MAX_PLAY_DURATION: Micros = 90 * SECOND;
 
 macro_rules! ensure {
@@ -29,7 +29,7 @@ macro_rules! ensure {
 struct FigureFrame<'a> {
     playback: &'a Playback,
     picture: FigureView,
-    tokens: Vec<Token>,
+    tokens: Vec<MessageToken>,
 }
 
 impl FigureFrame<'_> {
@@ -65,8 +65,8 @@ impl FigureFrame<'_> {
         self.picture.last_record.as_ref().map(|(_, status)| *status)
     }
 
-    /// Checks the current caption. If `is_over` is true, the caption's display time has ended, so the event that it announces must have
-    /// happened.
+    /// Checks the current caption. `is_over` means that the caption's display time has ended. By then, the event that the caption announces
+    /// must have happened.
     fn check(&self, is_over: bool) -> Result<(), String> {
         let text = self.playback.caption_sentences().joined().text();
         ensure!(!text.is_empty() && !text.contains(['{', '–']) && !text.contains("-1"));
@@ -239,7 +239,7 @@ struct Visit {
     playback: Playback,
     /// How long the caption has been on the screen, in real microseconds.
     shown_for: Micros,
-    /// The presses and waits so far, for failure messages.
+    /// The button presses and waits so far, for failure messages.
     history: String,
     seen: BTreeSet<CaptionTrigger>,
 }
@@ -255,11 +255,11 @@ impl Visit {
         }
     }
 
-    fn press(&mut self, press: Press) {
+    fn press(&mut self, press: ControlPress) {
         self.history += &format!(" {press:?}");
         let before = self.playback.progress();
         self.playback.press(press).expect("a press that works");
-        if matches!(press, Press::Action(_) | Press::Switch(_)) || self.playback.progress() != before {
+        if matches!(press, ControlPress::Action(_) | ControlPress::Switch(_)) || self.playback.progress() != before {
             self.shown_for = Micros::MIN;
         }
         self.verify(&self.playback.clone(), self.playback.is_finished());
@@ -277,7 +277,7 @@ impl Visit {
             self.shown_for = self.shown_for.saturating_add(left.min(FRAME));
             left -= FRAME;
             if playback.progress().0 != step {
-                // A press may have shortened the first caption's display time. A negative `shown_for` marks that case.
+                // A button press may have shortened the first caption's display time. In that case, `shown_for` is negative.
                 assert!(self.shown_for < 0 || self.shown_for >= needed, "time did not wait for a caption, after{}", self.history);
                 self.shown_for = 0;
                 // The event that the previous caption announced must have happened by now.
@@ -304,10 +304,10 @@ impl Visit {
 fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
     let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start_figure(&front_page(lang), name));
     let figure = starts[0].figure().clone();
-    let mut presses: Vec<Press> = (0..figure.actions().len()).map(Press::Action).collect();
+    let mut presses: Vec<ControlPress> = (0..figure.actions().len()).map(ControlPress::Action).collect();
     presses = presses.repeat(3);
-    presses.extend(figure.switches.iter().flat_map(|broker| [Press::Switch(*broker); 2]));
-    presses.extend((0..figure.choices.len().min(if figure.choice_restarts { 2 } else { 4 })).map(Press::Choose));
+    presses.extend(figure.switches.iter().flat_map(|broker| [ControlPress::Switch(*broker); 2]));
+    presses.extend((0..figure.choices.len().min(if figure.choice_restarts { 2 } else { 4 })).map(ControlPress::Choose));
     let mut seen = BTreeSet::new();
     for seed in seeds {
         let mut rng = Rng::stream(seed, name);
@@ -317,24 +317,24 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
         let mut visit = Visit { playback, shown_for: 0, history: format!(" seed {seed}:"), seen };
         for _ in 0..2 + below(11) {
             let offered = match visit.playback.control() {
-                Some(PlaybackControl::Pause | PlaybackControl::Resume) => Press::Pause,
-                Some(PlaybackControl::Skip) => Press::Skip,
-                Some(PlaybackControl::Next) => [Press::Next, Press::Next, Press::Back][below(3)],
-                Some(PlaybackControl::Step(step)) => Press::Action(step),
-                None => Press::Answer(below(3)),
+                Some(PlaybackControl::Pause | PlaybackControl::Resume) => ControlPress::Pause,
+                Some(PlaybackControl::Skip) => ControlPress::Skip,
+                Some(PlaybackControl::Next) => [ControlPress::Next, ControlPress::Next, ControlPress::Back][below(3)],
+                Some(PlaybackControl::Step(step)) => ControlPress::Action(step),
+                None => ControlPress::Answer(below(3)),
             };
             visit.press(if below(4) == 0 { offered } else { presses[below(presses.len())] });
             let longest = [0, 300, 2_000, 6_000, 25_000][below(5)];
             visit.watch(below(longest + 1) as Micros * MILLISECOND);
         }
-        // After any sequence of presses, the figure must finish with a true caption.
+        // After any sequence of button presses, the figure must finish with a true caption.
         for _ in 0..50 {
             visit.watch(MAX_PLAY_DURATION);
             match visit.playback.control() {
                 _ if visit.playback.is_finished() => break,
-                Some(PlaybackControl::Resume) => visit.press(Press::Pause),
-                Some(PlaybackControl::Next) => visit.press(Press::Next),
-                None => visit.press(Press::Answer(0)),
+                Some(PlaybackControl::Resume) => visit.press(ControlPress::Pause),
+                Some(PlaybackControl::Next) => visit.press(ControlPress::Next),
+                None => visit.press(ControlPress::Answer(0)),
                 _ => panic!("{name} plays for too long, after{}", visit.history),
             }
         }
@@ -348,7 +348,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<CaptionTrigger> {
 fn the_first_screen_tells_the_truth() {
     use CaptionTrigger::*;
     let seen = visit("first", 0..1_000);
-    // All these caption triggers must occur. Otherwise the random presses cover too little to prove anything.
+    // All these caption triggers must occur. Otherwise the random button presses cover too little to prove anything.
     let expected = [
         Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Behind, Synced,
     ];
@@ -378,12 +378,12 @@ fn ten_quick_clicks_make_ten_records_flow() {
     let mut flown = BTreeSet::new();
     for frame in 0..3_000 {
         if frame < 100 && frame % 10 == 0 {
-            playback.press(Press::Choose(frame / 10 % 4)).and_then(|()| playback.press(Press::Action(0))).expect("a press");
+            playback.press(ControlPress::Choose(frame / 10 % 4)).and_then(|()| playback.press(ControlPress::Action(0))).expect("a press");
         }
         playback.advance(16_667);
         let screen = FigureFrame::of(&playback);
         for token in screen.tokens.iter().filter(|token| screen.picture.cluster.consumer(token.to).is_some()) {
-            if let TokenPayload::Records { partition, offset: Some(first), keys, .. } = &token.load {
+            if let MessageTokenPayload::Records { partition, offset: Some(first), keys, .. } = &token.load {
                 flown.extend((*first..).take(keys.len()).map(|offset| (token.to, *partition, offset)));
             }
         }
@@ -394,10 +394,10 @@ fn ten_quick_clicks_make_ten_records_flow() {
 
 #[test]
 fn a_delivered_record_is_not_narrated_again_after_an_election() {
-    // With the exact presses that the page suggests, the election's caption was once replaced by a caption about the earlier record.
+    // This is the button sequence that the page suggests. It once made a caption about the earlier record replace the election's caption.
     let playback = crate::story::start_figure(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
-    for press in [Press::Action(0), Press::Switch(2)] {
+    for press in [ControlPress::Action(0), ControlPress::Switch(2)] {
         visit.press(press);
         visit.watch(MAX_PLAY_DURATION);
     }
@@ -406,11 +406,13 @@ fn a_delivered_record_is_not_narrated_again_after_an_election() {
 
 #[test]
 fn a_producer_that_gives_up_says_so() {
-    // A visitor who keeps switching brokers off and on can exceed the two minutes of `delivery.timeout.ms`, which random presses rarely do.
+    // A visitor who keeps switching brokers off and on can exceed `delivery.timeout.ms` (two minutes). Random button presses rarely reach
+    // that timeout.
     let playback = crate::story::start_figure(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
-    let presses = [Press::Action(0), Press::Switch(2), Press::Switch(3), Press::Switch(1), Press::Action(0)];
-    for press in presses.into_iter().chain([Press::Switch(3); 40]) {
+    let presses =
+        [ControlPress::Action(0), ControlPress::Switch(2), ControlPress::Switch(3), ControlPress::Switch(1), ControlPress::Action(0)];
+    for press in presses.into_iter().chain([ControlPress::Switch(3); 40]) {
         visit.press(press);
         visit.watch(MAX_PLAY_DURATION);
     }

@@ -301,8 +301,8 @@ fn every_mutant_can_still_be_made() {
 
 #[test]
 fn what_is_marked_as_simulated_is_read() {
-    // The user is warned about configurations that have no effect. So a configuration that no code reads must not be marked as simulated
-    // (`s`).
+    // The page warns about configurations that have no effect. So a configuration may be marked as simulated (`s`) only if some code reads
+    // it.
     let sources: String = rust(&["crates/kafka/src", "crates/lab/src/world"])
         .into_iter()
         .filter(|(file, _)| !file.ends_with("tests.rs") && (!file.starts_with("crates/kafka/src/config/") || file.ends_with("rules.rs")))

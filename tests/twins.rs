@@ -11,7 +11,7 @@ use kafka_playground::lab::player::{DEFAULT_SCENARIO, Player};
 use kafka_playground::lab::twin::{Twin, TwinStopReason};
 use kafka_playground::scene::difference::{RecordDifference, SceneDifference as Colours, WorldWithView};
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::read::{ViewOptions, max_end_offsets, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view, max_end_offsets};
 use kafka_playground::sim::SECOND;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, twin as say};
@@ -84,8 +84,8 @@ fn a_partition_with_a_dead_leader_counts_as_leaderless() {
 
 #[test]
 fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
-    // Why: when broker 2 resumes, it becomes leader and then follower in one instant. That once started a leaderless period, although
-    // broker 3 was the leader.
+    // Why: when broker 2 resumes, it becomes leader and then follower in one instant. This was once counted as the start of a leaderless
+    // period, although broker 3 was the leader.
     let lab = run_scenario(
         "cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n",
     );
@@ -98,8 +98,8 @@ fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
     assert_eq!(lab.review().report.leaderless, next - at(|fact| *fact == Fact::Killed));
 }
 
-/// Counts the facts of a run, keyed by their text without times, batches and epochs. Each value is the count before the time `before`, and
-/// the total count.
+/// Counts how often each fact occurs in a run. The key is the fact's text without times, batches and epochs. The value holds two counts:
+/// before the time `before`, and in total.
 fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];
     let mut counts: BTreeMap<String, (usize, usize)> = BTreeMap::new();
@@ -127,8 +127,8 @@ fn count_facts(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
 
 #[test]
 fn the_first_difference_is_the_earliest_that_the_facts_show() {
-    // Why: the point where the runs diverge is the main result. Every fact about records, leaders and brokers before that point must also
-    // occur in the other run, at any time.
+    // Why: the main result is the point where the runs diverge. Every earlier fact about records, leaders and brokers must also occur in
+    // the other run, though possibly at a different time.
     let mut found = 0;
     for seed in 0..10 {
         let lab = run_scenario(&random_run(seed));
@@ -193,8 +193,8 @@ fn the_comparison_explains_how_the_twin_kept_the_record() {
 
 #[test]
 fn records_of_overlapping_commands_differ_in_their_order_alone() {
-    // Why: how fast acknowledgements arrive determines which of two overlapping `produce` commands sends next. The records then get
-    // different numbers, but no record is missing in either run.
+    // Why: when two `produce` commands overlap, the timing of acknowledgements decides which one sends next. So the two runs may number
+    // their records differently, although neither run is missing a record.
     let set_up =
         "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 linger.ms=0\n@4 produce p1 orders key=lemon value=1 count=6\n";
     let contrasts = |lab: &Lab| -> Vec<DifferenceKind> {
@@ -208,8 +208,8 @@ fn records_of_overlapping_commands_differ_in_their_order_alone() {
 
 #[test]
 fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
-    // Why: the twin used to get the commands of the first six seconds all at once, so the old Kafka version seemed to acknowledge fewer
-    // records.
+    // Why: the twin used to receive all commands of the first six seconds at once. As a result, the old Kafka version seemed to acknowledge
+    // fewer records.
     let lab = run_scenario("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 2/s\nwait 3250ms\nrate p off\nwait 9s");
     for profile in ["profile=3.9-zk", "profile=2.3-zk"] {
         let outcomes = twin(&lab, profile).compare(&lab).metrics;
@@ -235,7 +235,7 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
     let views = runs.map(|run| {
         let mut memory = SceneHistory::default();
         memory.catch_up(run.facts());
-        view(run.world(), &memory, &ViewOptions { aligned_end_offsets: max_end_offsets(worlds), ..ViewOptions::default() })
+        build_cluster_view(run.world(), &memory, &ViewOptions { aligned_end_offsets: max_end_offsets(worlds), ..ViewOptions::default() })
     });
     let [a, b] = [0, 1].map(|side| WorldWithView { world: worlds[side], view: &views[side] });
     [Colours::new(a, b), Colours::new(b, a)]
@@ -243,8 +243,8 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
 
 #[test]
 fn only_what_differs_has_colour() {
-    // Why: in the side-by-side view, users look only for colour. Without a change nothing may be coloured, and a record drawn as filled
-    // must be absent from the other run.
+    // Why: in the side-by-side view, users look only for colour. Identical runs must show no colour. A record may be filled with colour
+    // only if the other run lacks it.
     let mut filled = 0;
     for seed in 0..4 {
         let mut lab = run_scenario(&random_run(seed));
@@ -333,8 +333,8 @@ fn every_alternative_is_tried() {
 
 #[test]
 fn only_the_users_own_commands_are_offered_for_removal() {
-    // Why: the opening scene used to offer "without produce p1 orders …", and a change of acks offered "without close p1". The user had
-    // entered neither command.
+    // Why: the list of alternatives used to offer removing commands that the user had never entered. Examples are the opening scene's
+    // `produce`, and the `close p1` caused by changing acks.
     let offered = |lab: &Lab| -> Vec<String> {
         Alternatives::new(lab).rows.iter().filter(|row| row.sort == ChangeKind::Act).map(|row| row.change.to_string()).collect()
     };
@@ -349,8 +349,8 @@ fn only_the_users_own_commands_are_offered_for_removal() {
 
 #[test]
 fn the_first_difference_stays_when_a_new_leader_commits_again() {
-    // Why: a new leader's high watermark passes records that were already committed. The twin's acknowledgement of such a record then
-    // looked early too, so the first difference vanished while the user watched.
+    // Why: a new leader's high watermark advances over records that were already committed. That once made the twin's acknowledgements of
+    // those records look early too, so the first difference vanished while the user watched.
     let before = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 2s\nsend p t value=a\nwait 100ms\n";
     let first = |scenario: &str| {
         let lab = run_scenario(scenario);

@@ -8,7 +8,7 @@ use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, 
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
-use kafka_playground::world::account::{AccountReport, ClientStats, ClientWait, ReportedClient};
+use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -31,7 +31,7 @@ fn outcome(lab: &Lab, failure: BrokerFailure, brokers: &[i32]) -> FailureImpact 
     }
 }
 
-fn tally_of<'a>(report: &'a AccountReport, name: &str) -> &'a ClientStats {
+fn tally_of<'a>(report: &'a ClientImpactReport, name: &str) -> &'a ClientStats {
     &report.clients.iter().find(|client| &*client.name == name).unwrap_or_else(|| panic!("no {name}")).tally
 }
 
@@ -40,7 +40,7 @@ fn seconds(wait: &Option<ClientWait>) -> i64 {
 }
 
 /// Applies the commands of a table row to the real run, and returns the report that the page shows afterwards.
-fn apply_failure(lab: &mut Lab, failure: BrokerFailure, brokers: &[i32], until: Micros) -> AccountReport {
+fn apply_failure(lab: &mut Lab, failure: BrokerFailure, brokers: &[i32], until: Micros) -> ClientImpactReport {
     let first = lab.commands().len();
     for command in failure.commands(lab.world(), brokers) {
         apply_line(lab, &command.to_string());
@@ -85,7 +85,7 @@ fn a_row_predicts_the_real_outcome() {
 }
 
 /// Checks each producer's ack count and longest wait in `report` by recomputing them from the facts.
-fn recount(lab: &Lab, began: usize, report: &AccountReport, seed: u64) {
+fn recount(lab: &Lab, began: usize, report: &ClientImpactReport, seed: u64) {
     let world = lab.world();
     let mut waits: BTreeMap<i32, Micros> = BTreeMap::new();
     let mut acknowledged: BTreeMap<i32, u64> = BTreeMap::new();
@@ -152,8 +152,8 @@ fn disks_of_brokers_that_are_down_can_be_lost_too() {
 
 #[test]
 fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
-    // Why: broker 3 was elected while it was paused, and acted on that election when another broker was already the leader. The other
-    // broker's records were once reported as lost.
+    // Why: broker 3 was elected while paused. When it resumed, it acted as leader although another broker had taken over. The real leader's
+    // records were once reported as lost.
     let lab = run_scenario(
         "cluster brokers=3\ntopic orders replicas=1,3,2 min.insync.replicas=2\nproducer p1\nwait 8s\nrate p1 orders 1/s\npause 1\nwait 3s\npause 3\n\
          wait 12s\nresume 1\nwait 3s\nresume 3\nwait 30s\n",
@@ -184,7 +184,7 @@ fn the_table_leaves_the_run_alone() {
 
 #[test]
 fn work_done_twice_and_order_are_counted() {
-    // Why: a slow group reads most of its records again, and the page once advised the protocol that made it worse.
+    // Why: a slow group reads most of its records twice, and the page once recommended a protocol that caused even more rereads.
     let slow = "process=1s max.poll.interval.ms=10000 auto.offset.reset=earliest";
     let mut lab = run_scenario(&format!(
         "cluster brokers=3\ntopic orders partitions=2 replication=3 min.insync.replicas=2\nproducer p1\n\

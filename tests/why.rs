@@ -7,7 +7,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseKind, WhyTarget, cause_chain};
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::summary::ImpactTracker;
 use kafka_playground::scene::view::OutcomeView;
 use kafka_playground::scene::waiting::{self, WaitReason};
@@ -41,8 +41,8 @@ const LOST_CHAIN: [&str; 8] = [
 fn a_lost_record_leads_to_the_clicks_that_lost_it() {
     let record = WhyTarget::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     assert_eq!(chain(&Player::open(LOST).expect("the scenario"), &record), LOST_CHAIN);
-    // Later, the last replica that has the record truncates it too. The chain must still show the `acks` setting that the producer had when
-    // it sent the record, not the current setting.
+    // Later, the last replica that has the record truncates it too. The chain must still show the producer's `acks` setting at the time of
+    // sending, not its current setting.
     let later = format!("{LOST}heal\nclose p1\nproducer p1 acks=all\nstart 1\nwait 9s\n");
     let last = ["You start 1", "broker-1 truncates orders-0 to match its leader: log end 2 → 1"];
     assert_eq!(chain(&Player::open(&later).expect("the scenario"), &record), [&LOST_CHAIN[..], &last].concat());
@@ -118,13 +118,13 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     }
     let mut memory = SceneHistory::default();
     memory.catch_up(player.lab.facts());
-    let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
+    let cluster = build_cluster_view(player.lab.world(), &memory, &ViewOptions::default());
     let waits = waiting::record_wait_reasons(player.lab.world(), &cluster, sent);
     assert!(waits.iter().any(|wait| matches!(wait, WaitReason::Refused { isr: 1, min: 2, .. })), "{waits:?}");
 }
 
-/// Declares a list of an enum's variant names, and a function that returns a value's variant name. A new variant is a compile error until
-/// it is listed, and then fails the test until a scenario produces it.
+/// Declares a list of an enum's variant names, and a function that returns a value's variant name. An unlisted variant is a compile error.
+/// A listed variant that no scenario produces fails the test.
 macro_rules! kinds {
     ($of:ident, $all:ident, $name:ident: $($kind:ident)*) => {
         const $all: &[&str] = &[$(stringify!($kind)),*];
@@ -426,7 +426,7 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
         let lab = run(scene, |lab| {
             let world = lab.world();
             memory.catch_up(lab.facts());
-            let cluster = view(world, &memory, &ViewOptions::default());
+            let cluster = build_cluster_view(world, &memory, &ViewOptions::default());
             let partitions = world.metadata().into_iter().flat_map(|image| image.topics.keys()).flat_map(|topic| world.partitions(topic));
             let found = partitions
                 .flat_map(|partition| waiting::partition_wait_reasons(world, &cluster, &partition))
@@ -473,7 +473,8 @@ fn last_reread(player: &Player, group: &str) -> Option<Reread> {
 
 #[test]
 fn records_read_twice_are_explained() {
-    // Users ask "Why was this order billed twice?" about the consumer that repeated the work, long after the slow consumer has come back.
+    // Users ask "Why was this order billed twice?" about the consumer that reread the record. They may ask long after the slow consumer has
+    // rejoined.
     let run = |then: &str| {
         let text = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p\nproduce p orders value=1\nproduce p orders value=2\n\
                     produce p orders value=3\nconsumer c1 topics=orders group=g auto.offset.reset=earliest max.poll.interval.ms=10000 process=4s\n\
@@ -511,7 +512,7 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
                 producer p acks=1\nproduce p t value=2\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(world, &SceneHistory::default(), &ViewOptions::default());
     let node = world.client("p").expect("p");
     assert_eq!(waiting::producer_wait_reasons(world, &cluster, node), []);
     let last = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
@@ -520,13 +521,13 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
 
 #[test]
 fn an_idle_consumer_waits_for_partitions_that_its_group_has_not_discovered() {
-    // A user adds partitions for the idle members, and nothing changes for five minutes. It would be false to explain that the other
-    // members read all partitions.
+    // A user adds partitions for the idle members, but the group doesn't see them for five minutes. Meanwhile, the page must not claim that
+    // the other members read all partitions.
     let text = "cluster brokers=1\ntopic t partitions=1\nconsumer a topics=t group=g\nwait 5s\nconsumer b topics=t group=g\nwait 10s\n\
                 partitions t 2\nwait 5s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(world, &SceneHistory::default(), &ViewOptions::default());
     let idle = cluster.consumers().find(|consumer| consumer.positions.is_empty()).expect("one has nothing to read");
     let waits = waiting::consumer_wait_reasons(world, &cluster, idle.node);
     assert!(
@@ -547,11 +548,12 @@ fn records_read_in_another_group_do_not_count_as_read_twice() {
 
 #[test]
 fn an_idle_share_consumer_waits_for_its_missing_topic() {
-    // The consumer joined long ago. "The coordinator has to answer first" would make users look for a broken broker.
+    // The consumer joined long ago, and its topic is missing. The explanation "The coordinator has to answer first" would make users look
+    // for a broken broker.
     let text = "cluster brokers=1 auto.create.topics.enable=false\nshare s topics=missing group=g\nwait 12s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &SceneHistory::default(), &ViewOptions::default());
+    let cluster = build_cluster_view(world, &SceneHistory::default(), &ViewOptions::default());
     assert_eq!(waiting::consumer_wait_reasons(world, &cluster, world.client("s").expect("s")), [WaitReason::Topic]);
 }
 
@@ -560,7 +562,7 @@ fn open_with_view(text: &str) -> (Player, kafka_playground::scene::view::Cluster
     let player = Player::open(text).expect("the scenario");
     let mut memory = SceneHistory::default();
     memory.catch_up(player.lab.facts());
-    let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
+    let cluster = build_cluster_view(player.lab.world(), &memory, &ViewOptions::default());
     (player, cluster)
 }
 
@@ -622,7 +624,7 @@ fn no_waiting_state_names_a_follower_that_has_left_the_isr() {
     run(scene, |lab| {
         let world = lab.world();
         memory.catch_up(lab.facts());
-        let cluster = view(world, &memory, &ViewOptions::default());
+        let cluster = build_cluster_view(world, &memory, &ViewOptions::default());
         for column in cluster.partitions() {
             for wait in waiting::partition_wait_reasons(world, &cluster, &column.partition) {
                 if let WaitReason::Followers { followers, .. } = &wait {

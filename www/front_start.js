@@ -1,4 +1,4 @@
-// Loads the wasm program for a story's figures and shows the progress. Presses made while it loads are queued and replayed.
+// Loads the wasm program for a story's figures and shows the progress. Button presses during loading are queued and replayed.
 const root = document.documentElement;
 const figures = [...document.querySelectorAll("[data-figure]")];
 const isEmbedded = figures[0].dataset.place === "frame";
@@ -69,7 +69,7 @@ document.addEventListener("click", ({ target }) => {
 
 const nextTask = () => new Promise((done) => setTimeout(done));
 
-// Replaces a figure's static picture with the live one, restores the focus, and replays the queued presses.
+// Replaces a figure's static picture with the live one, restores the focus, and replays the queued button presses.
 async function start(program, figure) {
   const control = (name) => [...figure.querySelectorAll(`[data-press="${name}"]`)].find((control) => control.getClientRects().length > 0);
   const focused = figure.contains(document.activeElement) && document.activeElement.dataset.press;
@@ -78,7 +78,7 @@ async function start(program, figure) {
   program.mount(figure);
   await nextTask();
   if (focused) control(focused)?.focus({ preventScroll: true });
-  // Replay only the first "step" press: a repeated press would hit the different button that has replaced the step button by then.
+  // Replay only the first press of the "step" button. After that press, a different button takes its place.
   for (const name of presses.filter((name, index) => name !== "step" || presses.indexOf(name) === index)) {
     control(name)?.click();
     await nextTask();

@@ -29,7 +29,8 @@ impl VersionRange {
     }
 }
 
-/// Generates an expression that is the code `yes` for the versions in `versions`, and the code `no` for the rest of `all`.
+/// Generates a Rust expression that branches on the message version. It evaluates `yes` if the version is in `versions`, and `no` for any
+/// other version in `all`.
 fn version_branch(coder: &str, versions: VersionRange, all: VersionRange, yes: &str, no: &str) -> String {
     let condition = match (versions.0 > all.0, versions.1 < all.1) {
         _ if versions.is_empty() => return no.to_owned(),

@@ -1,6 +1,6 @@
 //! The user's actions: `Act` is the single enum that every control sends up to the root component.
 
-use kafka_playground::incident::File;
+use kafka_playground::incident::InputFile;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::routine::Routine;
@@ -36,7 +36,7 @@ pub(crate) enum Selected {
     Group(Rc<str>),
     Link(NodeId, NodeId),
     Message(u64),
-    /// The subject of a "Why?" request, such as a fact, a caption or a producer's error.
+    /// The item that the user asked "Why?" about, such as a fact, a caption or a producer's error.
     Why(WhyTarget),
 }
 
@@ -84,7 +84,7 @@ pub(crate) enum InsideTab {
 
 /// A tab of the bottom sheet, which replaces the rail (side panel) in narrow windows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Tab {
+pub(crate) enum SheetTab {
     Facts,
     /// The open page of the rail, such as the selected item's panel.
     #[default]
@@ -96,8 +96,8 @@ pub(crate) enum Tab {
 
 /// How far the rail (side panel) is expanded, in layouts that show it as a drawer or a bottom sheet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Sheet {
-    /// Collapsed. A sheet stays below the timeline and covers nothing, and a drawer is closed.
+pub(crate) enum SheetSize {
+    /// The rail is collapsed. As a bottom sheet, it stays below the timeline and covers nothing. As a drawer, it is closed.
     #[default]
     Peek,
     /// The sheet covers half the window.
@@ -106,15 +106,15 @@ pub(crate) enum Sheet {
     Full,
 }
 
-impl Sheet {
+impl SheetSize {
     /// Returns the next larger size, or the same size if this is the largest.
-    pub(crate) fn larger(self) -> Sheet {
-        if self == Sheet::Peek { Sheet::Half } else { Sheet::Full }
+    pub(crate) fn larger(self) -> SheetSize {
+        if self == SheetSize::Peek { SheetSize::Half } else { SheetSize::Full }
     }
 
     /// Returns the next smaller size, or the same size if this is the smallest.
-    pub(crate) fn smaller(self) -> Sheet {
-        if self == Sheet::Full { Sheet::Half } else { Sheet::Peek }
+    pub(crate) fn smaller(self) -> SheetSize {
+        if self == SheetSize::Full { SheetSize::Half } else { SheetSize::Peek }
     }
 }
 
@@ -136,7 +136,7 @@ pub(crate) enum TimeAct {
     Replay,
     /// Switches to automatic playback speed, which the director chooses.
     Director,
-    /// Sets a fixed speed, in millionths of real time.
+    /// Sets a fixed playback speed. 1,000,000 is real time.
     Fixed(u64),
     /// Seeks to an instant.
     At(Micros),
@@ -221,7 +221,7 @@ pub(crate) enum SearchAct {
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
     WorkerMessage(Option<Rc<JobProgress>>),
-    /// Replays the run that the search found, from the given time or else from where the search began.
+    /// Replays the run that the search found, starting at the given time. `None` starts at the time at which the search began.
     Replay(Option<Micros>),
     /// Shows the run of the grid cell with this index.
     Open(usize),
@@ -243,7 +243,8 @@ pub(crate) enum OddsAct {
     AskAgain,
     /// A message from the worker, or `None` if the worker failed.
     WorkerMessage(Option<Rc<JobProgress>>),
-    /// Opens an example run. The fields are the index of the compared setting, and whether the run should be one that loses a record.
+    /// Opens an example run. The `usize` is the index of the compared setting. The `bool` chooses a run that loses a record (true) or one
+    /// that doesn't (false).
     Open(usize, bool),
     /// Seeks to an instant of the opened run.
     At(Micros),
@@ -254,7 +255,7 @@ pub(crate) enum OddsAct {
 pub(crate) enum QuestionAct {
     /// Fetches the question in this folder.
     Open(Rc<str>),
-    /// Opens the named question with its fetched files, which are `None` if the fetch failed.
+    /// Opens the named question once its files have been fetched. The files are `None` if the fetch failed.
     Ask(Rc<str>, Option<QuestionFiles>),
     /// Delivers the text of the question index, or `None` if it could not be fetched.
     IndexFetched(Option<Rc<str>>),
@@ -303,7 +304,7 @@ pub(crate) enum RunAct {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum IncidentAct {
     /// Reads a metadata log. The fields are the name of its folder and its files.
-    Read(Rc<str>, Rc<Vec<File>>),
+    Read(Rc<str>, Rc<Vec<InputFile>>),
     /// A sample log could not be fetched.
     Unavailable,
     /// Cancels reading, or closes the incident.
@@ -370,7 +371,7 @@ pub(crate) enum LinkFault {
 
 /// A change to a page setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Setting {
+pub(crate) enum PageSetting {
     Language(Lang),
     /// Toggles between the light and the dark theme.
     Theme,
@@ -378,7 +379,7 @@ pub(crate) enum Setting {
     Details(bool),
     /// Whether the rail shows the list of events and the console.
     Events(bool),
-    /// Whether the dock shows all lanes, single steps and the speed.
+    /// Whether the timeline shows all its lanes, the single-step buttons and the speed control.
     Timeline(bool),
     /// Whether background traffic is shown.
     Background(bool),
@@ -403,7 +404,8 @@ pub(crate) enum Act {
     Routine(Routine),
     /// A line entered in the console.
     Line(Rc<str>),
-    /// Delivers the output of the console line with this number. The output is `None` if the user switched runs before it arrived.
+    /// Delivers the output of the console line with this number. The output is `None` if the user switched runs before the command
+    /// completed.
     ConsoleOutput(u64, Option<Vec<String>>),
     /// Sends one record from this producer, with the key that is chosen on the producer's card.
     Send(NodeId),
@@ -442,7 +444,7 @@ pub(crate) enum Act {
     /// Highlights the group members in this category by dimming all others.
     HighlightMembers(Option<MemberCategory>),
     Keys(KeysAct),
-    /// Switches to the twin run with this change, which the inside view uses for comparison.
+    /// Switches to a twin run that the inside view shows for comparison. The `Change` identifies the twin.
     OpenTwin(Change),
     /// Shows the run side by side with a twin that has this change. `None` closes the comparison.
     Compare(Option<Change>),
@@ -462,7 +464,7 @@ pub(crate) enum Act {
     Load,
     /// Closes the notice above the scene.
     CloseNotice,
-    /// Shows an earlier caption. The number says how many captions to go back, and 0 means the current caption.
+    /// Goes back by this many captions. 0 shows the current caption.
     ShowEarlierCaption(usize),
     /// Announces a text in the ARIA live region.
     Announce(&'static str),
@@ -470,8 +472,8 @@ pub(crate) enum Act {
     CopyAddress,
     /// Reports whether copying the address succeeded.
     AddressCopied(bool),
-    Sheet(Sheet),
-    Tab(Tab),
+    Sheet(SheetSize),
+    Tab(SheetTab),
     WhatIf(WhatIfAct),
     Search(SearchAct),
     Odds(OddsAct),
@@ -485,5 +487,5 @@ pub(crate) enum Act {
     /// Pauses playback and lists earlier facts.
     EarlierFacts,
     /// Changes a page setting.
-    Set(Setting),
+    Set(PageSetting),
 }

@@ -5,7 +5,7 @@ use super::act::ShareFormat;
 use super::panels::runs::text_to_share;
 use super::session::{AppliedLine, Session, SharedSession};
 use js_sys::{Array, Error, Object, Promise, Reflect, Uint8Array};
-use kafka_playground::incident::{File, reader};
+use kafka_playground::incident::{InputFile, reader};
 use kafka_playground::lab::{export, golden, runner};
 use kafka_playground::sim::{EPOCH, Micros, NodeId};
 use kafka_playground::text::{Lang, incident as text};
@@ -287,7 +287,7 @@ pub fn events() -> String {
     lab.facts().since(0).map(|(_, entry)| export::json_line(lab.world(), entry)).collect()
 }
 
-/// The run up to the playhead as trace events, which Perfetto opens.
+/// Exports the run up to the playhead as trace events that can be opened in Perfetto.
 #[wasm_bindgen]
 pub fn trace() -> String {
     export::chrome_trace(&shared().borrow().player.lab)
@@ -299,7 +299,7 @@ pub fn trace() -> String {
 pub fn incident(files: &Object, offset: f64) -> Result<String, JsValue> {
     let file = |entry: JsValue| {
         let entry = Array::from(&entry);
-        File { path: entry.get(0).as_string().unwrap_or_default(), data: Uint8Array::new(&entry.get(1)).to_vec() }
+        InputFile { path: entry.get(0).as_string().unwrap_or_default(), data: Uint8Array::new(&entry.get(1)).to_vec() }
     };
     let incident = reader::read(Object::entries(files).iter().map(file).collect());
     let incident = incident.map_err(|refused| Error::new(&text::describe_read_error(Lang::En, &refused)))?;

@@ -2,7 +2,7 @@
 
 use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, TimeAct};
 use crate::app::browser::{matches_media, window_width};
-use crate::app::session::runs::Source;
+use crate::app::session::runs::RunSource;
 use crate::app::session::{PendingOutput, Session, SharedSession};
 use crate::app::stage::caption::CaptionBar;
 use crate::app::stage::inside;
@@ -23,7 +23,7 @@ use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::review::{Review, promises};
+use kafka_playground::lab::review::{RunReview, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::lab::{CommandPrefix, is_user_action};
@@ -32,7 +32,7 @@ use kafka_playground::scene::read::ViewOptions;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text;
-use kafka_playground::world::command::{Command, NodeName, Rate, Send};
+use kafka_playground::world::command::{Command, NodeName, Rate, SendSpec};
 use kafka_playground::world::error::LineError;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -64,12 +64,12 @@ pub(crate) struct RunView {
     pub(crate) refused: Option<(LineError, Rc<str>)>,
     /// The broker that the user has just taken down.
     pub(crate) failed_broker: Option<i32>,
-    /// The index of the first command of the outage that the user applied, if any. The summary starts at that command.
+    /// The index of the command that started the user's outage, if there is one. The summary starts at that command.
     pub(crate) outage: Option<usize>,
     /// Whether the playhead has jumped, rather than advanced by playback, since the panels were last refreshed.
     pub(crate) has_moved: bool,
-    /// The cached review of the run's promises, preceded by its cache key: the run's commands and end time.
-    review: Option<(CommandPrefix, Micros, Rc<Review>)>,
+    /// The cached results of checking the run's promises. The first two elements are the cache key: the run's commands and its end time.
+    review: Option<(CommandPrefix, Micros, Rc<RunReview>)>,
 }
 
 /// Extra content that panels draw over a run's scene and timeline. Each panel updates its own fields when it refreshes.
@@ -89,7 +89,7 @@ pub(crate) struct Overlay {
     pub(crate) chain: Option<Rc<Vec<ChainLine>>>,
     /// Timeline lanes that show acknowledgements and reads. They replace the usual cluster and record lanes.
     pub(crate) rhythm: Option<Rc<ActivityLanes>>,
-    /// The charts above the timeline, and the number of metrics that the user selected. The number is `None` while the charts are hidden.
+    /// The charts above the timeline, and the number of selected metrics (`None` while the charts are hidden).
     pub(crate) charts: (Rc<ChartsView>, Option<usize>),
     /// An extra chart from the odds panel, shown above the others.
     pub(crate) odds: Option<ChartView>,
@@ -121,15 +121,15 @@ impl RunView {
         }
     }
 
-    /// Returns the review of whether the run kept its promises, or `None` if the run has no promises or has not ended. The result is
-    /// cached, because it is slow to compute.
-    pub(crate) fn review(&mut self) -> Option<Rc<Review>> {
+    /// Checks whether the run kept its promises. Returns `None` if the run has no promises or has not ended. The result is cached, because
+    /// the check is slow.
+    pub(crate) fn review(&mut self) -> Option<Rc<RunReview>> {
         let player = &self.session.borrow().player;
         let lab = &player.lab;
         if promises(lab.commands()).is_empty() {
             return None;
         }
-        let commands = CommandPrefix::of(lab.commands());
+        let commands = CommandPrefix::from_commands(lab.commands());
         let is_known = self.review.as_ref().is_some_and(|(known, end, _)| *known == commands && *end == lab.end_at());
         if !is_known {
             if lab.is_remote() || (player.playing && !lab.is_in_past()) {
@@ -142,8 +142,8 @@ impl RunView {
 
     // ---- time
 
-    /// Advances by `real` microseconds of real time. Returns true if anything may have changed.
-    pub(crate) fn frame(&mut self, real: i64) -> bool {
+    /// Advances the run by one animation frame that lasted `real` wall-clock microseconds. Returns true if anything may have changed.
+    pub(crate) fn advance_frame(&mut self, real: i64) -> bool {
         let mut session = self.session.borrow_mut();
         let may_differ = self.timeline.advance(&mut session, &mut self.narration.narrator, real);
         session.deliver_outputs();
@@ -165,7 +165,7 @@ impl RunView {
         };
         // An embedded page on a slide uses the wide layout at any size, and the scene is scaled down.
         let is_slide = is_embedded && matches_media("(orientation: landscape)");
-        let fold = if is_slide { LayoutMode::Wide } else { LayoutMode::of_window(window) };
+        let fold = if is_slide { LayoutMode::Wide } else { LayoutMode::for_window_width(window) };
         self.scene.refresh(&player.lab, fold, ViewOptions { record, ports: session.ports(), ..ViewOptions::default() });
         if !self.is_hidden(open) {
             self.last_visible = (self.scene.view.clone(), self.scene.layout.clone());
@@ -240,7 +240,7 @@ impl RunView {
     }
 
     /// Called after each render, which may have replaced the canvas element.
-    pub(crate) fn rendered(&mut self) {
+    pub(crate) fn on_rendered(&mut self) {
         self.scene.on_rendered();
         self.side_by_side.on_rendered();
     }
@@ -270,7 +270,7 @@ impl RunView {
         self.compare(None);
         self.on_seek();
         self.narration.subject = None;
-        self.narration.narrator.reset_read_kinds();
+        self.narration.narrator.reset_reading_history();
     }
 
     // ---- user actions
@@ -301,7 +301,7 @@ impl RunView {
         let mut session = self.session.borrow_mut();
         let is_in_past = session.player.lab.is_in_past();
         let given = session.apply(command);
-        // After an action in the past, start playback so that the user sees its effect.
+        // If the user acted while the playhead was in the past, start playback to show the action's effect.
         session.player.playing |= is_in_past && given.is_ok() && is_user_action(command);
         drop(session);
         self.record_result(given, &command.to_string())
@@ -340,7 +340,7 @@ impl RunView {
         is_up
     }
 
-    /// Applies a routine's next command, and schedules the rest for when that command completes.
+    /// Applies a routine's next command. The remaining commands continue once that command has completed.
     pub(crate) fn continue_routine(&mut self, mut routine: Routine, on: &Callback<Act>) {
         let next = routine.next_command(self.session.borrow().player.lab.world());
         let Some(answer) = next.and_then(|command| self.apply(&command)) else { return };
@@ -358,7 +358,7 @@ impl RunView {
         let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
         self.clicks.0 += 1;
         let value = Some(self.clicks.0.to_string().into());
-        let send = Send { topic: topic.name.clone(), partition: None, key: next.key, value, count: None };
+        let send = SendSpec { topic: topic.name.clone(), partition: None, key: next.key, value, count: None };
         _ = self.apply(&Command::Send { producer: card.name.clone(), send });
     }
 
@@ -367,7 +367,7 @@ impl RunView {
         let (view, next) = (self.scene.view.clone(), self.cards.get(&producer).cloned().unwrap_or_default());
         let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
         let (producer, key) = (card.name.clone(), next.key.map(|_| STREAM_KEYS.into()));
-        let send = Send { topic: topic.name.clone(), partition: None, key, value: None, count: None };
+        let send = SendSpec { topic: topic.name.clone(), partition: None, key, value: None, count: None };
         let rate = Rate { count: 1, per: 3 * SECOND };
         _ = self.apply(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
     }
@@ -386,10 +386,10 @@ impl RunView {
         self.side_by_side.open(&self.session.borrow().player.lab, change);
     }
 
-    /// Switches to the twin run with `change`, which the inside view uses for comparison.
+    /// Switches to a twin run that the inside view shows for comparison. `change` identifies the twin.
     pub(crate) fn open_twin(&mut self, change: &Change) {
         let Some(mut twin) = self.inside.twin(change).cloned() else { return };
-        // Bring the twin up to date first: it stops being simulated once nothing more happens to the item in the inside view.
+        // Bring the twin up to date first. Its simulation stops after the last event that affects the opened item, so it may be behind.
         while twin.catch_up(&self.session.borrow().player.lab, usize::MAX) {}
         self.switch_to_twin(twin);
     }
@@ -404,7 +404,7 @@ impl RunView {
     fn switch_to_twin(&mut self, twin: Twin) {
         let mut session = self.session.borrow_mut();
         let (change, shared, opening) = (twin.change.to_string(), twin.lab.commands().len(), twin.lab.setup_len());
-        let source = Source::Twin { change, shared, opening };
+        let source = RunSource::Twin { change, shared, opening };
         let mut player = Player::from_lab(twin.lab);
         player.playing = session.player.playing;
         session.open(player, source);
@@ -455,7 +455,8 @@ impl RunView {
         }
     }
 
-    /// Renders a note on how the partitioner works, if the user's choice on a producer's card leaves the partition independent of the key.
+    /// Renders a note that explains the partitioner. It appears only if a producer's next record has no key, or if the producer uses
+    /// round-robin partitioning.
     pub(crate) fn partitioner_note(&self, ui: &Ui) -> Option<Html> {
         let mut producers = self.cards.iter().filter_map(|(node, next)| Some((self.scene.view.producer(*node)?, next)));
         let (producer, _) = producers.find(|(producer, next)| next.key.is_none() || producer.is_round_robin)?;

@@ -1,8 +1,8 @@
 //! The screen's state apart from the panels: the displayed run, the open views, notices and announcements.
 
-use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, TimeAct};
+use crate::app::act::{MainView, PageSetting, RailPage, Selected, SheetSize, TimeAct};
 use crate::app::run_view::RunView;
-use crate::app::session::runs::{RunId, Source};
+use crate::app::session::runs::{RunId, RunSource};
 use crate::app::ui::Ui;
 use crate::app::ui::notice::Notice;
 use crate::app::ui::open::OpenPanels;
@@ -21,7 +21,7 @@ pub(crate) struct Screen {
     /// The text of the ARIA live region, and the real time in microseconds since the text was set.
     pub(crate) status: (AttrValue, i64),
     pub(crate) run: RunView,
-    /// The run's command count at the time when a panel paused it, or `None` if no panel has paused the run.
+    /// The number of commands that the run had when a panel paused playback, or `None` if no panel has paused playback.
     pub(crate) paused_by_panel: Option<usize>,
     /// The rail page and the run that were shown when the user opened the side-by-side comparison.
     pub(crate) compared_from: Option<(RailPage, RunId)>,
@@ -33,8 +33,8 @@ impl Screen {
         self.status = (words.into(), 0);
     }
 
-    pub(crate) fn apply_setting(&mut self, setting: Setting) {
-        if let Setting::Events(is_on) = setting {
+    pub(crate) fn apply_setting(&mut self, setting: PageSetting) {
+        if let PageSetting::Events(is_on) = setting {
             self.open.set_events_expanded(is_on);
         }
         self.settings.set(setting);
@@ -48,7 +48,7 @@ impl Screen {
         if page == RailPage::None && self.open.page == RailPage::Selection {
             self.run.selected = None;
         }
-        if page.is_about_an_instant() {
+        if page.uses_run_snapshot() {
             self.pause_for_panel();
         }
         self.open.show_page(page);
@@ -63,10 +63,10 @@ impl Screen {
         }
     }
 
-    /// Resumes playback that a panel paused, if that panel has been closed or the user has applied a command.
+    /// Resumes playback after `pause_for_panel`, once the panel has been closed or the user has applied a command.
     pub(crate) fn resume_after_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
-        let is_open = self.open.page.is_about_an_instant() || self.run.side_by_side.is_open();
+        let is_open = self.open.page.uses_run_snapshot() || self.run.side_by_side.is_open();
         player.playing |= self.paused_by_panel.take_if(|commands| !is_open || *commands != player.lab.commands().len()).is_some();
     }
 
@@ -91,14 +91,14 @@ impl Screen {
             self.open.show_page(RailPage::None);
         }
         if main == MainView::SpaceTime && self.open.page != RailPage::Question {
-            // The diagram is coloured by the selection, so make sure that something is selected.
+            // The space-time diagram highlights the selected item, so make sure that an item is selected.
             let latest = || {
                 space_time::default_subject(&self.run.session.borrow().player.lab).map(|(partition, at)| Selected::Record(partition, at))
             };
             let has_loss = self.run.scene.view.health.lost_after_ack > 0;
             let told = self.run.narration.subject.clone().filter(|_| !has_loss);
             self.select(self.run.selected.clone().or(told).or_else(latest));
-            self.open.sheet = Sheet::Peek;
+            self.open.sheet = SheetSize::Peek;
         }
     }
 
@@ -109,7 +109,7 @@ impl Screen {
             self.open.main = MainView::Cluster;
             self.select(thing.clone());
             // Collapse the rail, because in narrow layouts it would cover the inside view.
-            self.open.sheet = Sheet::Peek;
+            self.open.sheet = SheetSize::Peek;
         }
         self.run.inside.open(thing);
     }
@@ -126,7 +126,7 @@ impl Screen {
             self.open.show_page(RailPage::Alternatives);
             self.open.scroll_to_top();
             // Collapse the rail, because in narrow layouts it would cover the comparison.
-            self.open.sheet = Sheet::Peek;
+            self.open.sheet = SheetSize::Peek;
         }
         self.run.compare(change);
     }
@@ -152,7 +152,7 @@ impl Screen {
     }
 
     /// Starts a new run from a scenario and shows it.
-    pub(crate) fn start(&mut self, scenario: &str, source: Source) -> Result<(), ScenarioError> {
+    pub(crate) fn start(&mut self, scenario: &str, source: RunSource) -> Result<(), ScenarioError> {
         self.run.session.borrow_mut().load(scenario, source)?;
         self.on_run_replaced();
         Ok(())

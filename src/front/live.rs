@@ -5,7 +5,7 @@ use crate::figure::{FigureInput, FigurePlacement, PageContext, figure};
 use crate::frames::FrameLoop;
 use js_sys::Array;
 use kafka_playground::question::Wording;
-use kafka_playground::story::{Figure, Playback, Press};
+use kafka_playground::story::{ControlPress, Figure, Playback};
 use kafka_playground::text::Lang;
 use std::rc::Rc;
 use wasm_bindgen::prelude::*;
@@ -53,7 +53,7 @@ enum Message {
 
 struct LiveFigure {
     playback: Playback,
-    /// The URL fragment that opens the run in the lab. It is cached because encoding it is too slow to do on every frame.
+    /// The URL fragment that opens the run in the lab. Cached, because encoding the run on every frame would be too slow.
     run_link: String,
     on_input: Callback<FigureInput>,
     frames: Option<FrameLoop>,
@@ -96,7 +96,7 @@ impl Component for LiveFigure {
         let wants_link = matches!(message, Message::Input(FigureInput::NeedLink));
         match message {
             Message::Input(FigureInput::Press(press)) => {
-                if matches!(press, Press::Action(_) | Press::Switch(_)) {
+                if matches!(press, ControlPress::Action(_) | ControlPress::Switch(_)) {
                     self.playback.reduced_motion = prefers_reduced_motion();
                 }
                 // The build tests every control, but the user may press them in another order. If the cluster then rejects a command, the

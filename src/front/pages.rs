@@ -15,7 +15,7 @@ use yew::prelude::*;
 const TEMPLATE: &str = include_str!("../../index.html");
 /// The name of the story that is served at the site's root. Every other story is served from a folder named after it.
 const FRONT_PAGE: &str = "kafka";
-/// Folder names that the site uses for other purposes, so stories cannot have them.
+/// Folder names that the site uses for other purposes. A story can't use any of these as its name.
 const RESERVED_FOLDERS: [&str; 6] = ["en", "ko", "figures", "icons", "questions", "samples"];
 
 /// Writes the pages of every story folder in `stories` into `site`, which must already contain the compiled wasm.
@@ -93,7 +93,7 @@ impl Page<'_> {
     }
 
     fn label(&self, label: StoryLabel) -> &'static str {
-        label.of(self.article.lang)
+        label.text(self.article.lang)
     }
 
     fn lab(&self) -> String {

@@ -2,7 +2,7 @@
 
 use crate::kafka::record::is_internal;
 use crate::lab::runner::{self};
-use crate::world::command::{Command, Describe};
+use crate::world::command::{Command, DescribeTarget};
 use crate::world::describe::describe;
 use crate::world::error::ScenarioError;
 
@@ -37,7 +37,7 @@ pub fn draft_question(run: &str) -> Result<[(&'static str, String); 3], Scenario
         return Err(stopped);
     }
     let topic = outcome.world.metadata().and_then(|image| image.topics.keys().find(|topic| !is_internal(topic)).cloned());
-    let what = topic.map_or(Describe::Brokers, Describe::Topic);
+    let what = topic.map_or(DescribeTarget::Brokers, DescribeTarget::Topic);
     let answer = describe(&outcome.world, &what).join("\n");
     let command = Command::Describe(what);
     let scenario = format!(

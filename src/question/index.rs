@@ -1,11 +1,12 @@
-//! The question index: lists all questions in order with their titles and thumbnails, so that a question is only loaded when it is opened.
+//! The question index: all questions in order, with their titles and thumbnails. With the index, a question need not be loaded until it is
+//! opened.
 //!
 //! Each line is either a section heading, `First steps | 첫걸음`, or a question in that section, `FOLDER | PICTURE | TITLE | TITLE IN KOREAN`.
 
 use super::{Question, QuestionError, QuestionFiles, QuestionRun, SceneObject, lesson_from_link};
 use crate::lab::Lab;
 use crate::scene::memory::SceneHistory;
-use crate::scene::read::{ViewOptions, view};
+use crate::scene::read::{ViewOptions, build_cluster_view};
 use crate::scene::view::{BrokerView, ConsumerView, DisplayedRole, PartitionView, ReplicaView};
 use crate::text::{Lang, Word};
 use std::fmt;
@@ -55,19 +56,19 @@ const LETTERS: [(char, ThumbnailCell); 7] = [
 
 impl IndexSection {
     /// Lists the questions of the lesson encoded in the URL `link`. Each entry is identified by that URL and the question's number.
-    /// Thumbnails stay empty, because they would require running every question.
-    pub fn of_lesson(link: &str) -> Result<IndexSection, QuestionError> {
+    /// Thumbnails stay empty, because drawing them would require running every question.
+    pub fn from_lesson_link(link: &str) -> Result<IndexSection, QuestionError> {
         let text = lesson_from_link(link).and_then(Result::ok).unwrap_or_default();
         let entry = |(number, texts): (usize, QuestionFiles)| {
             let title = titles(&Question::parse(&texts).map_err(QuestionError::without_file_name)?);
             Ok(IndexEntry { folder: format!("{link}/{number}"), thumbnail: Vec::new(), title })
         };
-        let entries = (1..).zip(QuestionFiles::of_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
+        let entries = (1..).zip(QuestionFiles::from_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
         Ok(IndexSection { title: [Lang::En, Lang::Ko].map(|lang| Word::Lesson.of(lang).to_owned()), entries })
     }
 
     pub fn title(&self, lang: Lang) -> &str {
-        lang.of(&self.title)
+        lang.select(&self.title)
     }
 }
 
@@ -78,7 +79,7 @@ impl IndexEntry {
     }
 
     pub fn title(&self, lang: Lang) -> &str {
-        lang.of(&self.title)
+        lang.select(&self.title)
     }
 }
 
@@ -96,7 +97,7 @@ pub fn titles(question: &Question) -> [String; 2] {
 }
 
 /// Parses the index file.
-pub fn parse(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
+pub fn parse_index(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
     let mut sections: Vec<IndexSection> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         let wrong = |expected: &str| QuestionError { file: FILE, line, why: format!("found `{text}`, expected {expected}") };
@@ -123,7 +124,7 @@ pub fn parse(text: &str) -> Result<Vec<IndexSection>, QuestionError> {
 fn picture(lab: &Lab, shown: Option<&SceneObject>) -> Vec<Vec<ThumbnailCell>> {
     let mut memory = SceneHistory::default();
     memory.catch_up(lab.facts());
-    let view = view(lab.world(), &memory, &ViewOptions::default());
+    let view = build_cluster_view(lab.world(), &memory, &ViewOptions::default());
     let only = match shown {
         Some(SceneObject::Partition(only) | SceneObject::Record(only, _)) => Some(only),
         _ => None,

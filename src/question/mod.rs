@@ -1,4 +1,4 @@
-//! Quiz questions: a run pauses at the decisive instant, asks what will happen, and checks the guess against the rest of the run.
+//! Quiz questions: a run pauses at a decisive instant and the user guesses what happens next. The rest of the run shows the answer.
 //!
 //! A question is a folder of three files, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. A lesson
 //! is a single text that contains several questions.
@@ -18,7 +18,7 @@ pub use texts::{FILE_NAMES, QuestionFiles, is_lesson, lesson_from_link, lesson_l
 pub use thing::SceneObject;
 pub use words::Wording;
 
-use crate::text::{Arg, Lang, Rich, fill};
+use crate::text::{Arg, Lang, Rich, fill_template};
 use scenario::Scenario;
 use std::fmt;
 
@@ -100,7 +100,7 @@ impl Question {
     /// The button label of the option with this index.
     pub fn option_label(&self, lang: Lang, option: usize) -> Rich {
         let Some(option) = self.options.get(option) else { return Rich::default() };
-        self.wording(lang).get(option).unwrap_or_else(|| fill("%0", &[Arg::Name(option)]))
+        self.wording(lang).get(option).unwrap_or_else(|| fill_template("%0", &[Arg::Name(option)]))
     }
 
     /// The axes of the "Try it" grid, at most two. The first axis has the most values and is drawn horizontally.
@@ -108,7 +108,7 @@ impl Question {
         &self.axes
     }
 
-    /// The values that the question itself uses, marked with `=` in the scenario.
+    /// The axis values that the question uses by default. The scenario marks them with `=`.
     pub fn default_choice(&self) -> AxisChoice {
         [0, 1].map(|axis| self.axes.get(axis).map_or(0, |axis| axis.default_index))
     }

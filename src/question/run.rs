@@ -29,7 +29,7 @@ pub struct QuestionRun {
     pub asked_at: Micros,
     /// The first instant at which the outcome can be seen.
     pub decided_at: Micros,
-    /// The number of the fact that decides the question, or `None` if the goal already held when the question was asked.
+    /// The sequence number of the fact that decides the question. `None` if the goal was already met when the question was asked.
     pub deciding_fact: Option<u64>,
     /// The index of the correct option; `None` for an open question without options.
     pub correct_option: Option<usize>,
@@ -39,13 +39,13 @@ pub struct QuestionRun {
     /// The instants at which the cluster stopped waiting for a node and continued without it.
     waits_ended_at: Vec<Micros>,
     highlights: Vec<(Micros, SceneObject)>,
-    /// The change that defines the twin run, if any. After answering, the user can view the twin beside this run.
+    /// The change that turns this run into its twin run, if there is a twin. After answering, the user can view both runs side by side.
     pub twin: Option<Change>,
 }
 
 impl QuestionRun {
-    /// Returns the key of the caption shown at `at`, and the last instant at which that caption is shown. A caption ends when the next one
-    /// starts or the outcome is decided. It also ends when the cluster stops waiting for a node, which may make it false.
+    /// Returns the key of the caption shown at `at`, and the last instant at which that caption is shown. A caption ends when the next
+    /// caption starts, when the outcome is decided, or when the cluster stops waiting for a node.
     pub fn caption_at(&self, at: Micros) -> Option<(&str, Micros)> {
         let (since, key) = self.captions.iter().rfind(|(from, _)| *from <= at)?;
         let ends = self.captions.iter().map(|(from, _)| from).chain(&self.waits_ended_at).filter(|end| since < *end);
@@ -63,7 +63,7 @@ fn latest_highlight(shows: &[(Micros, SceneObject)], at: Micros) -> Option<&Scen
     shows.iter().rfind(|(from, _)| *from <= at).map(|(_, thing)| thing)
 }
 
-/// What happened to the records of a run, ordered from best to worst. The worst case is reported.
+/// What happened to the records of a run. The variants are ordered from best to worst, and a run reports the worst one that applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DeliveryResult {
     /// All records were acknowledged and are in order.
@@ -74,7 +74,7 @@ pub enum DeliveryResult {
     Unanswered,
     /// A producer gave up with this error.
     Failed(&'static str),
-    /// A record that was sent with acks=0 is in no log, and its producer doesn't know.
+    /// A record that was sent with acks=0 is missing from every log, and its producer is unaware of the loss.
     Gone,
     LostAfterAck,
 }
@@ -96,7 +96,7 @@ impl DeliveryResult {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VariantRun {
     pub ending: DeliveryResult,
-    /// The index of the option that is correct with these values, if any.
+    /// The index of the answer option that is correct in this run, if any.
     pub option: Option<usize>,
     /// The scenario text that reproduces this run.
     pub text: String,
@@ -121,7 +121,7 @@ impl Question {
         let (decided_at, outcome) = match &verdict {
             // An open question has no goal, so the whole run is the answer.
             None => (lab.end_at(), None),
-            // If the goal held all along, count it as decided just before the next command, because that command may make it false.
+            // The goal was met from the start. Treat it as decided just before the next command, which may make the goal false.
             Some(Verdict { goal, at, .. }) if goal.holds(lab.world()) => ((at - 1).max(asked_at), None),
             Some(Verdict { goal, at, .. }) => {
                 let since = first_instant_holding(&mut lab, goal, asked_at, *at);
@@ -191,7 +191,7 @@ struct Execution<'a> {
     /// The number of commands applied before the `ask` line.
     asked: usize,
     verdict: Option<Verdict<'a>>,
-    /// The actual answers of the goals that did not hold, for the error message.
+    /// The actual command output of each unmet goal, for the error message.
     unmet: String,
     captions: Vec<(Micros, String)>,
     highlights: Vec<(Micros, SceneObject)>,

@@ -1,5 +1,5 @@
-//! Parses a question's scenario: the scenario language, plus four directives (`say`, `show`, `ask`, `goal`) and `{…}` lists of values to
-//! try.
+//! Parses a question's scenario. It uses the ordinary scenario language, plus four directives (`say`, `show`, `ask`, `goal`) and `{…}`
+//! lists of alternative values.
 
 use super::{AxisChoice, QuestionError};
 use crate::world::command::Command;
@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 const FILE: &str = "scenario.txt";
 /// The maximum number of answer options, limited by how many buttons fit below the scene.
 const MAX_OPTIONS: usize = 4;
-/// The maximum number of values on an axis, limited by how many "Try it" cells fit across the side panel.
+/// The maximum number of values on an axis of the "Try it" grid. More cells would not fit across the side panel.
 const MAX_AXIS_VALUES: usize = 12;
 
 pub(super) fn scenario_error(line: usize, why: impl Into<String>) -> QuestionError {
@@ -63,7 +63,7 @@ pub(crate) fn substitute(text: &str, axes: &[VariantAxis], choice: AxisChoice) -
     replace(text, |inside| Ok(chosen(inside).unwrap_or_default())).unwrap_or_default()
 }
 
-/// Replaces every `{…}` outside of comments with the result of calling `value` on the text between the braces.
+/// Replaces each `{…}` placeholder outside of comments. `value` maps the text between the braces to its replacement.
 fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) -> Result<String, QuestionError> {
     let mut replaced = String::new();
     for (number, line) in (1..).zip(text.split_inclusive('\n')) {
@@ -91,11 +91,11 @@ pub(crate) struct Goal {
 /// A scenario line that is not part of the ordinary scenario language.
 #[derive(Clone, Debug)]
 pub(crate) enum Directive {
-    /// Shows the caption with this key from here on.
+    /// Shows the caption with this key from this point in the scenario onwards.
     Say(String),
-    /// Highlights the object with this name from here on.
+    /// Highlights the named object from this point in the scenario onwards.
     Show(String),
-    /// Defines the change for the twin run. After answering, the user can view the twin beside this run.
+    /// Defines how the twin run differs from this run. After answering, the user can view both runs side by side.
     Twin(String),
     Ask,
     Goal(Goal),

@@ -9,7 +9,7 @@ use std::fmt;
 pub const FILE_NAMES: [&str; 3] = ["scenario.txt", "en.txt", "ko.txt"];
 /// In a lesson, each file starts with a line that has this prefix followed by the file name.
 const FILE_HEADER_PREFIX: &str = "=== ";
-/// The prefix of a shared link that encodes a lesson. A link that encodes a run has the playhead's time in place of the `q`.
+/// The prefix of a shared link to a lesson. In a link to a run, the playhead's time replaces the `q`.
 const LESSON_LINK_PREFIX: &str = "1.q.";
 
 /// The contents of one question's files, in the order of [`FILE_NAMES`]. One of the two language files may be missing.
@@ -18,7 +18,7 @@ pub struct QuestionFiles(pub [Option<String>; 3]);
 
 impl QuestionFiles {
     /// Splits a lesson into its questions. A new question starts whenever a file name repeats.
-    pub fn of_lesson(lesson: &str) -> Result<Vec<QuestionFiles>, QuestionError> {
+    pub fn from_lesson(lesson: &str) -> Result<Vec<QuestionFiles>, QuestionError> {
         let mut all: Vec<QuestionFiles> = Vec::new();
         let mut file = None;
         for (number, line) in (1..).zip(lesson.trim_start_matches('\u{feff}').lines()) {
@@ -42,9 +42,9 @@ impl QuestionFiles {
         Ok(all)
     }
 
-    /// Decodes the lesson in the shared link `link` and returns its question with this 1-based number.
-    pub fn of_link(link: &str, number: usize) -> Option<QuestionFiles> {
-        let lesson = QuestionFiles::of_lesson(&lesson_from_link(link)?.ok()?).ok()?;
+    /// Decodes the lesson in `link` and returns the files of question `number` (1-based).
+    pub fn from_link(link: &str, number: usize) -> Option<QuestionFiles> {
+        let lesson = QuestionFiles::from_lesson(&lesson_from_link(link)?.ok()?).ok()?;
         lesson.into_iter().nth(number.checked_sub(1)?)
     }
 }
@@ -56,7 +56,7 @@ impl fmt::Display for QuestionFiles {
     }
 }
 
-/// Whether a text is a lesson, and not the scenario of a run.
+/// Whether `text` is a lesson rather than a run's scenario.
 pub fn is_lesson(text: &str) -> bool {
     text.lines().any(|line| line.strip_prefix(FILE_HEADER_PREFIX).is_some_and(|name| FILE_NAMES.contains(&name.trim())))
 }

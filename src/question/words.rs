@@ -2,9 +2,9 @@
 
 use super::QuestionError;
 use super::scenario::{Directive, Scenario};
-use crate::kafka::config::nearest::nearest;
+use crate::kafka::config::nearest::nearest_word;
 use crate::sim::SortedMap;
-use crate::text::{Rich, fill};
+use crate::text::{Rich, fill_template};
 
 /// The number of Latin characters that fit on a line below the scene. A Korean character counts as two.
 const MAX_LINE_CHARS: usize = 60;
@@ -31,7 +31,7 @@ impl Wording {
             if text.matches("**").count() % 2 > 0 || text.matches('`').count() % 2 > 0 {
                 return Err(wrong("found `**` or a backtick that is not closed, expected another one".into()));
             }
-            if texts.insert(key.to_owned(), (line, fill(text, &[]))).is_some() {
+            if texts.insert(key.to_owned(), (line, fill_template(text, &[]))).is_some() {
                 return Err(wrong(format!("found `{key}` again, expected each key once")));
             }
         }
@@ -47,7 +47,7 @@ impl Wording {
         self.texts.iter().map(|(key, (line, text))| (key.as_str(), *line, text))
     }
 
-    /// Checks that every key that the scenario needs is present, that no key is unused, and that no text is too long to be displayed.
+    /// Checks the wording against the scenario: no key may be missing or unused, and no text may be too long to display.
     pub(super) fn check(&self, scenario: &Scenario, axes: usize) -> Result<(), QuestionError> {
         let needed = [("title", 1), ("core", 2), ("ask", 2), ("why", 2)];
         let trying = [("try", 1), ("across", 1), ("down", 1)].into_iter().take(if axes > 0 { axes + 1 } else { 0 });
@@ -68,7 +68,8 @@ impl Wording {
                 None if wrongs.contains(key) => 2 * MAX_LINE_CHARS,
                 None => {
                     let known = needed.iter().map(|(key, _)| *key).chain(scenario.options.iter().chain(&wrongs).map(String::as_str));
-                    let meant = nearest(key, known.chain(["intro"])).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
+                    let meant =
+                        nearest_word(key, known.chain(["intro"])).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
                     return Err(wrong(format!("found `{key}`, expected a key that the scenario uses{meant}")));
                 }
             };

@@ -1,4 +1,5 @@
-//! The captions that can appear under the scene, and when each one is true. `narrator` chooses among them, and `text` provides the wording.
+//! Defines the captions under the scene and the conditions under which each is true. `narrator` chooses among them, and `text` provides the
+//! wording.
 
 use super::journey::{self, Journey, JourneyStep};
 use super::view::{AckView, BrokerStatus, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
@@ -72,8 +73,8 @@ pub enum Caption {
     NoAck { node: NodeId, client: Rc<str>, waiting: WaitReason },
     /// A group is rebalancing. `missing` are the members that have not joined yet.
     Rebalancing { group: Rc<str>, missing: Vec<Rc<str>> },
-    /// A broker is down, but the controller has not noticed and still lists it as the leader of the partitions in `leads`. `left` is the
-    /// time until its session expires. `client` is an external client that gets no acknowledgement as a result.
+    /// A broker is down, but the controller has not noticed yet. `leads` lists the partitions that the broker still leads, and `left` is
+    /// the time until its session expires. `client` is an external client that gets no acknowledgement as a result.
     Unnoticed { broker: i32, left: Micros, leads: Vec<TopicPartition>, client: Option<(NodeId, Rc<str>)> },
     /// Brokers are down and fenced.
     Down { brokers: Vec<i32>, under_replicated: usize },
@@ -83,11 +84,11 @@ pub enum Caption {
     Starting { broker: i32, waits: bool },
     /// A broker is shutting down and handing its partitions over to other leaders.
     Stopping { broker: i32 },
-    /// A network link is cut. `one_way` is true if only packets from `from` to `to` are dropped.
-    LinkCut { ends: (NodeId, NodeId), from: Rc<str>, to: Rc<str>, one_way: bool },
+    /// A network link is cut. `one_way` is true if only packets from `from` to `to` are dropped. `others` counts the other cut links.
+    LinkCut { ends: (NodeId, NodeId), from: Rc<str>, to: Rc<str>, one_way: bool, others: usize },
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
-    /// Records that were sent with acks=0 are in no log, and their producer does not know.
+    /// Records that were sent with acks=0 are missing from every log, and their producer is unaware of the loss.
     Dropped { partition: TopicPartition, count: usize },
     /// A consumer can't make progress although all brokers are healthy.
     Waits { node: NodeId, consumer: Rc<str>, waiting: WaitReason },
@@ -128,7 +129,7 @@ impl Caption {
         if let Caption::Record(journey) = self { Some(journey) } else { None }
     }
 
-    /// Whether `later` is the same statement with updated numbers, so that it needs no reading time of its own.
+    /// Whether `later` is this caption with updated numbers. Such an update does not restart the reading time.
     pub(super) fn is_continued_by(&self, later: &Caption) -> bool {
         match (self, later) {
             (Caption::Record(journey), Caption::Record(later)) => journey == later,
@@ -174,8 +175,8 @@ impl Caption {
         })
     }
 
-    /// Updates the caption to the current state. Returns `None` if it is no longer true; it then disappears at once, even if it was just
-    /// shown.
+    /// Returns this caption updated to the current state, or `None` if it is no longer true. A caption that is no longer true is removed
+    /// immediately, even if it has only just appeared.
     pub(super) fn refreshed(&self, world: &World, view: &ClusterView) -> Option<Caption> {
         let is_broker = |id: i32, test: fn(&BrokerView) -> bool| view.broker(id).is_some_and(test);
         let has_isr = |partition, isr: &[i32]| view.partition(partition).is_some_and(|p| sorted(&p.isr) == sorted(isr));
@@ -202,7 +203,12 @@ impl Caption {
                 is_latest && leads(view, partition, *leader) && world.ledger.failover(partition, failover.leader_epoch) == Some(*failover)
             }
             Caption::Fenced { broker, .. } | Caption::SessionEnded { broker, .. } => is_broker(*broker, |b| b.fenced),
-            Caption::Unfenced { broker } => is_broker(*broker, |b| !b.fenced && b.state == BrokerStatus::Alive),
+            Caption::Unfenced { broker } => {
+                // The caption is about catching up. There is nothing to catch up on in a new cluster, or in a partition without a leader.
+                let is_behind =
+                    |column: &PartitionView| column.leader.is_some() && column.replicas.contains(broker) && !column.isr.contains(broker);
+                is_broker(*broker, |b| !b.fenced && b.state == BrokerStatus::Alive) && view.partitions().any(is_behind)
+            }
             Caption::ControllerElected { broker, .. } => is_broker(*broker, |b| b.controller),
             Caption::Activated { controller, epoch } => {
                 view.controllers.iter().any(|c| c.active && c.up && (c.id, c.epoch) == (*controller, *epoch))
@@ -210,7 +216,7 @@ impl Caption {
             Caption::IsrShrank { partition, isr, .. }
             | Caption::IsrGrew { partition, isr, .. }
             | Caption::Refused { partition, isr, .. } => has_isr(partition, isr),
-            // These are worded in the past tense, so they stay true.
+            // These captions are worded in the past tense, so they stay true.
             Caption::Truncated { .. } | Caption::Injected { .. } => true,
             // The caption's counts, or the reason for waiting, may have changed.
             _ => return of_state(world, view).into_iter().find(|later| self.is_continued_by(later)),
@@ -219,7 +225,7 @@ impl Caption {
     }
 }
 
-/// Counts the partition's records that were sent with acks=0 and are in no log.
+/// Counts the partition's records that were sent with acks=0 and are missing from every log.
 fn count_dropped_records(world: &World, partition: &TopicPartition) -> usize {
     let sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     sends.filter(|sent| sent.partition == *partition && world.is_silently_lost(sent)).count()
@@ -234,7 +240,7 @@ fn sorted(ids: &[i32]) -> Vec<i32> {
 /// The minimum lag, in records, at which a group is reported as behind. A group that keeps up has less lag than this.
 const MIN_REPORTED_LAG: i64 = 50;
 
-/// How many consumers are checked for being stuck.
+/// The maximum number of consumers to check when looking for a stuck consumer.
 const MAX_CHECKED_CONSUMERS: usize = 20;
 
 /// Whether a fact changes the cluster and may therefore need a caption. Facts about records are covered by `journey` instead.
@@ -284,11 +290,7 @@ pub(super) fn caption_for_fact(world: &World, view: &ClusterView, changes: &[Rc<
         Fact::SessionEnded { broker, silent } => Some(Caption::SessionEnded { broker: *broker, silent: *silent }),
         Fact::ControllerElected { broker, epoch } => Some(Caption::ControllerElected { broker: *broker, epoch: *epoch }),
         Fact::ControllerActivated { epoch } => Some(Caption::Activated { controller: entry.node.0, epoch: *epoch }),
-        Fact::BrokerUnfenced { broker } if view.broker(*broker)?.state == BrokerStatus::Alive => {
-            // Brokers are also unfenced when a new cluster starts. That needs no caption, because they have nothing to catch up on.
-            let has_to_rejoin = view.partitions().any(|column| column.replicas.contains(broker) && !column.isr.contains(broker));
-            has_to_rejoin.then_some(Caption::Unfenced { broker: *broker })
-        }
+        Fact::BrokerUnfenced { broker } => Some(Caption::Unfenced { broker: *broker }),
         Fact::IsrChanged { partition, from, to } => {
             let only = |a: &[i32], b: &[i32]| a.iter().filter(|id| !b.contains(id)).copied().collect::<Vec<i32>>();
             let isr = sorted(to);
@@ -344,13 +346,13 @@ fn leader(view: &ClusterView, partition: &TopicPartition) -> Option<i32> {
     view.partition(partition)?.leader
 }
 
-/// Whether a broker leads a partition and its process runs.
+/// Whether `broker` is running and is the partition's leader.
 fn leads(view: &ClusterView, partition: &TopicPartition, broker: i32) -> bool {
     leader(view, partition) == Some(broker) && view.broker(broker).is_some_and(|b| b.state != BrokerStatus::Down)
 }
 
-/// Returns the caption to show when there is no recent event. It describes a record in flight if `is_allowed` accepts that caption, and the
-/// state of the cluster otherwise.
+/// Returns the caption to show when there is no recent event. A caption about a record in flight is preferred, if `is_allowed` accepts it.
+/// Otherwise the caption describes the cluster's state.
 pub fn fallback_caption(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&Caption) -> bool) -> Caption {
     // The reason why an external client gets no acks matters more than an occasional TCP retransmission.
     let hop = journey::most_notable_journey(world)
@@ -359,8 +361,7 @@ pub fn fallback_caption(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&
     hop.unwrap_or_else(|| of_state(world, view).swap_remove(0))
 }
 
-/// Returns a caption about the records lost so far. It reports lost acknowledged records if there are any, and otherwise lost records that
-/// were sent with acks=0.
+/// Returns a caption about the records lost so far. Lost acknowledged records take priority over lost acks=0 records.
 pub fn loss_caption(world: &World) -> Option<Caption> {
     if let Some((partition, position)) = world.ledger.lost_after_ack().next() {
         return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.ledger.lost_after_ack().count() });
@@ -403,10 +404,11 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     found.extend(view.groups.iter().filter(|g| g.is_rebalancing()).map(rebalancing));
     found.extend(view.partitions().find_map(|p| offline(view, p)));
     found.extend(loss_caption(world));
-    if let Some(link) = view.links.iter().find(|l| l.forward.cut || l.backward.cut) {
+    let mut cut_links = view.links.iter().filter(|link| link.forward.cut || link.backward.cut);
+    if let Some(link) = cut_links.next() {
         let one_way = link.forward.cut != link.backward.cut;
         let (from, to) = if link.forward.cut { (link.from, link.to) } else { (link.to, link.from) };
-        found.push(Caption::LinkCut { ends: (from, to), from: world.name(from), to: world.name(to), one_way });
+        found.push(Caption::LinkCut { ends: (from, to), from: world.name(from), to: world.name(to), one_way, others: cut_links.count() });
     }
     let brokers: Vec<i32> = view.brokers.iter().filter(|b| b.state == BrokerStatus::Down && b.fenced).map(|b| b.id).collect();
     if !brokers.is_empty() {

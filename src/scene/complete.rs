@@ -4,7 +4,7 @@
 use super::view::ClusterView;
 use crate::kafka::config::{Scope, keys};
 use crate::world::command::Command;
-use crate::world::grammar::{COMMANDS, Expected, trigger_names};
+use crate::world::grammar::{COMMANDS, ExpectedSyntax, trigger_names};
 
 /// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,37 +60,38 @@ fn candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     };
     let delayed = || COMMANDS.iter().filter(|(command, examples)| can_wait(command, examples)).map(|(command, _)| (*command).to_owned());
     match expected(before) {
-        Some(Expected::Command) => {
+        Some(ExpectedSyntax::Command) => {
             COMMANDS.iter().map(|(command, _)| (*command).to_owned()).chain(["help", "twin"].map(str::to_owned)).collect()
         }
-        Some(Expected::Occurrence) => trigger_names().map(str::to_owned).collect(),
+        Some(ExpectedSyntax::Occurrence) => trigger_names().map(str::to_owned).collect(),
         // Directly after the event's name, a topic or partition may follow.
-        Some(Expected::Then(names)) => {
+        Some(ExpectedSyntax::Then(names)) => {
             let is_first = before.split_whitespace().count() == 2;
             let about = topics().chain(cluster.partitions().map(|partition| partition.partition.to_string())).filter(|_| is_first);
             about.chain(options(names)).chain(delayed()).collect()
         }
-        Some(Expected::Delayed) => delayed().collect(),
-        Some(Expected::OneOf(words)) => words.into_iter().map(str::to_owned).collect(),
-        Some(Expected::Option(names)) => options(names),
-        Some(Expected::Configuration(names, scope)) => {
+        Some(ExpectedSyntax::Delayed) => delayed().collect(),
+        Some(ExpectedSyntax::OneOf(words)) => words.into_iter().map(str::to_owned).collect(),
+        Some(ExpectedSyntax::Option(names)) => options(names),
+        Some(ExpectedSyntax::Configuration(names, scope)) => {
             let configs: Vec<&str> = keys(scope).map(|key| key.name).collect();
             // The first argument of `config` can be a topic.
             let topics = topics().filter(|_| before.trim() == "config");
             topics.chain(options(names)).chain(options(&configs)).collect()
         }
-        Some(Expected::Topic) => topics().collect(),
-        Some(Expected::Group) => cluster.groups.iter().map(|group| group.name.to_string()).collect(),
-        Some(Expected::Partition | Expected::Kept) => cluster.partitions().map(|partition| partition.partition.to_string()).collect(),
-        Some(Expected::Broker | Expected::Brokers) => brokers().collect(),
-        Some(Expected::Node) => brokers().chain(controllers).chain(clients).collect(),
-        Some(Expected::Client) => clients.collect(),
+        Some(ExpectedSyntax::Topic) => topics().collect(),
+        Some(ExpectedSyntax::Group) => cluster.groups.iter().map(|group| group.name.to_string()).collect(),
+        Some(ExpectedSyntax::Partition | ExpectedSyntax::Kept) => {
+            cluster.partitions().map(|partition| partition.partition.to_string()).collect()
+        }
+        Some(ExpectedSyntax::Broker | ExpectedSyntax::Brokers) => brokers().collect(),
+        Some(ExpectedSyntax::Node) => brokers().chain(controllers).chain(clients).collect(),
+        Some(ExpectedSyntax::Client) => clients.collect(),
         _ => Vec::new(),
     }
 }
 
-/// The words that can come after `twin`. These are the settings of clients, topics and the cluster, or `without` followed by a command to
-/// omit.
+/// The completions after `twin`: client, topic and cluster settings, or `without` followed by a command to omit.
 fn twin_candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     const OF_CLUSTER: [&str; 4] = ["profile", "truncate", "elr", "seed"];
     if let Some(command) = before.strip_prefix("without ") {
@@ -107,13 +108,13 @@ fn twin_candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
 }
 
 /// What the parser expects after `before`, found by appending an invalid token and reading the error.
-fn expected(before: &str) -> Option<Expected> {
+fn expected(before: &str) -> Option<ExpectedSyntax> {
     let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
     match word.split_once('=') {
         // The parser accepts any name here and leaves validation to Kafka, so it reports no error.
-        Some(("topics", _)) => return Some(Expected::Topic),
-        Some(("group", _)) => return Some(Expected::Group),
-        _ if before.trim() == "help" => return Some(Expected::Command),
+        Some(("topics", _)) => return Some(ExpectedSyntax::Topic),
+        Some(("group", _)) => return Some(ExpectedSyntax::Group),
+        _ if before.trim() == "help" => return Some(ExpectedSyntax::Command),
         _ => {}
     }
     let error = Command::parse(&format!("{before}?=")).err()?;

@@ -6,7 +6,7 @@ mod route;
 use self::route::{Route, RouteKind};
 use super::flight::{FlightView, Payload, RecordSpan};
 use super::layout::{Endpoint, Layout, Rect, Zoom};
-use super::measure::{FontFace, truncate_partition_name, width};
+use super::measure::{FontFace, estimate_text_width, truncate_partition_name};
 use super::path::{Path, Point};
 use super::pulse::Pulse;
 use super::theme::Ink;
@@ -15,10 +15,10 @@ use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
 
-/// The maximum number of messages in flight at which each one is still drawn in full detail.
+/// Messages are drawn in full detail as long as at most this many are in flight.
 pub const MAX_DETAILED_MESSAGES: usize = 300;
-/// The maximum number of messages in flight at which each one is still drawn as a small rectangle. Above it, each network link is drawn as
-/// one band.
+/// Messages are drawn as small rectangles as long as at most this many are in flight. With more messages, each network link is drawn as one
+/// band.
 pub const MAX_RECT_MESSAGES: usize = 10_000;
 /// The maximum number of labels shown at once.
 pub const MAX_LABELS: usize = 3;
@@ -62,7 +62,7 @@ impl MessageKind {
 
 /// A draw command, in scene units.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Draw {
+pub enum DrawCommand {
     /// A plain rectangle.
     Rect { x: f64, y: f64, w: f64, h: f64, ink: Ink, alpha: f64 },
     /// A rounded rectangle with an edge.
@@ -119,7 +119,7 @@ pub struct DisplayList {
     /// Rectangles as (left, top, width, height), grouped by colour. They are drawn below everything else.
     pub rects: Vec<(Ink, Vec<[f32; 4]>)>,
     /// The draw commands, ordered from back to front.
-    pub draws: Vec<Draw>,
+    pub draws: Vec<DrawCommand>,
     pub labels: Vec<MessageLabel>,
     /// One hit area for each place at which a message is drawn.
     pub hit_areas: Vec<HitArea>,
@@ -127,7 +127,7 @@ pub struct DisplayList {
 
 impl DisplayList {
     fn frame(&mut self, Rect { x, y, w, h }: Rect, radius: f64, fill: Ink, edge: Ink, line: f64, alpha: f64) {
-        self.draws.push(Draw::Frame { x, y, w, h, radius, fill, edge, line, alpha });
+        self.draws.push(DrawCommand::Frame { x, y, w, h, radius, fill, edge, line, alpha });
     }
 
     fn add_hit_area(&mut self, flight: u64, at: Point, radius: f64) {
@@ -145,7 +145,7 @@ impl DisplayList {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeIndex {
     ends: SortedMap<NodeId, Endpoint>,
-    /// The producer cards of external clients. If such a client also consumes, its consumer card is in `ends`.
+    /// The producer card of each external client. A client that also consumes has a separate consumer card in `ends`.
     writers: SortedMap<NodeId, Endpoint>,
     columns: SortedMap<TopicPartition, usize>,
 }
@@ -211,11 +211,11 @@ pub struct FrameInput<'a> {
     pub at: Micros,
     /// The id of the selected message. That message is drawn even if its kind is hidden.
     pub selected: Option<u64>,
-    /// Kinds that are switched off in the legend.
+    /// The message kinds that the user has switched off in the legend.
     pub hidden: &'a [MessageKind],
     /// Whether the user prefers reduced motion. If so, each message is drawn at the midpoint of its route.
     pub reduced_motion: bool,
-    /// Whether playback is paused. While it is, late messages and messages that will be discarded get a mark.
+    /// Whether playback is paused. During a pause, a message gets a mark if it is late or will be discarded.
     pub paused: bool,
 }
 
@@ -235,11 +235,11 @@ impl Composer {
         let mut list = DisplayList::default();
         for (path, alpha) in picture.leader_arrows {
             let points = (0..=32).map(|i| path.at(f64::from(i) / 32.0)).collect();
-            list.draws.push(Draw::Arrow { points, ink: Ink::Control, alpha: *alpha });
+            list.draws.push(DrawCommand::Arrow { points, ink: Ink::Control, alpha: *alpha });
         }
         for pulse in picture.pulses {
             let radius = 8.0 + 14.0 * pulse.age;
-            list.draws.push(Draw::Pulse { x: pulse.at.x, y: pulse.at.y, radius, ink: pulse.ink, alpha: 0.6 * (1.0 - pulse.age) });
+            list.draws.push(DrawCommand::Pulse { x: pulse.at.x, y: pulse.at.y, radius, ink: pulse.ink, alpha: 0.6 * (1.0 - pulse.age) });
         }
         let shown = |f: &&FlightView| !picture.hidden.contains(&MessageKind::from_payload(&f.payload)) || picture.selected == Some(f.id);
         let count = picture.flights.iter().filter(shown).count();
@@ -301,10 +301,10 @@ impl Composer {
     fn draw_delivery_mark(&mut self, picture: &FrameInput, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
         if flight.will_be_discarded && !flight.held {
             let end = self.route(picture, flight, load).path.end();
-            list.draws.push(Draw::CheckOrCross { x: end.x, y: end.y, good: false });
+            list.draws.push(DrawCommand::CheckOrCross { x: end.x, y: end.y, good: false });
         } else if flight.late || flight.held {
             let (at, _) = self.position(picture, flight, load);
-            list.draws.push(Draw::Clock { x: at.x - 16.0, y: at.y - 10.0 });
+            list.draws.push(DrawCommand::Clock { x: at.x - 16.0, y: at.y - 10.0 });
         }
     }
 
@@ -374,7 +374,7 @@ impl Composer {
                 if behind > 0.0 {
                     let p = route.path.at_length(behind);
                     let alpha = 0.5 - 0.39 / 7.0 * f64::from(i);
-                    list.draws.push(Draw::Rect { x: p.x - 2.5, y: p.y - 2.5, w: 5.0, h: 5.0, ink: Ink::Record, alpha });
+                    list.draws.push(DrawCommand::Rect { x: p.x - 2.5, y: p.y - 2.5, w: 5.0, h: 5.0, ink: Ink::Record, alpha });
                 }
             }
         }
@@ -404,7 +404,7 @@ impl Composer {
         let slot = layout.slot_width;
         let first = load.offset.unwrap_or(0);
         let base = first_slot_offset(picture, flight, load);
-        // If a cut network link has held the records for a long time, their offsets may be lower than any offset shown in the lane.
+        // Records that were held up on a cut network link may have offsets below the lane's visible range.
         let shown = first.max(base).min(first + load.records - 1);
         let room = (base + layout.slots as i64 - shown).clamp(1, layout.slots as i64);
         let records = (first + load.records - shown).clamp(1, room);
@@ -412,11 +412,11 @@ impl Composer {
         let down = end.y > start.y;
         if layout.zoom == Zoom::Cells {
             let trail = at.y - (at.y - start.y).clamp(-78.0, 78.0);
-            list.draws.push(Draw::Trail { from: Point::new(at.x, trail), to: at, width: 3.0, ink: Ink::Follower });
+            list.draws.push(DrawCommand::Trail { from: Point::new(at.x, trail), to: at, width: 3.0, ink: Ink::Follower });
             let edge = if down { h / 2.0 + 1.0 } else { -h / 2.0 - 1.0 };
             let aim = if down { -2.0 } else { 2.0 };
             if (end.y - at.y).abs() > h / 2.0 {
-                list.draws.push(Draw::Dotted {
+                list.draws.push(DrawCommand::Dotted {
                     from: Point::new(at.x, at.y + edge),
                     to: Point::new(at.x, end.y + aim),
                     ink: Ink::Follower,
@@ -428,7 +428,7 @@ impl Composer {
         for i in 0..records {
             let x = at.x + i as f64 * slot;
             list.frame(Rect { x: x - inner_w / 2.0, y: at.y - inner_h / 2.0, w: inner_w, h: inner_h }, 1.5, fill, edge, 1.2, 1.0);
-            list.draws.push(Draw::Digits { x, y: at.y, number: shown + i, ink });
+            list.draws.push(DrawCommand::Digits { x, y: at.y, number: shown + i, ink });
         }
         if load.has_manual_record {
             draw_manual_dot(Point::new(at.x + wide / 2.0, at.y - h / 2.0 - 4.0), list);
@@ -507,19 +507,19 @@ impl Composer {
             };
             let width = 2.0 + (count as f64).log2() / 2.0;
             list.add_hit_area(flight.id, route.path.at(0.5), 8.0);
-            list.draws.push(Draw::Band { points, width, ink, count });
+            list.draws.push(DrawCommand::Band { points, width, ink, count });
         }
     }
 }
 
-/// The offset in the first slot of the receiving replica, or of the sending replica if the receiver is a client.
+/// The offset shown in the first slot of the receiving replica. If the receiver is a client, the sending replica is used instead.
 fn first_slot_offset(picture: &FrameInput, flight: &FlightView, load: &RecordSpan) -> i64 {
     let Some(column) = picture.view.partition(&load.partition) else { return 0 };
     column.replica_on(flight.to.0).map_or_else(|| column.base_offset_on(flight.from.0), |log| log.base)
 }
 
-/// Builds the label for a record in flight between two broker rows. The label goes beside the record, whose left and right edges are
-/// `sides`. Returns `None` if the label would overlap a row.
+/// Builds the label for a record in flight between two broker rows. `sides` holds the x coordinates of the record's left and right edges.
+/// Returns `None` if the label would overlap a row.
 fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<MessageLabel> {
     const FONT_SIZE: f64 = 11.0;
     const HALF_HEIGHT: f64 = 10.0;
@@ -527,9 +527,9 @@ fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64,
         return None;
     }
     let offset = format!("@{}", load.offset.unwrap_or(0));
-    let room = layout.columns.get(column?)?.lane.w - width(&offset, FontFace::Mono, FONT_SIZE);
+    let room = layout.columns.get(column?)?.lane.w - estimate_text_width(&offset, FontFace::Mono, FONT_SIZE);
     let text = truncate_partition_name(&load.partition, FontFace::Mono, FONT_SIZE, room) + &offset;
-    let width = width(&text, FontFace::Mono, FONT_SIZE) + 8.0;
+    let width = estimate_text_width(&text, FontFace::Mono, FONT_SIZE) + 8.0;
     let left = if sides.1 + width <= layout.rack.right() { sides.1 } else { sides.0 - width };
     Some(MessageLabel { at: Point::new(left, y), width, text })
 }
@@ -556,10 +556,10 @@ fn draw_client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
     let (fill, _, ink) = colours(load);
     for i in 0..shown {
         let x = at.x - wide / 2.0 + i as f64 * 16.0;
-        list.draws.push(Draw::Rect { x: x - 7.0, y: at.y - 6.5, w: 14.0, h: 13.0, ink: fill, alpha: 1.0 });
+        list.draws.push(DrawCommand::Rect { x: x - 7.0, y: at.y - 6.5, w: 14.0, h: 13.0, ink: fill, alpha: 1.0 });
         // The last cell shows the last offset of the batch.
         let number = load.offset.unwrap_or(0) + if i == shown - 1 { load.records - 1 } else { i };
-        list.draws.push(Draw::Digits { x, y: at.y, number, ink });
+        list.draws.push(DrawCommand::Digits { x, y: at.y, number, ink });
     }
 }
 
@@ -577,21 +577,21 @@ fn draw_symbol(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: 
         Payload::ProduceResponse { error } => {
             let edge = if *error { Ink::Fault } else { Ink::Ink };
             list.frame(Rect { x: x - 6.5, y: y - 6.5, w: 13.0, h: 13.0 }, 3.0, Ink::Surface, edge, 1.5, 1.0);
-            list.draws.push(Draw::CheckOrCross { x, y, good: !error });
+            list.draws.push(DrawCommand::CheckOrCross { x, y, good: !error });
             radius = 14.0;
         }
-        Payload::Fetch { .. } => list.draws.push(Draw::Chevron { x, y, dx: heading.x, dy: heading.y, ink: side, alpha }),
+        Payload::Fetch { .. } => list.draws.push(DrawCommand::Chevron { x, y, dx: heading.x, dy: heading.y, ink: side, alpha }),
         Payload::FetchResponse(_) => {
             list.frame(Rect { x: x - 7.0, y: y - 4.5, w: 14.0, h: 9.0 }, 4.5, Ink::Surface, side, 1.4, 0.55 * alpha)
         }
         Payload::Control { decides } => {
             let r = if *decides { 5.5 } else { 4.0 };
-            list.draws.push(Draw::Diamond { x, y, radius: r, ink: Ink::Control, alpha });
+            list.draws.push(DrawCommand::Diamond { x, y, radius: r, ink: Ink::Control, alpha });
         }
-        Payload::Heartbeat => list.draws.push(Draw::Ring { x, y, radius: 3.6, ink: Ink::Control, alpha }),
+        Payload::Heartbeat => list.draws.push(DrawCommand::Ring { x, y, radius: 3.6, ink: Ink::Control, alpha }),
         Payload::Group { rebalances } => {
             let r = if *rebalances { 6.5 } else { 5.0 };
-            list.draws.push(Draw::Hexagon { x, y, radius: r, ink: Ink::Consumer, alpha });
+            list.draws.push(DrawCommand::Hexagon { x, y, radius: r, ink: Ink::Consumer, alpha });
         }
     }
     list.add_hit_area(flight.id, at, radius);

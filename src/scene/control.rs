@@ -47,7 +47,7 @@ pub struct ControlView {
     pub session_timeout: Micros,
 }
 
-/// The time since the last heartbeat after which the next one counts as late. Heartbeats are sent every two seconds.
+/// A broker's heartbeat counts as late once this much time has passed since the previous one. Heartbeats are sent every two seconds.
 const LATE_HEARTBEAT_DELAY: Micros = 2_600_000;
 
 pub fn control_view(world: &World, view: &ClusterView) -> ControlView {
@@ -104,8 +104,8 @@ pub(super) fn time_since_heartbeat(world: &World, broker: i32, fenced: bool) -> 
     Some(world.now - contact.last_at)
 }
 
-/// Returns the broker that will be fenced next unless it sends a heartbeat, and the earliest and latest time at which it will be fenced.
-/// This applies only to KRaft, because ZooKeeper clients ping too often ever to be late.
+/// Predicts the next fencing, assuming that no further heartbeat arrives. Returns `(broker id, earliest time, latest time)`. KRaft only:
+/// ZooKeeper clients ping so often that they are never late.
 pub fn next_fencing(world: &World, view: &ClusterView) -> Option<(i32, Micros, Micros)> {
     let timeout = world.active_controller()?.settings.session_timeout;
     let late = |b: &BrokerView| {

@@ -1,5 +1,5 @@
-//! Finds the visible differences between two runs at one instant. Timing alone is not a difference: a record that was just sent may still
-//! be in flight in the other run, so it isn't compared yet.
+//! Finds the visible differences between two runs at one instant. Differences in timing alone are ignored: a newly sent record is not
+//! compared yet, because it may still be in flight in the other run.
 
 use super::read::outcome;
 use super::view::{CellMark, CellView, ClusterView, DisplayedRole, OutcomeView, PartitionView, ReplicaView};
@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-/// Records are compared only once they are this old.
+/// Records younger than this are not compared.
 const SETTLE_DURATION: Micros = 100 * MILLISECOND;
-/// The number of records at the end of a log that are searched when looking for a record of the other run at a different offset.
+/// How many records at the end of a log are searched for a record that the other run has at a different offset.
 const MAX_SEARCHED_RECORDS: i64 = 500;
 
 /// How a record differs from the other run.
@@ -92,7 +92,7 @@ impl SceneDifference {
 }
 
 impl WorldWithView<'_> {
-    /// The first offset of a partition whose record is too recent to be compared.
+    /// The offset of the partition's first record that is too recent to be compared.
     fn first_unsettled_offset(&self, partition: &PartitionView) -> i64 {
         let since = (self.world.now - SETTLE_DURATION) / MILLISECOND;
         let young = partition.logs.iter().filter_map(|replica| {
@@ -119,7 +119,8 @@ impl WorldWithView<'_> {
         }
     }
 
-    /// Returns how a record of the other run's `replica` differs in this run, or `None` if the same replica has the record in both runs.
+    /// Looks up `cell`, a record of the other run's `replica`, in this run. Returns the difference, or `None` if this run has the record on
+    /// the same replica.
     fn compare_record(&self, replica: &ReplicaView, cell: &CellView) -> Option<RecordDifference> {
         let log = |broker: i32| self.world.brokers.get(&broker)?.log(&replica.partition);
         if log(replica.broker).is_some_and(|log| contains_cell(log, cell)) {

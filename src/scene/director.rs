@@ -14,7 +14,7 @@ use crate::world::trace::TraceEntry;
 /// The reason for the current playback speed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PaceReason {
-    /// A record is in flight to its leader or a follower, or a follower's fetch reports its progress.
+    /// A record is in flight to a leader or follower, or a follower's fetch request is reporting replication progress.
     Record,
     /// A produce response is in flight.
     Acknowledgement,
@@ -24,7 +24,7 @@ pub enum PaceReason {
     Decision,
     Election,
     Truncation,
-    /// A notable event has just happened that no other variant covers.
+    /// Some other notable event has just happened.
     JustHappened,
     Rebalance,
     /// The user is still reading the caption.
@@ -58,13 +58,13 @@ impl Default for PlaybackPace {
 
 /// The lowest rate when nothing notable is in flight.
 const MIN_IDLE_RATE: PlaybackRate = 10 * REAL_TIME;
-/// How long an idle period may last, in real microseconds. This includes the time to ramp up the rate.
+/// The maximum time that an idle period takes on screen, in real microseconds. This includes the time to ramp up the playback rate.
 const MAX_IDLE_DURATION: Micros = 1_400_000;
 /// How long playback keeps its normal pacing after a fault, in real microseconds.
 const FAULT_WATCH_DURATION: Micros = 4 * SECOND;
 /// The maximum time that the user waits between a fault and its first consequence, in real microseconds.
 const MAX_CONSEQUENCE_DELAY: Micros = 7 * SECOND;
-/// The minimum real time allowed for reaching an event, even if the event is overdue.
+/// The minimum real time that fast-forwarding to an event takes, even if the event is overdue.
 const MIN_CATCH_UP_DURATION: Micros = 50_000;
 /// The step limit for looking ahead in one frame, which keeps the page responsive.
 const MAX_LOOKAHEAD_STEPS: usize = 2_000;
@@ -74,15 +74,15 @@ const DWELL_RATE: PlaybackRate = REAL_TIME / 100;
 const DWELL_DURATION: Micros = 450_000;
 /// How long playback dwells on an election, a truncation or data loss, in real microseconds.
 const LONG_DWELL_DURATION: Micros = 1_100_000;
-/// The lowest rate while a caption is being read. If the caption needs still more time, [`Player::limit`] stops the clock.
+/// The lowest playback rate while a caption is being read. If even this rate is too fast, [`Player::limit`] stops the clock.
 const MIN_READING_RATE: PlaybackRate = MIN_PLAYBACK_RATE / 4;
-/// The time in which the playback rate doubles while speeding up, in real microseconds.
+/// While playback speeds up, its rate doubles once per this many real microseconds.
 const RATE_DOUBLING_INTERVAL: Micros = 70_000;
 /// After this many rate changes in one frame, the rest of the frame runs at the current rate.
 const MAX_RATE_CHANGES_PER_FRAME: usize = 256;
 
-/// Chooses the playback speed. It stores the current rate in order to change it smoothly, and it remembers the recent fact for which
-/// playback has slowed down.
+/// Chooses the playback speed. It keeps the current rate, so that the speed changes smoothly. It also remembers which recent fact slowed
+/// playback down.
 #[derive(Clone, Debug)]
 pub struct Director {
     rate: PlaybackRate,
@@ -90,12 +90,12 @@ pub struct Director {
     dwell_left: Micros,
     dwell_reason: PaceReason,
     facts_seen: usize,
-    /// The caption's remaining reading time, in real microseconds. The playback rate is capped so that this time passes before the playhead
-    /// reaches [`Player::limit`].
+    /// The caption's remaining reading time, in real microseconds. Playback slows down so that the playhead does not reach
+    /// [`Player::limit`] before the caption has been read.
     pub reading_time_left: Micros,
     /// How long the current idle period has lasted, in real microseconds.
     idle_time: Micros,
-    /// The real microseconds since the fault whose first consequence is still pending, or `None` if there is no such fault.
+    /// The time since the last fault, in real microseconds. `None` unless a fault is still awaiting its first consequence.
     since_fault: Option<Micros>,
     next_event: Lookahead,
     next_consequence: Lookahead,
@@ -118,7 +118,7 @@ impl Default for Director {
     }
 }
 
-/// The desired playback rate, the reason for it, and the time until which it applies. A new event can replace it earlier.
+/// The desired playback rate, with its reason and its expiry time. A new event can change the target before it expires.
 struct TargetPace {
     rate: PlaybackRate,
     reason: PaceReason,
@@ -177,7 +177,7 @@ impl Director {
                 self.rate = target.rate;
             }
             self.reason = target.reason;
-            // Advance until the next event, or until the rate has grown by a tenth.
+            // Advance until the next event, or until the playback rate has grown by 10%.
             let needed = scaled(until, REAL_TIME as i64, self.rate.max(1) as i64).saturating_add(1).min(left);
             let growing = if target.rate > self.rate { RATE_DOUBLING_INTERVAL / 8 } else { left };
             let slice = if looks > MAX_RATE_CHANGES_PER_FRAME || is_waiting { left } else { needed.min(growing).min(left).max(1) };
@@ -225,7 +225,7 @@ impl Director {
     /// otherwise wait too long.
     fn target(&self, player: &Player) -> TargetPace {
         let (world, now) = (player.lab.world(), player.lab.now());
-        // The rate that reaches the instant `at` in `left` microseconds of real time.
+        // Computes the playback rate needed to reach `at` within `left` real microseconds.
         let in_time = |at: Micros, left: Micros| {
             (scaled(at - now, REAL_TIME as i64, left.max(MIN_CATCH_UP_DURATION)) as PlaybackRate).max(MIN_IDLE_RATE)
         };
@@ -263,7 +263,7 @@ fn is_notable_step(world: &World, facts: &[TraceEntry]) -> bool {
         || new.any(|flight| read(world, flight).is_some_and(|flight| flight.is_notable()))
 }
 
-/// Returns the reason for slowing playback down at a fact, and for how long. Returns `None` if the fact is not notable.
+/// Returns why and for how long playback should slow down at `fact`, or `None` if the fact is not notable.
 fn dwell_for(fact: &Fact) -> Option<(PaceReason, Micros)> {
     Some(match fact {
         Fact::RecordAcknowledged { .. } | Fact::RecordFailed { .. } => (PaceReason::Acknowledgement, DWELL_DURATION),

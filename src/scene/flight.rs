@@ -55,7 +55,7 @@ pub struct FlightView {
     pub held: bool,
     /// Whether the message will be discarded because the receiver has closed the connection.
     pub will_be_discarded: bool,
-    /// Whether the message takes longer than the network link's latency, because of packet loss or earlier messages in the queue.
+    /// Whether the message is delayed beyond the network link's latency, by packet loss or by queueing behind earlier messages.
     pub late: bool,
     pub payload: Payload,
 }

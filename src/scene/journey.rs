@@ -9,7 +9,7 @@ use crate::world::World;
 use crate::world::fate::{LedgerSend, OffsetAndEpoch, SendStatus};
 use std::rc::Rc;
 
-/// The record whose progress the captions report. It was sent by a command.
+/// The record that the captions follow through the cluster. It is always a record sent by a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FollowedRecord {
     pub id: RecordId,
@@ -31,8 +31,8 @@ pub enum JourneyRecords {
 pub struct Journey {
     pub records: JourneyRecords,
     pub partition: TopicPartition,
-    /// The name of the producer, or of the consumer in [`JourneyStep::Reading`]. It is empty during replication, unless the journey is that
-    /// of the [`FollowedRecord`].
+    /// The producer's name, or the consumer's name in [`JourneyStep::Reading`]. During replication, only the [`FollowedRecord`] has a
+    /// client name; for other records it is empty.
     pub client: Rc<str>,
     pub step: JourneyStep,
 }
@@ -46,8 +46,8 @@ pub enum JourneyStep {
         leads: bool,
         retried: bool,
     },
-    /// A fetch response is in flight to a follower. `only` names that follower if no other follower has the record or is receiving it.
-    /// `waits` is true if the acknowledgement depends on replication.
+    /// A fetch response is carrying the record to a follower. `only` is that follower's id if it is the sole follower to have or receive
+    /// the record so far. `waits` is true if the acknowledgement depends on replication.
     Copying {
         leader: i32,
         only: Option<i32>,
@@ -66,7 +66,7 @@ pub enum JourneyStep {
     Reading {
         broker: i32,
     },
-    /// No message carries the record at this instant, and nothing blocks it. `retried` is true if an earlier attempt failed.
+    /// The record is neither in flight nor blocked at this instant. `retried` is true if an earlier attempt failed.
     Pending {
         retried: bool,
     },
@@ -88,7 +88,7 @@ pub enum Obstacle {
     Leader(i32),
     /// The network link between the producer and this leader is cut.
     Link(i32),
-    /// This follower is in the ISR and lacks the record, but it is down, paused or cut off.
+    /// This ISR follower cannot fetch the record, because it is down, paused or cut off.
     Follower(i32),
     /// The ISR is smaller than `min.insync.replicas`.
     MinIsr {
@@ -126,7 +126,7 @@ impl JourneyStep {
 }
 
 impl Journey {
-    /// The journey of the same records in a later world.
+    /// Returns this journey updated to the state of `world`.
     pub fn refreshed(&self, world: &World) -> Option<Journey> {
         if let JourneyRecords::Followed(followed) = &self.records { followed_journey(world, followed) } else { most_notable_journey(world) }
     }
@@ -166,7 +166,7 @@ pub fn followed_journey(world: &World, followed: &FollowedRecord) -> Option<Jour
     })
 }
 
-/// Returns the journey for the most notable message in flight that concerns a record.
+/// Finds the most notable in-flight message about any record, and returns that record's journey.
 pub fn most_notable_journey(world: &World) -> Option<Journey> {
     in_flight(world, None)
 }

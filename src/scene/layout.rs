@@ -1,5 +1,5 @@
-//! Computes the position of everything on the scene from the stage's size and the number of nodes and partitions. HTML, SVG and canvas
-//! share the result.
+//! Computes the position of everything on the scene. The inputs are the stage's size and the node and partition counts. The HTML, SVG and
+//! canvas layers all use the same layout.
 //!
 //! Coordinates are in scene units: a design box of 1116 × 556 (wide), 768 wide (middle) or 360 wide (narrow), scaled to the stage.
 
@@ -12,8 +12,8 @@ mod lines;
 pub use self::anatomy::RowGeometry;
 use self::anatomy::anatomy;
 use self::arrange::LaneShape;
-pub use self::hints::Bubble;
-use super::path::{Point, rounded};
+pub use self::hints::HintBubble;
+use super::path::{Point, round_to_hundredths};
 use super::view::{ClusterView, ConsumerView};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -26,7 +26,7 @@ pub struct Rect {
 
 impl Rect {
     pub fn new(x: f64, y: f64, w: f64, h: f64) -> Rect {
-        Rect { x: rounded(x), y: rounded(y), w: rounded(w), h: rounded(h) }
+        Rect { x: round_to_hundredths(x), y: round_to_hundredths(y), w: round_to_hundredths(w), h: round_to_hundredths(h) }
     }
 
     pub fn right(&self) -> f64 {
@@ -49,7 +49,7 @@ impl Rect {
         p.x >= self.x && p.x <= self.right() && p.y >= self.y && p.y <= self.bottom()
     }
 
-    /// Whether two rectangles share more than an edge.
+    /// Whether two rectangles overlap. Touching edges don't count.
     pub fn overlaps(&self, other: &Rect) -> bool {
         self.x < other.right() && other.x < self.right() && self.y < other.bottom() && other.y < self.bottom()
     }
@@ -73,7 +73,7 @@ pub enum LayoutMode {
 
 impl LayoutMode {
     /// The layout mode for a window of this width in CSS pixels.
-    pub fn of_window(width: f64) -> LayoutMode {
+    pub fn for_window_width(width: f64) -> LayoutMode {
         if width < 560.0 {
             LayoutMode::Narrow
         } else if width < 900.0 {
@@ -117,8 +117,8 @@ pub struct SceneCounts {
     pub producers: usize,
     /// The number of cards for external clients. They are placed with the producers.
     pub outside: usize,
-    /// For each member of each group, the number of text lines on its card. There is one line per partition, and an external client has
-    /// another for its library's name.
+    /// The number of text lines on each group member's card, indexed by group and then by member. A card has one line per partition, plus
+    /// one for the library name of an external client.
     pub groups: Vec<Vec<usize>>,
     /// For each consumer without a group, the number of text lines on its card.
     pub ungrouped: Vec<usize>,
@@ -218,10 +218,10 @@ pub struct Layout {
     pub row_geometry: RowGeometry,
     pub columns: Vec<Column>,
     pub topics: Vec<TopicHead>,
-    /// The number of record slots drawn per replica. They hold the latest records, plus the next record to be written.
+    /// The number of record slots drawn per replica: the latest records, plus one slot for the next record.
     pub slots: usize,
     pub slot_width: f64,
-    /// The area of the lens, which magnifies a part of the broker grid and is drawn below it. It is empty unless the zoom level is
+    /// The area of the lens: a magnified part of the broker grid, drawn below the grid. The area is empty unless the zoom level is
     /// `Pixels`.
     pub lens: Rect,
     /// The area of the controller quorum's card.
@@ -267,8 +267,8 @@ impl Layout {
         layout
     }
 
-    /// Lays out the magnifying lens at the `Glyphs` zoom level. The lens shows the block of rows and columns that contains the 1-based grid
-    /// position `at`. Returns the layout and the block's first row and column, or `None` if there is no lens.
+    /// Lays out the magnifying lens, which shows the rows and columns around the 1-based grid position `at` at the `Glyphs` zoom level.
+    /// Returns the layout and the first row and column shown, or `None` if there is no lens.
     pub fn lens_layout(&self, at: (usize, usize)) -> Option<(Layout, (usize, usize))> {
         const HEAD: f64 = 26.0;
         const ROW: f64 = 18.0;
@@ -337,12 +337,12 @@ impl Layout {
         self.rows.get(row).map_or(0.0, |r| r.y + self.row_geometry.cells_middle())
     }
 
-    /// The x coordinate of the centre of the slot for `offset`, where `base` is the offset in the first slot. An offset outside the visible
-    /// range maps to the first or last slot.
+    /// The x coordinate of the centre of the slot that shows `offset`. `base` is the offset in the first slot. An offset outside the
+    /// visible range maps to the first or last slot.
     pub fn offset_x(&self, column: usize, base: i64, offset: i64) -> f64 {
         let Some(column) = self.columns.get(column) else { return self.rack.middle_x() };
         let slot = (offset - base).clamp(0, self.slots.saturating_sub(1) as i64);
-        rounded(column.cells_left + slot as f64 * self.slot_width + (self.slot_width - 1.0) / 2.0)
+        round_to_hundredths(column.cells_left + slot as f64 * self.slot_width + (self.slot_width - 1.0) / 2.0)
     }
 
     /// The card of the consumer with this index. Group members are numbered before consumers without a group.
@@ -460,7 +460,7 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         mode: LayoutMode::Wide,
         zoom,
         scale,
-        origin: Point::new(rounded(origin_x), rounded(origin_y)),
+        origin: Point::new(round_to_hundredths(origin_x), round_to_hundredths(origin_y)),
         size: (w, h),
         rack,
         rows,

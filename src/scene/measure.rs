@@ -11,7 +11,7 @@ pub enum FontFace {
 }
 
 /// The estimated width of a text, in the same unit as the font `size`.
-pub fn width(text: &str, face: FontFace, size: f64) -> f64 {
+pub fn estimate_text_width(text: &str, face: FontFace, size: f64) -> f64 {
     text.chars().map(|letter| advance(letter, face)).sum::<f64>() * size
 }
 
@@ -29,12 +29,12 @@ fn advance(letter: char, face: FontFace) -> f64 {
 
 /// Truncates the text with an ellipsis if it is wider than `room`.
 pub fn truncate_to_width(text: &str, face: FontFace, size: f64, room: f64) -> String {
-    if width(text, face, size) <= room {
+    if estimate_text_width(text, face, size) <= room {
         return text.to_owned();
     }
-    let mut left = room - width("…", face, size);
+    let mut left = room - estimate_text_width("…", face, size);
     let fits = |letter: &char| {
-        left -= width(letter.encode_utf8(&mut [0; 4]), face, size);
+        left -= estimate_text_width(letter.encode_utf8(&mut [0; 4]), face, size);
         left >= 0.0
     };
     text.chars().take_while(fits).chain(['…']).collect()
@@ -45,7 +45,10 @@ pub fn wrap_to_width(text: &str, face: FontFace, size: f64, room: f64) -> Vec<St
     let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
         match lines.last_mut() {
-            Some(line) if width(line, face, size) + width(" ", face, size) + width(word, face, size) <= room => {
+            Some(line)
+                if estimate_text_width(line, face, size) + estimate_text_width(" ", face, size) + estimate_text_width(word, face, size)
+                    <= room =>
+            {
                 line.push(' ');
                 line.push_str(word);
             }
@@ -55,8 +58,8 @@ pub fn wrap_to_width(text: &str, face: FontFace, size: f64, room: f64) -> Vec<St
     lines
 }
 
-/// Truncates a partition's name to `room`. Only the topic is shortened, because the number distinguishes the partition from its neighbours.
+/// Truncates a partition's name to the width `room`. Only the topic name is shortened, because the partition number must stay readable.
 pub fn truncate_partition_name(partition: &TopicPartition, face: FontFace, size: f64, room: f64) -> String {
     let number = format!("-{}", partition.partition);
-    truncate_to_width(&partition.topic, face, size, room - width(&number, face, size)) + &number
+    truncate_to_width(&partition.topic, face, size, room - estimate_text_width(&number, face, size)) + &number
 }

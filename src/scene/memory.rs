@@ -52,7 +52,7 @@ impl SceneHistory {
         }
     }
 
-    /// Whether the broker was the partition's leader when it last had a role for it. `None` if it never had a replica of the partition.
+    /// Whether the broker's most recent role for the partition was leader. `None` if the broker never had a replica of the partition.
     pub fn was_leader(&self, broker: i32, partition: &TopicPartition) -> Option<bool> {
         self.led.get(&(broker, partition.clone())).copied()
     }

@@ -1,5 +1,5 @@
-//! Metrics with Kafka's JMX names, computed from a run's facts. Each metric is a series of points. For a gauge, a point's value holds until
-//! the next point. For a meter, it is a count of events.
+//! Metrics with Kafka's JMX names, computed from a run's facts. Each metric is a series of points. A gauge's point holds its value until
+//! the next point. A meter's point is a count of events.
 
 use super::cursor::FactCursor;
 use super::view::ClusterView;
@@ -10,7 +10,7 @@ use crate::sim::{Micros, SortedMap};
 use crate::world::FIRST_CONTROLLER;
 use crate::world::trace::TraceEntry;
 
-/// The maximum number of points kept for a meter. When it is exceeded, the older half of the points is dropped.
+/// The maximum number of points kept for a meter. Beyond this limit, the older half of the points is dropped.
 const MAX_METER_POINTS: usize = 20_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub enum Metric {
     IsrShrinksPerSec,
     /// The number of times that leaders expanded an ISR.
     IsrExpandsPerSec,
-    /// The number of elected leaders that were in neither the ISR nor the eligible leader replicas (ELR).
+    /// The number of unclean elections: the new leader was in neither the ISR nor the eligible leader replicas (ELR).
     UncleanLeaderElectionsPerSec,
     /// The number of produce requests that failed on a leader. Errors that clients are expected to handle are not counted.
     FailedProduceRequestsPerSec,
@@ -101,7 +101,7 @@ pub struct Metrics {
     down: Vec<i32>,
     active: Vec<i32>,
     fenced: Vec<i32>,
-    /// The time of the latest fact that may have changed a gauge, or `None` if the gauges have been sampled since.
+    /// The time of the latest fact that may have changed a gauge. Reset to `None` when the gauges are sampled.
     changed_at: Option<Micros>,
     points: [Vec<(Micros, i64)>; Metric::ALL.len()],
 }

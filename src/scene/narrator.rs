@@ -1,5 +1,5 @@
-//! Chooses the caption to show, and holds simulated time until it has been read. The user's own record has priority, then recent changes to
-//! the cluster, then the cluster's state.
+//! Chooses the caption to show, and pauses simulated time until the caption has been read. The user's own record has priority, then recent
+//! changes to the cluster, then the cluster's state.
 
 use super::caption::{self, Caption, is_cluster_change};
 use super::cursor::FactCursor;
@@ -18,13 +18,13 @@ use std::collections::VecDeque;
 use std::mem::{Discriminant, discriminant};
 use std::rc::Rc;
 
-/// How many explanations are kept to be read again.
+/// The maximum number of past captions kept for the user to reread.
 const MAX_PAST_CAPTIONS: usize = 8;
-/// How many of the latest facts are read in one call. There are more only at high speeds, or after a seek.
+/// The maximum number of new facts read in one call. Only high playback speeds and seeks produce more.
 const MAX_FACTS_READ: u64 = 1_000;
 /// A fact that is still waiting for its caption is dropped after this much simulated time.
 const MAX_PENDING_FACT_AGE: Micros = SECOND;
-/// Up to this fixed speed, each message is in flight long enough to get its own caption.
+/// The highest fixed playback speed at which each message stays in flight long enough to get its own caption.
 const MAX_SLOW_MOTION_RATE: PlaybackRate = REAL_TIME / 200;
 
 /// The time needed to read a caption, in real microseconds.
@@ -42,22 +42,22 @@ pub struct PastCaption {
     pub entry: Rc<TraceEntry>,
 }
 
-/// The timing of a text that temporarily replaces the caption: a question's text or an earlier caption.
+/// The timing of a text that is temporarily shown instead of the caption, such as a question or an earlier caption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CaptionOverride {
-    /// In real microseconds.
+    /// The time needed to read the text, in real microseconds.
     pub reading_time: Micros,
     pub last_true_at: Micros,
 }
 
-/// Captions of one kind differ only in their names and numbers.
+/// Identifies a kind of caption. Two captions of the same kind differ only in the names and numbers that they mention.
 type CaptionKind = (Discriminant<Caption>, Option<Discriminant<JourneyStep>>);
 
 fn kind(caption: &Caption) -> CaptionKind {
     (discriminant(caption), caption.journey().map(|journey| discriminant(&journey.step)))
 }
 
-/// Whether the caption reports an election whose data loss is still unknown, because the new leader has not taken over yet.
+/// Whether the caption reports an election that the new leader has not completed yet. Until then, any data loss is unknown.
 fn is_unfinished(caption: &Caption) -> bool {
     matches!(caption, Caption::Elected { failover: None, .. })
 }
@@ -71,18 +71,18 @@ pub struct Narrator {
     explains: Option<Rc<TraceEntry>>,
     /// Whether playback waits until the caption is read. False for descriptions of the cluster's state.
     blocks_playback: bool,
-    /// The last instant at which the caption is known to be true, and the run's number of commands when that instant was computed.
+    /// The last instant at which the caption is known to be true. Stored with the run's command count at the time of that calculation.
     last_true: Option<(Micros, usize)>,
-    /// Whether the caption is hovered or focused. Such a caption stays as long as it is true, unless the user issues a command.
+    /// Whether the caption is hovered or focused. If so, it stays on screen until it becomes false or the user issues a command.
     pub is_held: bool,
     /// The fixed playback speed of the last frame, or `None` if the director chose the speed.
     fixed: Option<PlaybackRate>,
-    /// The latest manually sent record, and the steps of its journey whose captions have been read.
+    /// The latest manually sent record, with the journey steps that the user has already read about.
     followed: Option<(FollowedRecord, Vec<JourneyStep>)>,
     pending_facts: Vec<Rc<TraceEntry>>,
     cursor: FactCursor,
     past: VecDeque<PastCaption>,
-    /// Kinds of captions that have been read in full. For these, playback waits only for the headline.
+    /// The kinds of caption that the user has already read in full. When such a caption recurs, playback waits only for its headline.
     read_kinds: Vec<CaptionKind>,
 }
 
@@ -120,8 +120,7 @@ impl Narrator {
         let known = self.last_true.filter(|(at, commands)| lab.now() <= *at && *commands == lab.commands().len());
         let at = known.map_or_else(|| self.find_last_true(lab), |(at, _)| at);
         self.last_true = Some((at, lab.commands().len()));
-        // Even once the caption has been read, end the frame where the next step of the record's journey begins, so that no step is
-        // skipped.
+        // After the caption has been read, still end the frame at the record's next journey step, so that no step is skipped.
         self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.reading_time_left()))
     }
 
@@ -234,7 +233,7 @@ impl Narrator {
         }
     }
 
-    /// Sets the text that replaces the caption, or restores the caption with `None`. Playback waits for the text as it does for a caption.
+    /// Shows another text instead of the caption; `None` restores the caption. Playback waits until that text has been read.
     pub fn set_override(&mut self, aside: Option<CaptionOverride>) {
         match aside {
             Some(aside) => self.aside.show(aside, aside.reading_time),
@@ -263,8 +262,9 @@ impl Narrator {
         *self = Narrator { past, read_kinds: known, fixed: self.fixed, ..Narrator::default() };
     }
 
-    /// Gives each kind of caption its full reading time again. Call this when another run is played.
-    pub fn reset_read_kinds(&mut self) {
+    /// Forgets which kinds of caption the user has read, so that each gets its full reading time again. Call this when another run is
+    /// played.
+    pub fn reset_reading_history(&mut self) {
         self.read_kinds.clear();
     }
 
@@ -341,7 +341,7 @@ impl Narrator {
         all.filter_map(explained).max_by_key(|(entry, caption)| (caption.priority(), concerns(entry)))
     }
 
-    /// Drops the pending facts that `caption` already explains: facts from the same simulation step, and facts with the same kind of
+    /// Drops the pending facts that `caption` already explains. These are facts from the same simulation step or with the same kind of
     /// caption. Facts caused directly by another command are kept.
     fn drop_covered_facts(&mut self, world: &World, view: &ClusterView, entry: &Rc<TraceEntry>, caption: &Caption) {
         let all = std::mem::take(&mut self.pending_facts);

@@ -1,5 +1,5 @@
-//! Builds the views of external clients (real programs connected to the simulation): which ones get a card, what they write and read, and
-//! the responses they got.
+//! Builds the views of external clients, which are real programs connected to the simulation. A view shows what the client writes and
+//! reads, and the responses that it received.
 
 use super::read::position;
 use super::share::find_share_partition;
@@ -15,9 +15,9 @@ use std::rc::Rc;
 const MAX_WRITER_CARDS: usize = 4;
 /// How many exited clients keep their cards, so that the user can see the result of a short-lived program.
 const MAX_ENDED_CARDS: usize = 2;
-/// A client that neither writes nor reads gets a card after this time. Most command-line tools exit sooner.
+/// A client that neither produces nor consumes gets a card only after this delay. Most command-line tools exit sooner.
 const IDLE_CARD_DELAY: Micros = SECOND;
-/// A client without connections is considered to have exited after this long without a request.
+/// A client is considered to have exited once it has no connections and has sent no request for this long.
 const INACTIVITY_TIMEOUT: Micros = 60 * SECOND;
 /// The maximum number of partitions listed on a producer card.
 const MAX_LISTED_PARTITIONS: usize = 12;

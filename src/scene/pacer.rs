@@ -1,9 +1,9 @@
-//! Holds simulated time until the caption has been read, so that a caption never describes a state that has passed. Shared by the lab and
-//! the front page's figures.
+//! Pauses simulated time until the caption has been read, so that a caption never describes an outdated state. Shared by the lab and the
+//! front page's figures.
 
 use crate::sim::Micros;
 
-/// The caption on the screen, and how much longer it must stay there.
+/// The caption on screen, with its remaining reading time.
 #[derive(Clone, Debug)]
 pub struct Pacer<C> {
     caption: Option<C>,

@@ -26,13 +26,13 @@ impl Point {
 /// Formats the point as `x y` for SVG.
 impl fmt::Display for Point {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        write!(f, "{} {}", rounded(self.x), rounded(self.y))
+        write!(f, "{} {}", round_to_hundredths(self.x), round_to_hundredths(self.y))
     }
 }
 
 /// Formats a coordinate for SVG, rounded to hundredths.
 pub fn svg_number(value: f64) -> String {
-    rounded(value).to_string()
+    round_to_hundredths(value).to_string()
 }
 
 /// An SVG path of straight and curved segments, with its length.
@@ -156,7 +156,7 @@ impl Path {
 }
 
 /// Rounds a coordinate to hundredths, which is finer than any screen shows.
-pub fn rounded(value: f64) -> f64 {
+pub fn round_to_hundredths(value: f64) -> f64 {
     // Adding zero turns -0 into 0, which SVG would otherwise print with its sign.
     (value * 100.0).round() / 100.0 + 0.0
 }

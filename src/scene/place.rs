@@ -1,6 +1,6 @@
 //! Which views and panels of the lab are open. This state is stored as JSON in URLs and in the browser's storage.
 
-use super::view::Counter;
+use super::view::HealthCounter;
 use crate::lab::change::Change;
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ pub enum MainView {
     SpaceTime,
     /// How keys map to partitions.
     Keys,
-    /// Import of a pasted cluster, and export of the current run.
+    /// The view for importing a pasted cluster description and exporting the current run.
     InOut,
     /// The history of a real cluster, read from its metadata log.
     Incident,
@@ -32,7 +32,7 @@ pub enum RailPage {
     NewCluster,
     /// The predicted effect of broker failures.
     WhatIf,
-    /// How the run would have gone with one change.
+    /// The panel that shows how the run would have gone with one change.
     Alternatives,
     /// The "Can this lose my data?" panel.
     Search,
@@ -48,9 +48,9 @@ pub enum RailPage {
     Runs,
     /// The choice of metrics to chart.
     Metrics,
-    /// The items counted by a health counter in the top bar.
+    /// The list of items behind one of the top bar's health counters.
     #[serde(skip)]
-    Counted(Counter),
+    Counted(HealthCounter),
     Help,
     /// The "Tools" menu, with everything that the top bar omits.
     Menu,
@@ -60,8 +60,8 @@ pub enum RailPage {
 }
 
 impl RailPage {
-    /// Whether the panel computes its result from the run at one instant.
-    pub fn is_about_an_instant(self) -> bool {
+    /// Whether the panel's result is computed from a snapshot of the run at one instant.
+    pub fn uses_run_snapshot(self) -> bool {
         matches!(self, RailPage::WhatIf | RailPage::Search | RailPage::Odds | RailPage::Alternatives)
     }
 
@@ -80,7 +80,7 @@ pub struct ViewState {
     pub page: RailPage,
     #[serde(skip_serializing_if = "is_default")]
     pub selected: Option<String>,
-    /// The change, in console syntax, that distinguishes the twin run shown beside this run.
+    /// How the twin run differs from this run, in console syntax. `None` if no twin is shown.
     #[serde(skip_serializing_if = "is_default")]
     pub twin: Option<String>,
     /// The folder name of the open question, if its outcome is not known yet.
@@ -93,7 +93,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl ViewState {
-    /// Returns the view state, as JSON for a URL, that shows a run beside a twin run with `change` applied.
+    /// Returns the view state that shows a run beside its twin, as JSON for a URL. The twin is the run with `change` applied.
     pub fn with_twin(change: &Change) -> String {
         let place = ViewState { page: RailPage::Alternatives, twin: Some(change.to_string()), ..ViewState::default() };
         serde_json::to_string(&place).unwrap_or_default()

@@ -17,7 +17,7 @@ use std::rc::Rc;
 pub struct Pulse {
     pub at: Point,
     pub ink: Ink,
-    /// The elapsed fraction of its lifetime, from 0 to 1.
+    /// The elapsed fraction of the ring's lifetime, from 0 to 1.
     pub age: f64,
 }
 
@@ -89,13 +89,13 @@ fn place(entry: &TraceEntry, layout: &Layout, view: &ClusterView, node_index: &N
     }
 }
 
-/// The y offset of a replica's role label within its row. Rows too small for the label have their cells at this offset.
+/// The y offset of a replica's role label within its row. In rows too small for a label, this is the y offset of the cells.
 fn role_y(layout: &Layout) -> f64 {
     layout.row_geometry.strip.0 + 11.0
 }
 
-/// The arrow from the old leader's row to the new leader's, and its opacity; `None` if the change is too old or the partition had no leader
-/// before.
+/// Returns the arrow from the old leader's row to the new leader's row, and the arrow's opacity. Returns `None` if the change is too old or
+/// there was no old leader.
 pub fn leader_change_arrow(moved: &LeaderChange, now: Micros, rate: u64, layout: &Layout, node_index: &NodeIndex) -> Option<(Path, f64)> {
     let age = screen_age(moved.at, now, rate);
     if !(0..LEADER_ARROW_DURATION).contains(&age) || layout.zoom > super::layout::Zoom::Bars {

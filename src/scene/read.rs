@@ -22,10 +22,10 @@ use std::rc::Rc;
 const TRUNCATION_DISPLAY_DURATION: i64 = SECOND;
 /// With more partitions than this, records are too small to see and are left out.
 const MAX_PARTITIONS_WITH_CELLS: usize = 24;
-/// If drawing all network links could take more lines than this, only links with non-default settings are drawn.
+/// The maximum number of network links to draw. If the cluster could have more, only links with non-default settings are drawn.
 const MAX_LINK_LINES: usize = 200;
-/// How many of its last records a replica shows when it lags behind the whole visible offset range. Otherwise a dead broker's row would
-/// look empty once the other logs have grown, as if its disk had been wiped.
+/// The number of records drawn for a replica whose log ends before the visible offset range. Without them, a dead broker's row would look
+/// empty, as if its disk had been wiped.
 const LAGGING_REPLICA_RECORDS: i64 = 3;
 const DEFAULT_BROKER_PORT: u16 = 9092;
 /// How many records a producer's card lists.
@@ -38,7 +38,7 @@ pub struct ViewOptions {
     pub slots: usize,
     /// The highlighted record.
     pub record: Option<(TopicPartition, OffsetAndEpoch)>,
-    /// The log end offsets of a run shown beside this one, so that both runs put the same offsets in the same slots.
+    /// The log end offsets of the run shown beside this one. They are used to align the offsets of both runs in the same slots.
     pub aligned_end_offsets: SortedMap<TopicPartition, i64>,
     /// If set, only this partition and the brokers that host it are shown.
     pub only_partition: Option<TopicPartition>,
@@ -68,7 +68,7 @@ pub fn max_end_offsets(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
 }
 
 /// Builds the view of the cluster that the page draws.
-pub fn view(world: &World, memory: &SceneHistory, options: &ViewOptions) -> ClusterView {
+pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOptions) -> ClusterView {
     let image = world.metadata();
     let mut topics: Vec<TopicColumnsView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
     if let Some(only) = &options.only_partition {
@@ -399,7 +399,8 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
     all
 }
 
-/// The state of a group that its coordinator doesn't know: `Dead` if the coordinator is up and all members are down, otherwise `None`.
+/// The state to show for a group that is unknown to its coordinator. Returns `Dead` if the coordinator is up and all members are down, and
+/// `None` otherwise.
 pub(super) fn unknown_group_state(
     world: &World,
     coordinator: Option<i32>,
@@ -434,7 +435,7 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     GroupView { state, generation: known.map_or(-1, |g| g.generation()), coordinator, members, missing, unread, name: name.clone() }
 }
 
-/// Counts the records beyond the highest offset that the group has read or committed, over all partitions.
+/// Counts the group's unread records over all partitions. A record is unread if it is beyond both the read and the committed offsets.
 fn count_unread(world: &World, coordinator: Option<i32>, group: &str, members: &Members, outside: &[ConsumerView]) -> i64 {
     let known = coordinator.and_then(|id| world.brokers.get(&id)?.groups.describe(group));
     let committed = known.into_iter().flat_map(|group| group.committed).map(|(partition, committed)| (partition, committed.offset));
@@ -479,12 +480,12 @@ fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
     world.brokers.get(&leader)?.replicas.get(partition).map(|r| r.high_watermark)
 }
 
-fn health(topics: &[TopicColumnsView], ledger: &RecordLedger) -> Health {
-    let count = |counter: Counter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.includes(p)).count();
-    Health {
-        under_replicated: count(Counter::UnderReplicated),
-        offline: count(Counter::Offline),
-        under_min_isr: count(Counter::UnderMinIsr),
+fn health(topics: &[TopicColumnsView], ledger: &RecordLedger) -> HealthCounts {
+    let count = |counter: HealthCounter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.includes(p)).count();
+    HealthCounts {
+        under_replicated: count(HealthCounter::UnderReplicated),
+        offline: count(HealthCounter::Offline),
+        under_min_isr: count(HealthCounter::UnderMinIsr),
         lost_after_ack: ledger.lost_after_ack().count(),
     }
 }

@@ -20,9 +20,9 @@ use std::rc::Rc;
 
 /// Idle periods at least this long between the steps of a causal chain are collapsed.
 const MIN_COLLAPSED_DURATION: Micros = 25 * MILLISECOND;
-/// The time shown before and after each step. Most messages arrive within it.
+/// The time shown before and after each step of a causal chain. Most messages arrive within this margin.
 const MARGIN_DURATION: Micros = 2 * MILLISECOND;
-/// The maximum number of lanes, unless the causal chain needs more.
+/// The maximum number of lanes. It is exceeded only if the causal chain involves more nodes.
 const MAX_LANES: usize = 8;
 /// The maximum number of messages, not counting those of the causal chain.
 const MAX_MESSAGE_LINES: usize = 400;
@@ -39,7 +39,7 @@ pub struct NodeLane {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leadership {
     pub from: Micros,
-    /// `Micros::MAX` if the node is still the leader.
+    /// The time at which the leadership ended, or `Micros::MAX` if the node is still the leader.
     pub to: Micros,
     pub epoch: i32,
 }
@@ -53,7 +53,7 @@ pub struct MessageLine {
     pub sent_at: Micros,
     /// The time at which the message arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// The time at which the message arrived or was lost, or else the time at which it was last seen in flight.
+    /// The time at which the message arrived or was lost. For a message still in flight, the time at which it was last observed.
     pub seen_at: Micros,
     pub way: DeliveryStatus,
     pub kind: MessageKind,
@@ -99,11 +99,11 @@ impl MessageLine {
 pub struct StepPosition {
     pub lane: usize,
     pub at: Micros,
-    /// The index of the message that caused the step, unless an earlier step already refers to that message.
+    /// The index of the message that caused this step. `None` if there is no such message, or if an earlier step already refers to it.
     pub line: Option<usize>,
 }
 
-/// A record that was ignored because it reached a replica after that replica had become the leader.
+/// A replicated record that a replica ignored, because the replica had already become the leader when the record arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LateRecord {
     pub partition: TopicPartition,
@@ -111,7 +111,7 @@ pub struct LateRecord {
     /// The time at which the record arrived.
     pub at: Micros,
     pub leader: NodeId,
-    /// How long the replica had already been the leader.
+    /// How long the replica had been the leader when the record arrived.
     pub late_by: Micros,
     /// The client that got an ack for the record.
     pub acknowledged: Option<NodeId>,
@@ -177,8 +177,8 @@ pub fn default_subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
     lost.or_else(|| lab.facts().newest_first().find_map(stored))
 }
 
-/// The subject that the diagram switches to when this caption appears. That is either the user's record, once it is appended, or the
-/// failure or election that the caption reports.
+/// Returns the subject that the diagram should switch to when `caption` appears. The subject is the user's appended record, or the failure
+/// or election that the caption reports.
 pub fn subject_for_caption(world: &World, caption: &Caption) -> Option<WhyTarget> {
     match caption {
         Caption::Record(Journey { records: JourneyRecords::Followed(followed), partition, .. }) => {
@@ -289,7 +289,7 @@ impl ReplayObserver {
         }
     }
 
-    /// The index of the message that caused a fact, matched by their common origin.
+    /// The index of the message that caused a fact. The message and the fact are matched by having the same origin.
     fn causing_message(&self, entry: &TraceEntry) -> Option<usize> {
         let is_it = |message: &TrackedMessage<MessageDetails>| {
             (message.to, message.origin, message.status) == (entry.node, entry.origin, DeliveryStatus::Arrived)
@@ -398,8 +398,8 @@ fn line(message: &TrackedMessage<MessageDetails>, lanes: (usize, usize), ignored
     }
 }
 
-/// The nodes that get lanes, clients before servers. These are the `needed` nodes and the partition's replicas. If that gives no nodes, the
-/// brokers, the active controller and the producers are used.
+/// Chooses the nodes that get lanes: the `needed` nodes and the partition's replicas, with clients first. If there are none, falls back to
+/// the brokers, the active controller and the producers.
 fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartition>) -> Vec<NodeId> {
     let replicas =
         partition.and_then(|partition| world.metadata()?.partition(partition)).into_iter().flat_map(|registration| &registration.replicas);

@@ -1,9 +1,9 @@
-//! Summarizes a run's impact on its clients from a given command up to the playhead.
+//! Summarizes how a run affected its clients between a given command and the playhead.
 
 use super::cursor::FactCursor;
 use crate::lab::Lab;
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{Account, AccountReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::Command;
 use std::rc::Rc;
 
@@ -14,24 +14,24 @@ const MAX_FAULT_INTERVAL: Micros = 120 * SECOND;
 #[derive(Clone, Debug, Default)]
 pub struct ImpactTracker {
     since: Option<Rc<Command>>,
-    account: Account,
+    account: ClientAccounting,
     cursor: FactCursor,
 }
 
 impl ImpactTracker {
-    /// Reports the impact on clients from just before the command with this index until the playhead.
-    pub fn updated_report(&mut self, lab: &Lab, command: usize) -> Option<AccountReport> {
+    /// Reports the impact on clients. The report covers the period from just before command number `command` to the playhead.
+    pub fn updated_report(&mut self, lab: &Lab, command: usize) -> Option<ClientImpactReport> {
         self.updated_account(lab, command).map(|account| account.report(lab.world()))
     }
 
-    /// Updates and returns the statistics from just before the command with this index until the playhead.
-    pub fn updated_account(&mut self, lab: &Lab, command: usize) -> Option<&Account> {
+    /// Updates and returns the client statistics. They cover the period from just before command number `command` to the playhead.
+    pub fn updated_account(&mut self, lab: &Lab, command: usize) -> Option<&ClientAccounting> {
         let since = &lab.commands().get(command).filter(|_| command < lab.applied_count())?.command;
         let facts = lab.facts();
         let is_same = self.since.as_ref().is_some_and(|known| Rc::ptr_eq(known, since));
         if !is_same || self.cursor.is_stale(facts) {
             let before = lab.world_before(command)?;
-            let (account, cursor) = (Account::begin(&before), FactCursor::before(before.fact_count));
+            let (account, cursor) = (ClientAccounting::begin(&before), FactCursor::before(before.fact_count));
             *self = ImpactTracker { since: Some(since.clone()), account, cursor };
         }
         for (number, entry) in self.cursor.read(facts) {
@@ -54,7 +54,7 @@ pub fn latest_outage_start(lab: &Lab) -> Option<usize> {
     began.map(|(index, _)| index)
 }
 
-/// Formats the fault commands that were issued at the same instant as command `first` as one line of text.
+/// Returns one line of text that lists the fault commands issued at the same instant as command `first`.
 pub fn describe_faults_at(lab: &Lab, first: usize) -> String {
     let commands = lab.commands().get(first..lab.applied_count()).unwrap_or_default();
     let at = commands.first().map(|recorded| recorded.when.at);

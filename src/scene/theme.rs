@@ -1,6 +1,6 @@
 //! The colours and durations of the picture.
 
-/// A colour token of the style sheet; the page looks each up once per theme.
+/// A named colour from the style sheet. The page looks up each colour's value once per theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ink {
     Surface,
@@ -55,11 +55,11 @@ impl Ink {
     }
 }
 
-/// A second on screen, in microseconds.
+/// One second of real time, in microseconds.
 pub const SCREEN_SECOND: i64 = 1_000_000;
-/// How long a message takes on screen at the director's speed, in real microseconds.
+/// How long a message is shown in flight at the automatic playback speed, in real microseconds.
 pub const HOP_DURATION: i64 = 520_000;
-/// How long a fact's ring is visible, in real microseconds.
+/// How long the fading ring that marks a fact stays visible, in real microseconds.
 pub const PULSE_DURATION: i64 = 640_000;
 /// How long the arrow of a leader change is visible, in real microseconds.
 pub const LEADER_ARROW_DURATION: i64 = 4 * SCREEN_SECOND;

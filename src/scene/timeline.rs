@@ -13,13 +13,13 @@ use crate::world::trace::TraceEntry;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// The width of the timeline. All x coordinates in this module use this scale.
-pub const WIDTH: u32 = 10_000;
-/// The width that the run may fill; the rest represents the future.
+/// The width of the timeline in axis units. All x coordinates in this module are in these units.
+pub const TIMELINE_WIDTH: u32 = 10_000;
+/// The part of the timeline's width that the run may fill, in axis units. The remaining width represents the future.
 const RUN_WIDTH: u32 = 9_000;
 /// Idle periods at least this long are collapsed.
 const MIN_COLLAPSED_DURATION: Micros = 1_500 * MILLISECOND;
-/// The width of a collapsed idle period.
+/// The width of a collapsed idle period, in axis units.
 const COLLAPSED_WIDTH: u32 = 620;
 /// Events older than this are not chosen as the start of a replay.
 const MAX_REPLAY_AGE: Micros = 30_000 * MILLISECOND;
@@ -31,7 +31,7 @@ const MAX_UNMERGED_MARKS: usize = 400;
 /// duration, because some clients send hundreds of batches per second for hours.
 const BATCH_MERGE_INTERVAL: Micros = 100 * MILLISECOND;
 const BATCH_MERGE_RUN_DIVISOR: Micros = 1_000;
-/// How many marks are kept; beyond that the oldest is dropped.
+/// The maximum number of stored marks. Beyond this limit, the oldest mark is dropped.
 const MAX_STORED_MARKS: usize = 20_000;
 
 /// The event that a timeline mark represents. `Command` is a command from the user.
@@ -91,8 +91,8 @@ pub struct TimelineLayout {
 }
 
 impl TimelineLayout {
-    /// The instant before `now` at which a replay should start. This is the time of the latest command or cluster event, if there is a
-    /// recent one. Otherwise it is the time of the latest record that has had time to reach its consumers.
+    /// Chooses the instant before `now` at which a replay starts: the latest command or cluster event, if it is recent. Otherwise the
+    /// replay starts at the latest record that is old enough to have reached its consumers.
     pub fn replay_start(&self, now: Micros) -> Micros {
         let last = |is_it: &dyn Fn(&PlacedMark) -> bool| self.marks.iter().rfind(|mark| is_it(mark)).map(|mark| mark.at);
         let event =
@@ -115,7 +115,7 @@ pub struct TimeAxis {
 }
 
 impl TimeAxis {
-    /// Creates an axis from `(instant, x)` pairs that ascend in both.
+    /// Creates an axis from `(time, x)` pairs. Both the times and the x coordinates must be ascending.
     pub fn new(knots: Vec<(Micros, u32)>) -> TimeAxis {
         TimeAxis { knots }
     }
@@ -144,7 +144,7 @@ impl TimeAxis {
 pub struct CloseUp {
     /// The start and end of each range, in ascending order and not overlapping.
     pub stretches: Vec<(Micros, Micros)>,
-    /// The width that the ranges may fill.
+    /// The part of the timeline's width that the ranges may fill, in axis units.
     pub width: u32,
 }
 
@@ -181,7 +181,7 @@ impl CloseUp {
 pub struct TimelineInput<'a> {
     /// The lab, whose playhead determines which records count as lost.
     pub lab: &'a Lab,
-    /// How many of the lab's commands are shown.
+    /// The number of the lab's commands to show, counted from the first command.
     pub commands: usize,
     pub brokers: &'a [i32],
     /// The time at which the run ends.
@@ -262,7 +262,8 @@ impl TimelineBuilder {
         self.batches.entry(of).or_default().push_back(self.dropped + self.marks.len() - 1);
     }
 
-    /// Handles the response to the oldest pending batch. `acked` is the position of its last record, or `None` if it failed.
+    /// Handles the response to the oldest pending batch. `acked` is the log position of the batch's last record, or `None` if the batch
+    /// failed.
     fn batch_answered(&mut self, node: NodeId, partition: &TopicPartition, acked: Option<OffsetAndEpoch>) {
         let index = self.batches.get_mut(&(node, partition.clone())).and_then(VecDeque::pop_front);
         let noted = index.and_then(|index| self.marks.get_mut(index.checked_sub(self.dropped)?));
@@ -420,8 +421,8 @@ impl TimelineBuilder {
     }
 }
 
-/// The width between two neighbouring instants that are `span` apart. It grows logarithmically, so that a 2 ms hop and a 200 ms wait are
-/// both visible.
+/// The axis distance between two neighbouring events that are `span` apart in time. The distance grows logarithmically, so that a 2 ms hop
+/// and a 200 ms wait are both visible.
 fn gap_width(span: Micros) -> u32 {
     if span >= MIN_COLLAPSED_DURATION {
         return COLLAPSED_WIDTH;
@@ -457,7 +458,7 @@ fn folded_axis(instants: &[Micros]) -> (TimeAxis, Vec<TimelineSpan>) {
     (TimeAxis { knots }, gaps)
 }
 
-/// Chooses the ruler's labels: one for each of `instants` that has room for it.
+/// Chooses the ruler's labels. Each of `instants` gets a label if there is room for one.
 fn ticks(axis: &TimeAxis, instants: &[Micros]) -> Vec<(u32, Micros)> {
     const LABEL_WIDTH: u32 = 1_150;
     let mut ticks: Vec<(u32, Micros)> = Vec::new();
@@ -488,7 +489,7 @@ fn merge_close_marks(marks: Vec<PlacedMark>) -> Vec<PlacedMark> {
         TimelineMark::Record { .. } => 2,
         _ => 1,
     };
-    let least = WIDTH / (MAX_UNMERGED_MARKS as u32 / 2);
+    let least = TIMELINE_WIDTH / (MAX_UNMERGED_MARKS as u32 / 2);
     let mut kept: Vec<PlacedMark> = Vec::with_capacity(MAX_UNMERGED_MARKS);
     let mut last: [Option<usize>; 3] = [None; 3];
     for placed in marks {

@@ -16,8 +16,8 @@ pub struct ControllerView {
     pub id: i32,
     pub up: bool,
     pub paused: bool,
-    /// Whether it is the active controller. A deposed leader that doesn't know of its successor yet still has the role `Leader`, but is not
-    /// active.
+    /// Whether this is the active controller. False for a deposed leader that still has the role `Leader` because it has not learned of its
+    /// successor.
     pub active: bool,
     pub role: QuorumRole,
     /// The latest quorum epoch that this controller knows.
@@ -26,7 +26,7 @@ pub struct ControllerView {
     pub leader: Option<i32>,
     /// The candidate that this controller voted for in `epoch`.
     pub voted: Option<i32>,
-    /// The last offset of its metadata log.
+    /// The last offset in this controller's metadata log.
     pub metadata_offset: i64,
     /// This controller's high watermark for the metadata log.
     pub high_watermark: i64,
@@ -61,19 +61,19 @@ pub enum BrokerStatus {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerView {
     pub id: i32,
-    /// The listener port; `None` if external clients used a port that is no longer known.
+    /// The broker's listener port, or `None` if the port that external clients used is no longer known.
     pub port: Option<u16>,
     pub state: BrokerStatus,
     /// Whether the controller has fenced the broker, regardless of whether the broker is running.
     pub fenced: bool,
-    /// Whether it is the controller of a ZooKeeper cluster.
+    /// Whether this broker is the controller of a ZooKeeper cluster.
     pub controller: bool,
     pub rack: Option<Rc<str>>,
-    /// The partitions it leads; internal topics are left out.
+    /// The partitions that this broker leads, excluding those of internal topics.
     pub leads: Vec<TopicPartition>,
     /// The time since the broker's last heartbeat, in 40ths of the session timeout, or `None` if the broker has no session.
     pub session: Option<u8>,
-    /// Latency added to every write to its disk.
+    /// The latency added to each of the broker's disk writes.
     pub disk_latency: Micros,
 }
 
@@ -127,7 +127,7 @@ impl PartitionView {
         self.logs.iter().find(|l| l.broker == broker)
     }
 
-    /// The offset in the first slot of a broker's replica.
+    /// The offset shown in the first slot of the replica on `broker`.
     pub fn base_offset_on(&self, broker: i32) -> i64 {
         self.replica_on(broker).map_or(0, |log| log.base)
     }
@@ -146,7 +146,7 @@ pub enum DisplayedRole {
     Unknown,
 }
 
-/// How the controller lists a replica.
+/// A replica's status in the controller's metadata for the partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaListing {
     InIsr,
@@ -181,7 +181,7 @@ pub struct CellView {
     pub kind: BatchKind,
     /// Whether the record is not committed yet.
     pub pending: bool,
-    /// Whether the user sent it manually.
+    /// Whether the user sent the record manually.
     pub is_manual: bool,
     pub mark: Option<CellMark>,
 }
@@ -193,7 +193,7 @@ pub struct ReplicaView {
     pub partition: TopicPartition,
     pub role: DisplayedRole,
     pub leader_epoch: i32,
-    /// Whether the controller lists it in the ISR.
+    /// Whether the controller lists this replica in the ISR.
     pub in_isr: bool,
     pub listing: ReplicaListing,
     pub start_offset: i64,
@@ -203,9 +203,9 @@ pub struct ReplicaView {
     pub high_watermark: i64,
     /// Leader epochs with their start offsets.
     pub epochs: Vec<(i32, i64)>,
-    /// The offset in the first slot. It is the same for all replicas, except for those that lag behind the whole visible range.
+    /// The offset shown in the first slot. All replicas use the same value, except a replica whose log ends before the visible range.
     pub base: i64,
-    /// The number of offsets by which the log is behind the leader's. This is 0 unless the log ends before the visible offset range.
+    /// How far this log is behind the leader's, in offsets. Set only if the log ends before the visible offset range, and 0 otherwise.
     pub behind: i64,
     /// The records from `base` on, ascending; compaction leaves gaps.
     pub cells: Vec<CellView>,
@@ -249,11 +249,11 @@ pub enum OutcomeView {
         partition: Option<TopicPartition>,
         error: Rc<str>,
     },
-    /// The connection closed before a response arrived, and the client library has no known error name for that.
+    /// The connection closed before a response arrived. The client library's name for this error is unknown.
     Unanswered {
         partition: TopicPartition,
     },
-    /// Acknowledged, and its transaction was aborted.
+    /// The record was acknowledged, but its transaction was aborted.
     Aborted {
         partition: TopicPartition,
         offset: Option<i64>,
@@ -281,7 +281,7 @@ impl OutcomeView {
     }
 }
 
-/// A producer's steady rate: `count` records per `per`.
+/// A producer's steady send rate: `count` records in each interval of length `per`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RateView {
     pub count: u32,
@@ -303,7 +303,7 @@ pub struct ProducerView {
     pub transaction: Option<TransactionStatus>,
     pub up: bool,
     pub paused: bool,
-    /// The last three records it sent, newest last.
+    /// The outcomes of the producer's last three records, newest last.
     pub outcomes: Vec<(RecordId, OutcomeView)>,
     /// The number of records that have no outcome yet.
     pub pending: usize,
@@ -354,7 +354,7 @@ pub struct OutsideView {
 pub enum RequestFailure {
     /// An error, under the name that the client's own log uses.
     Error(Rc<str>),
-    /// The connection closed, and the client library has no known error name for that.
+    /// The connection closed. The client library's name for this error is unknown.
     Ended,
 }
 
@@ -375,7 +375,7 @@ pub struct PositionView {
 pub struct ConsumerView {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// Whether it is an external client, of which only the requests are known.
+    /// Whether this consumer is an external client. The simulation sees only the requests of such a client.
     pub is_outside: bool,
     /// How many group members this card represents: external clients can share a client id.
     pub members: usize,
@@ -383,7 +383,7 @@ pub struct ConsumerView {
     pub library: Option<Library>,
     pub up: bool,
     pub paused: bool,
-    /// Whether its application calls `poll()`.
+    /// Whether the consumer's application is calling `poll()`.
     pub polling: bool,
     /// Whether a rebalance is waiting for this consumer to join.
     pub missing: bool,
@@ -404,7 +404,7 @@ pub struct GroupView {
     pub members: Vec<ConsumerView>,
     /// The members a rebalance is waiting for.
     pub missing: Vec<Rc<str>>,
-    /// The number of records beyond the highest offset that the group has read. This is 0 unless the group has no members.
+    /// The number of records that the group has not read yet. Computed only for a group without members, and 0 otherwise.
     pub unread: i64,
 }
 
@@ -439,28 +439,28 @@ pub struct LinkView {
 
 /// A counter in the top bar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Counter {
+pub enum HealthCounter {
     UnderReplicated,
     Offline,
     UnderMinIsr,
-    /// The only counter that counts records rather than partitions.
+    /// Acknowledged records that were lost. All other counters count partitions.
     LostAfterAck,
 }
 
-impl Counter {
+impl HealthCounter {
     pub fn includes(self, partition: &PartitionView) -> bool {
         match self {
-            Counter::UnderReplicated => partition.is_under_replicated(),
-            Counter::Offline => partition.leader.is_none(),
-            Counter::UnderMinIsr => partition.under_min_isr,
-            Counter::LostAfterAck => false,
+            HealthCounter::UnderReplicated => partition.is_under_replicated(),
+            HealthCounter::Offline => partition.leader.is_none(),
+            HealthCounter::UnderMinIsr => partition.under_min_isr,
+            HealthCounter::LostAfterAck => false,
         }
     }
 }
 
 /// The counters in the top bar.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Health {
+pub struct HealthCounts {
     pub under_replicated: usize,
     pub offline: usize,
     pub under_min_isr: usize,
@@ -476,7 +476,7 @@ pub struct ClusterView {
     /// The topics, except internal ones.
     pub topics: Vec<TopicColumnsView>,
     pub producers: Vec<Rc<ProducerView>>,
-    /// External clients that produce, or that do nothing yet.
+    /// The external clients that produce records, or that have neither produced nor consumed yet.
     pub outside: Vec<Rc<OutsideView>>,
     /// The number of further external clients that didn't fit into `outside`.
     pub more_outside: usize,
@@ -485,13 +485,14 @@ pub struct ClusterView {
     /// Consumers without a group.
     pub ungrouped: Vec<ConsumerView>,
     pub links: Vec<LinkView>,
-    pub health: Health,
+    pub health: HealthCounts,
 }
 
 impl ClusterView {
-    /// Whether every counter is 0 and no fault is in effect. The counters alone stay at 0 until the controller notices a fault.
+    /// Whether every health counter is 0 and no fault is in effect. Faults are checked separately, because the counters stay at 0 until the
+    /// controller notices a fault.
     pub fn is_healthy(&self) -> bool {
-        self.health == Health::default()
+        self.health == HealthCounts::default()
             && self.brokers.iter().all(|broker| broker.state == BrokerStatus::Alive && broker.disk_latency == 0)
             && self.controllers.iter().all(|controller| controller.up)
             && !self.links.iter().any(|link| link.changed)

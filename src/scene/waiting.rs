@@ -13,10 +13,10 @@ use std::rc::Rc;
 /// The reason why a partition, producer or consumer is not making progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WaitReason {
-    /// The high watermark is waiting for `followers` to fetch beyond `offset`. At `until` they may be removed from the ISR, which also ends
-    /// the wait.
+    /// The high watermark is waiting for `followers` to fetch beyond `offset`. `until` is the time at which those followers may be removed
+    /// from the ISR, which would also end the wait.
     Followers { partition: TopicPartition, followers: Vec<i32>, offset: i64, until: Option<Micros> },
-    /// The high watermark is waiting for the leader to learn that the controller has removed `gone` from the ISR.
+    /// The controller has removed the replicas in `gone` from the ISR. The high watermark can't advance until the leader learns of this.
     IsrUpdate { partition: TopicPartition, leader: i32, gone: Vec<i32> },
     /// The high watermark can't advance because the ISR is smaller than `min.insync.replicas`.
     MinIsr { partition: TopicPartition, isr: usize, min: i32 },
@@ -37,11 +37,11 @@ pub enum WaitReason {
     Metadata { partition: TopicPartition, producer: Rc<str>, former: i32 },
     /// A producer is waiting for a response, for at most `timeout` (`delivery.timeout.ms`).
     Response { partition: TopicPartition, timeout: Micros },
-    /// A consumer is waiting for its application to call `poll()`. Without that call, the consumer leaves its group at `until`.
+    /// A consumer is waiting for its application to call `poll()`. If no call comes by `until`, the consumer leaves its group.
     Poll { until: Option<Micros> },
     /// A consumer's application is processing records until `until`.
     Work { until: Micros },
-    /// A consumer is waiting for a response from a machine that has lost power, until the request times out.
+    /// A consumer's request went to a broker that has lost power. The consumer waits until the request times out.
     Timeout { broker: i32, until: Micros },
     /// A dead or paused consumer keeps its partitions until its session expires.
     MemberSession { group: Rc<str>, partitions: Vec<TopicPartition>, until: Micros },
@@ -49,7 +49,7 @@ pub enum WaitReason {
     Rebalance { group: Rc<str>, missing: Vec<Rc<str>> },
     /// A consumer is waiting for partitions that `holders` have not revoked yet (KIP-848).
     Release { group: Rc<str>, holders: Vec<Rc<str>> },
-    /// The group rejects the consumer because they are of different group types. `is_share` is true if the group is a share group.
+    /// The group rejects the consumer because the consumer uses a different group type. `is_share` is true if the group is a share group.
     GroupType { group: Rc<str>, is_share: bool },
     /// A consumer is waiting for its group's coordinator.
     Coordinator { group: Rc<str> },
@@ -203,7 +203,7 @@ fn coordinator_group<'a>(world: &'a World, group: &GroupView) -> Option<&'a Grou
     world.brokers.get(&group.coordinator?)?.groups.group(&group.name)
 }
 
-/// Whether a member's target assignment has partitions that still belong to others.
+/// Whether a member's target assignment includes partitions that other members still own.
 fn awaits_release(world: &World, group: &GroupView, client: &Rc<str>) -> bool {
     let Some(known) = coordinator_group(world, group).and_then(Group::as_consumer_group) else { return false };
     known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_on_unreleased_partition(id))
@@ -221,8 +221,8 @@ fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
     topics.iter().flat_map(|topic| world.partitions(topic)).collect()
 }
 
-/// Whether a member of a classic group has not received its assignment yet. The coordinator already marks the group stable when it sends
-/// the assignments.
+/// Whether a member of a classic group is still waiting for its assignment. This can be true in a stable group, because the coordinator
+/// marks the group stable as soon as it sends the assignments.
 fn awaits_assignment(world: &World, member: &ConsumerView) -> bool {
     let membership = world.consumer(member.node).and_then(|consumer| consumer.client.membership());
     member.up && membership.is_some_and(|membership| membership.state == ConsumerMemberState::CompletingRebalance)
@@ -319,7 +319,7 @@ fn member_session(world: &World, consumer: &ConsumerView) -> Option<WaitReason> 
     (!partitions.is_empty()).then_some(WaitReason::MemberSession { group, partitions, until })
 }
 
-/// The undecided transaction that keeps a consumer at `next` from reading further.
+/// Finds the open transaction that blocks a consumer whose next offset is `next`.
 fn transaction(world: &World, view: &ClusterView, partition: &TopicPartition, next: i64) -> Option<WaitReason> {
     let leader = world.brokers.get(&view.partition(partition)?.leader?)?;
     let replica = leader.replicas.get(partition)?;

@@ -19,11 +19,11 @@ pub struct Article {
     /// The title for the browser's tab and for link previews.
     pub title: String,
     pub description: String,
-    /// The label of the hyperlink that leads from the first screen to the rest of the article.
+    /// The label of the hyperlink from the opening screen to the rest of the article.
     pub onward: String,
     /// The sentence above the first figure, as plain text.
     pub headline: String,
-    /// The figure of the first screen.
+    /// The figure shown on the article's opening screen.
     pub opening: LocalizedFigure,
     /// The chapters. The first chapter has no heading.
     pub chapters: Vec<Chapter>,
@@ -174,8 +174,8 @@ impl ArticleParser<'_> {
         Ok(ArticleBlock::Html(text))
     }
 
-    /// The opening HTML tag for a bold term, if the front matter assigns the term a role. The first term of each role also gets the role's
-    /// symbol.
+    /// Returns the opening HTML tag for a bold term, or `None` if the front matter gives the term no role. The first term of each role also
+    /// gets the role's symbol.
     fn term_tag(&self, term: &str) -> Option<String> {
         self.front_matter.iter().filter(|(role, _)| ROLES.contains(&role.as_str())).find_map(|(role, terms)| {
             let place = terms.split(',').position(|listed| listed.trim() == term)?;

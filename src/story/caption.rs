@@ -2,15 +2,16 @@
 
 use crate::kafka::record::RecordId;
 use crate::question::Wording;
-use crate::text::{Rich, fill};
+use crate::text::{Rich, fill_template};
 use std::rc::Rc;
 use strum::{EnumIter, IntoStaticStr};
 
-/// A situation that a figure detects in its run. It gets a caption if the story has a text under the variant's name in lower case.
+/// A situation that a figure detects in its run. The caption's key in the story's wording is the variant's name in lower case. Without a
+/// text for that key, no caption is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum CaptionTrigger {
-    // ---- the stages of the user's record; a stage's caption is shown while the record is on its way to that stage
+    // ---- the stages of the user's record (each caption is shown while the record travels towards that stage)
     /// The producer has chosen the record's partition.
     Sent,
     /// The leader appends the record.
@@ -33,7 +34,7 @@ pub enum CaptionTrigger {
     Split,
 
     // ---- why the record is delayed
-    /// The producer has not reached the leader yet. Only shown if there would be no caption otherwise.
+    /// The producer has not reached the leader yet. This caption is shown only if no other caption applies.
     Searching,
     /// The record needs a broker that is off.
     Waiting,
@@ -47,9 +48,9 @@ pub enum CaptionTrigger {
     Silent,
     /// A running broker takes a partition over.
     Elected,
-    /// The controller fences a broker that is off and led no partition.
+    /// The controller fences a broker that is switched off. The broker was not the leader of any partition.
     Fenced,
-    /// A broker that was already fenced is off.
+    /// A broker is switched off and has already been fenced.
     Down,
     /// A partition has no leader, and a broker is off.
     Offline,
@@ -146,7 +147,7 @@ impl Sentences {
             (before.ends_with(['.', '?', '!']) || ends_quote) && before.matches("**").count() % 2 == 0
         };
         let end = text.match_indices(' ').map(|(at, _)| at).find(is_end).unwrap_or(text.len());
-        Sentences(fill(&text[..end], &[]), fill(text[end..].trim_start(), &[]))
+        Sentences(fill_template(&text[..end], &[]), fill_template(text[end..].trim_start(), &[]))
     }
 
     /// Both parts as one text.

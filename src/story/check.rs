@@ -4,8 +4,8 @@
 use super::StoryError;
 use super::caption::{CaptionTrigger, Sentences};
 use super::figure::{Figure, FigureCheck};
-use super::playback::{MAX_STEPS, Playback, Press};
-use crate::kafka::config::nearest::nearest;
+use super::playback::{ControlPress, MAX_STEPS, Playback};
+use crate::kafka::config::nearest::nearest_word;
 use crate::lab::runner::Runner;
 use crate::question::Wording;
 use crate::question::scenario::Directive;
@@ -15,13 +15,14 @@ use crate::world::script::answer_matches;
 use std::rc::Rc;
 use strum::IntoEnumIterator;
 
-/// The maximum number of brokers in a figure. Like the limits below, it ensures that the figure fits on a phone.
+/// The maximum number of brokers in a figure, so that the figure fits on a phone. The limits below have the same purpose.
 const MAX_BROKERS: usize = 5;
 const MAX_PARTITIONS: usize = 4;
 const MAX_CONSUMERS: usize = 3;
 const MAX_KEYS: usize = 4;
 
-/// Returns the captions shown during a figure's first `check`. Readers without JavaScript see them instead of the figure's controls.
+/// Returns the captions shown during a figure's first `check`. Without JavaScript, the page shows these captions instead of the figure's
+/// controls.
 ///
 /// # Errors
 /// Returns the line number of the `check` if one of its button presses fails.
@@ -34,7 +35,7 @@ pub fn transcript(start: &Playback) -> Result<Vec<Sentences>, StoryError> {
 }
 
 impl Figure {
-    /// Validates the figure and its wording, which starts below line `line` of `file`.
+    /// Validates the figure and its wording. The wording starts after line number `line` of `file`.
     ///
     /// # Errors
     /// Returns the file and line of the first error.
@@ -44,7 +45,8 @@ impl Figure {
             // Every control has to work, whether or not a check presses it.
             let mut playback = Playback::with_choice(self.clone(), words.clone(), lang, choice)?;
             self.check_size(&playback)?;
-            for press in (0..self.actions().len()).map(Press::Action).chain(self.switches.iter().copied().map(Press::Switch)) {
+            for press in (0..self.actions().len()).map(ControlPress::Action).chain(self.switches.iter().copied().map(ControlPress::Switch))
+            {
                 playback.press(press)?;
                 playback.finish();
                 self.check_size(&playback)?;
@@ -111,7 +113,7 @@ impl Figure {
             let plain =
                 key.rsplit_once('.').filter(|(_, choice)| self.choices.iter().any(|name| name == choice)).map_or(key, |(key, _)| key);
             if known().all(|known| known != plain) {
-                let meant = nearest(plain, known()).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
+                let meant = nearest_word(plain, known()).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
                 return Err((Some(line), format!("found `{key}`, expected a key that the figure uses, or a moment{meant}")));
             }
             let is_said = needed.iter().any(|needed| needed == plain);
@@ -134,7 +136,7 @@ impl Figure {
     }
 }
 
-/// Performs a check's presses, playing each to its end before the next. Returns the final playback and the captions shown.
+/// Performs the button presses of a check, and plays each to its end before the next. Returns the final playback and the captions shown.
 fn play(start: &Playback, check: &FigureCheck) -> Result<(Playback, Vec<Sentences>), StoryError> {
     let (mut playback, mut captions) = (start.clone(), Vec::new());
     let figure = start.figure();
@@ -143,13 +145,13 @@ fn play(start: &Playback, check: &FigureCheck) -> Result<(Playback, Vec<Sentence
             let effect = if playback.lab().world().is_up(NodeId(**broker)) { "off" } else { "on" };
             *name == format!("{effect}-{broker}")
         };
-        let press = (figure.actions().iter().position(|action| action.key == *name).map(Press::Action))
-            .or_else(|| figure.choices.iter().position(|choice| choice == name).map(Press::Choose))
-            .or_else(|| figure.switches.iter().find(is_switch).copied().map(Press::Switch));
+        let press = (figure.actions().iter().position(|action| action.key == *name).map(ControlPress::Action))
+            .or_else(|| figure.choices.iter().position(|choice| choice == name).map(ControlPress::Choose))
+            .or_else(|| figure.switches.iter().find(is_switch).copied().map(ControlPress::Switch));
         let wrong = || figure.error(check.line, format!("found `{name}`, expected a button, a choice, or a switch as `off-1` or `on-1`"));
         let (press, commands) = (press.ok_or_else(wrong)?, playback.lab().commands().len());
         playback.press(press)?;
-        if !matches!(press, Press::Choose(_)) {
+        if !matches!(press, ControlPress::Choose(_)) {
             if playback.lab().commands().len() == commands {
                 return Err(figure.error(check.line, format!("found `{name}`, expected the steps in their order, each once")));
             }

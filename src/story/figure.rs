@@ -18,18 +18,18 @@ pub enum FigureDetail {
     Bookmark,
     /// How the chosen key is hashed to a partition.
     Hash,
-    /// The controller, from the first failure on.
+    /// The controller, drawn only after the first broker failure.
     Controller,
-    /// The controller from the start, and the heartbeats that it receives.
+    /// The controller and the heartbeats that it receives, drawn from the start of the run.
     Heartbeats,
 }
 
 /// A button of a figure, with the commands that it runs.
 #[derive(Clone, Debug)]
 pub struct FigureAction {
-    /// The key of its label.
+    /// The wording key of the button's label.
     pub key: String,
-    /// Whether the action is a step. Steps are offered once each, in order. Other buttons are always available.
+    /// Whether the button is a step in a sequence. Each step is offered once, in order. Other buttons are always available.
     pub is_step: bool,
     pub(super) scenario: Scenario,
 }
@@ -41,7 +41,7 @@ pub(super) struct FigureVariant {
     pub(super) actions: Vec<FigureAction>,
 }
 
-/// A build-time test of a figure: after `presses`, `command` must return `answer`.
+/// A build-time test of a figure. After the button presses in `presses`, running `command` must return `answer`.
 #[derive(Clone, Debug)]
 pub(super) struct FigureCheck {
     pub(super) line: usize,
@@ -62,11 +62,12 @@ pub struct Figure {
     /// The brokers that have a power switch.
     pub switches: Vec<i32>,
     pub(super) switch_line: usize,
-    /// The names of the alternatives listed in `{…}`, from which the user can choose. Empty if the figure offers no choice.
+    /// The names of the alternatives in the `{…}` placeholder. The user can choose one of them. Empty if the figure offers no choice.
     pub choices: Vec<String>,
     /// The index of the initially selected value.
     pub first_choice: usize,
-    /// Whether the choice is part of the setup, so that changing it restarts the figure. If false, the choice selects the key to send.
+    /// Whether changing the choice restarts the figure, because the choice is part of the setup. If false, the choice selects the record
+    /// key to send.
     pub choice_restarts: bool,
     /// One variant per choice, or a single variant if the figure offers no choice.
     pub(super) variants: Vec<FigureVariant>,
@@ -139,7 +140,7 @@ impl Figure {
         &self.variants[0].actions
     }
 
-    /// The index of the button that is drawn on the producer: the first non-step button that sends records.
+    /// The index of the button that is drawn on the producer's card. It is the first button that sends records and is not a step.
     pub fn send_button_index(&self) -> Option<usize> {
         let sends = |action: &FigureAction| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
         self.actions().iter().position(|action| !action.is_step && sends(action))
@@ -211,8 +212,8 @@ impl FigureAction {
     }
 }
 
-/// Returns the `Send` in a command, if the command sends records.
-pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::Send> {
+/// Returns the `SendSpec` in a command, if the command sends records.
+pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::SendSpec> {
     match command {
         Command::Send { send, .. } | Command::Produce { send, .. } => Some(send),
         _ => None,

@@ -19,14 +19,14 @@ const IDLE_TIMEOUT: Micros = 15 * SECOND;
 /// The user's latest actions, which determine what the captions are about.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CaptionFocus {
-    /// The records sent by the latest button press that sent records.
+    /// The records from the most recent button press that sent any.
     pub(super) records: Vec<RecordId>,
     /// The key of the last record in `records`.
     pub(super) key: Option<Rc<str>>,
     /// The broker that the user last switched on or off.
     pub(super) broker: Option<i32>,
-    /// Whether `records` come from an earlier button press than the latest. If so, their captions are suppressed until the cluster has
-    /// reacted to the latest press.
+    /// Whether the user has pressed another button since `records` were sent. If so, captions about those records are suppressed until the
+    /// cluster has reacted to the newer button press.
     pub(super) is_record_older: bool,
 }
 
@@ -38,7 +38,7 @@ pub(super) enum ForecastEvent {
     Change(CaptionTrigger, CaptionSubject),
     /// A broker was fenced or unfenced, so the set of followers in the picture has changed.
     NewFollowers,
-    /// The states that hold from this instant on, most important first. Any event of another kind is followed by a `State` event.
+    /// The states that hold from this instant on, most important first. A `State` event follows every event of another kind.
     State(Vec<(CaptionTrigger, CaptionSubject)>),
 }
 
@@ -46,7 +46,7 @@ pub(super) enum ForecastEvent {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Forecast {
     pub(super) events: Vec<(Micros, ForecastEvent)>,
-    /// The periods in which a message is in flight that brings any record closer to delivery.
+    /// The periods in which some in-flight message is bringing a record closer to delivery.
     pub(super) flights: Vec<Range<Micros>>,
     /// The times at which the controller will fence brokers that are off, each with the broker's id.
     pub(super) fencings: Vec<(Micros, i32)>,
@@ -136,7 +136,7 @@ pub(super) fn forecast(lab: &Lab, focus: &CaptionFocus, script_end: Micros) -> F
                 forecast.fencings.push((now, broker));
             }
         }
-        // Nearly every change emits a fact. Always observe the first instant, because the press itself may emit none.
+        // Nearly every change emits a fact, but the button press itself may not. So always observe the first instant.
         if !facts.is_empty() || forecast.events.is_empty() {
             let events = observer.observe(world, &facts);
             if !events.is_empty() {
@@ -164,9 +164,9 @@ struct Observer<'a> {
     has_failed: bool,
     /// The furthest stage that the record has reached, and the log position at which it was appended.
     reached: Option<(CaptionTrigger, Option<OffsetAndEpoch>)>,
-    /// Whether the partitioning of the records has been reported, if one button press sent several.
+    /// Whether the records' distribution over partitions has been reported. Applies only if one button press sent several records.
     is_spread_reported: bool,
-    /// The brokers that have not been in sync since they were last off.
+    /// The brokers that were switched off and have not caught up since.
     unsynced: Vec<i32>,
     state: Option<Vec<(CaptionTrigger, CaptionSubject)>>,
 }
@@ -260,7 +260,8 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// The record's current stage, its ledger entry, and its leader. The leader is `None` if that broker is off or lacks the record.
+    /// Returns the record's current stage, its ledger entry, and its partition's leader. The leader is `None` if that broker is off or
+    /// lacks the record.
     fn stage<'w>(&self, world: &'w World) -> Option<(CaptionTrigger, &'w LedgerSend, Option<i32>)> {
         let sent = ledger_entry(world, self.record().filter(|_| !self.has_failed)?)?;
         let state = world.metadata()?.partition(&sent.partition)?;
@@ -294,7 +295,7 @@ impl<'a> Observer<'a> {
             return None;
         }
         self.reached = Some((moment, sent.appended));
-        // Fencing the only follower that lacks the record also leaves all followers with a copy. Don't report that as replication.
+        // All followers also have a copy once the only follower without one is fenced. Don't report that case as replication.
         if moment == CaptionTrigger::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
             return None;
         }
@@ -338,7 +339,7 @@ impl<'a> Observer<'a> {
         let own = self.record().and_then(|record| ledger_entry(world, record)).map(|sent| &sent.partition);
         let offline = partitions(world).filter(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
         let offline = offline.min_by_key(|(partition, _)| Some(partition) != own);
-        // With several brokers, an offline partition is more informative than a waiting record.
+        // With several brokers, prefer the caption about an offline partition to the caption about a waiting record.
         let is_cause = offline.as_ref().is_some_and(|(partition, _)| brokers.len() > 1 && own.is_none_or(|own| own == partition));
         let offline = offline.map(|(partition, _)| {
             (CaptionTrigger::Offline, CaptionSubject { partition: Some(partition.partition), ..CaptionSubject::default() })

@@ -16,7 +16,7 @@ mod playback;
 pub use caption::{CaptionSubject, CaptionTrigger, FigureCaption, Sentences};
 pub use check::transcript;
 pub use figure::{Figure, FigureAction, FigureDetail};
-pub use playback::{Playback, PlaybackControl, Press, Quiz};
+pub use playback::{ControlPress, Playback, PlaybackControl, Quiz};
 
 use crate::question::QuestionError;
 use std::fmt;

@@ -8,7 +8,7 @@ use super::playback::Playback;
 use crate::kafka::protocol::Request;
 use crate::kafka::record::is_internal;
 use crate::scene::flight::{FlightView, Payload, messages_in_flight};
-use crate::scene::read::{ViewOptions, view};
+use crate::scene::read::{ViewOptions, build_cluster_view};
 use crate::scene::view::{CellMark, CellView, ClusterView, PartitionView};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
@@ -35,7 +35,7 @@ pub enum LastRecordStatus {
 /// Everything that a figure draws except the messages in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FigureView {
-    /// The view of the cluster. A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
+    /// The view of the cluster. If an acknowledged record was truncated, it stays in its old place, marked as [`CellMark::Truncated`].
     pub cluster: ClusterView,
     /// The partition that the caption is about.
     pub lane: Option<i32>,
@@ -44,7 +44,7 @@ pub struct FigureView {
     /// The keys of the last records that each consumer has read from its current partitions, oldest first.
     pub reads: Vec<(NodeId, Vec<RecordKey>)>,
     pub has_controller: bool,
-    /// The broker whose heartbeat the controller is waiting for, and the seconds until it is fenced.
+    /// The id of the broker whose heartbeat is overdue, and the number of seconds until the controller fences that broker.
     pub countdown: Option<(i32, i64)>,
     /// The election that the caption describes, as `(partition, old leader, new leader)`.
     pub election: Option<(i32, i32, i32)>,
@@ -52,7 +52,7 @@ pub struct FigureView {
 
 /// What a message in flight carries.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TokenPayload {
+pub enum MessageTokenPayload {
     /// Records of a partition. `offset` is that of the first record, and is `None` until a leader assigns it.
     Records {
         partition: i32,
@@ -60,7 +60,7 @@ pub enum TokenPayload {
         keys: Vec<RecordKey>,
         is_committed: bool,
     },
-    /// A follower's fetch for the offsets after the records that it has just copied.
+    /// A follower's next fetch request, sent after it has copied records.
     Fetch {
         partition: i32,
     },
@@ -70,18 +70,18 @@ pub enum TokenPayload {
 
 /// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Token {
+pub struct MessageToken {
     pub from: NodeId,
     pub to: NodeId,
-    pub load: TokenPayload,
-    /// The fraction of its route that it has covered, in millionths.
+    pub load: MessageTokenPayload,
+    /// The fraction of its route that the message has covered, in millionths.
     pub progress: i64,
 }
 
 impl Playback {
     pub fn figure_view(&self) -> FigureView {
         let world = self.lab().world();
-        let mut cluster = view(world, &self.memory, &ViewOptions { slots: LOG_SLOTS, ..ViewOptions::default() });
+        let mut cluster = build_cluster_view(world, &self.memory, &ViewOptions { slots: LOG_SLOTS, ..ViewOptions::default() });
         self.mark_lost_record(&mut cluster);
         let (moment, lane) = match self.caption() {
             FigureCaption::Moment(moment, subject) => (Some(*moment), subject.partition),
@@ -109,8 +109,8 @@ impl Playback {
         }
     }
 
-    /// The messages that carry or confirm records. Empty while time runs too fast to see them.
-    pub fn messages_in_flight(&self, picture: &FigureView) -> Vec<Token> {
+    /// Returns the in-flight messages that carry or acknowledge records. Empty while playback is too fast for them to be seen.
+    pub fn messages_in_flight(&self, picture: &FigureView) -> Vec<MessageToken> {
         let world = self.lab().world();
         if self.motion() != Some(Motion::Flights) {
             return Vec::new();
@@ -118,7 +118,7 @@ impl Playback {
         let mut tokens = Vec::new();
         for flight in messages_in_flight(world).iter().filter(|flight| !flight.held && flight.sent_at < world.now) {
             let (from, to, progress) = (flight.from, flight.to, flight.progress(world.now));
-            tokens.extend(loads(world, &picture.cluster, flight).into_iter().map(|load| Token { from, to, load, progress }));
+            tokens.extend(loads(world, &picture.cluster, flight).into_iter().map(|load| MessageToken { from, to, load, progress }));
         }
         tokens
     }
@@ -139,7 +139,7 @@ impl Playback {
         Some((self.focus.key.clone(), status))
     }
 
-    /// Marks the user's lost record as truncated, permanently. This replaces the lab's marks, which show every truncation for one second.
+    /// Marks the user's lost record as truncated for the rest of the run. The lab, in contrast, marks each truncation for only one second.
     fn mark_lost_record(&self, cluster: &mut ClusterView) {
         let world = self.lab().world();
         let last = self.focus.records.last().and_then(|record| ledger_entry(world, *record));
@@ -177,14 +177,14 @@ fn reads(world: &World, consumer: NodeId) -> Vec<RecordKey> {
     keys.split_off(keys.len().saturating_sub(MAX_READS))
 }
 
-fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<TokenPayload> {
+fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<MessageTokenPayload> {
     match &flight.payload {
         Payload::Produce(_) => {
             let request = world.messages().find(|(message, ..)| message.id == flight.id).map(|(_, request, _)| request);
             let Some(Request::Produce { batches, .. }) = request else { return Vec::new() };
             let loads = batches.iter().map(|(partition, batch)| {
                 let keys = batch.iter().map(|(_, record)| record.key.clone()).collect();
-                TokenPayload::Records { partition: partition.partition, offset: None, keys, is_committed: false }
+                MessageTokenPayload::Records { partition: partition.partition, offset: None, keys, is_committed: false }
             });
             loads.collect()
         }
@@ -194,7 +194,7 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Token
                 let first = span.offset?;
                 let cells = log.cells.iter().filter(|cell| (first..first + span.records).contains(&cell.offset));
                 let (offset, keys) = (cells.clone().next().map(|cell| cell.offset), cells.map(|cell| cell.key.clone()).collect());
-                Some(TokenPayload::Records {
+                Some(MessageTokenPayload::Records {
                     partition: span.partition.partition,
                     offset: offset.or(span.offset),
                     keys,
@@ -214,11 +214,11 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Token
             cluster
                 .partitions()
                 .filter(is_confirmed)
-                .map(|partition| TokenPayload::Fetch { partition: partition.partition.partition })
+                .map(|partition| MessageTokenPayload::Fetch { partition: partition.partition.partition })
                 .collect()
         }
-        Payload::ProduceResponse { error: false } => vec![TokenPayload::Ack],
-        Payload::ProduceResponse { error: true } => vec![TokenPayload::Refusal],
+        Payload::ProduceResponse { error: false } => vec![MessageTokenPayload::Ack],
+        Payload::ProduceResponse { error: true } => vec![MessageTokenPayload::Refusal],
         _ => Vec::new(),
     }
 }

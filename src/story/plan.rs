@@ -1,4 +1,4 @@
-//! Turns a forecast into the playback plan for a press: when each caption is shown, and how fast time runs.
+//! Turns a forecast into the playback plan for a button press: when each caption is shown, and how fast time runs.
 
 use super::caption::{CaptionSubject, CaptionTrigger, FigureCaption};
 use super::forecast::{Forecast, ForecastEvent};
@@ -10,10 +10,10 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 const LEAD_IN_DURATION: Micros = 50 * MILLISECOND;
 /// How long a message is shown in flight, in real microseconds.
 const FLIGHT_DURATION: Micros = 900_000;
-/// The real time that is divided among a caption's messages if there are many. Each message still gets at least `MIN_FLIGHT_DURATION`.
+/// The total real time for showing a caption's messages, if there are many. Each message still gets at least `MIN_FLIGHT_DURATION`.
 const CAPTION_FLIGHTS_DURATION: Micros = 5 * SECOND;
 const MIN_FLIGHT_DURATION: Micros = 350_000;
-/// The real microseconds that a short period without messages takes on screen. A period is short if it lasts at most [`LEAD_IN_DURATION`].
+/// How long a short idle period takes on screen, in real microseconds. An idle period is short if it lasts at most [`LEAD_IN_DURATION`].
 const SHORT_IDLE_DURATION: Micros = 150_000;
 const LONG_IDLE_DURATION: Micros = SECOND;
 
@@ -31,7 +31,7 @@ pub(super) struct TimedCaption {
 enum CaptionValidity {
     /// The caption stays true until the next one.
     Lasting,
-    /// The caption is true only while a state holds.
+    /// The caption is true only while the state that it describes lasts.
     State,
     /// The caption describes a record in flight, which arrives at this instant.
     Travel(Micros),
@@ -54,7 +54,7 @@ pub(super) struct SpeedSegment {
     pub(super) motion: Motion,
 }
 
-/// The captions and playback speeds that follow from one press.
+/// The captions and playback speeds that follow from one button press.
 #[derive(Clone, Debug)]
 pub(super) struct PlaybackPlan {
     /// The captions in order; never empty.
@@ -65,19 +65,19 @@ pub(super) struct PlaybackPlan {
     pub(super) end: Micros,
 }
 
-/// The captions and the end time from a pressed button's scenario, which are combined with the forecast.
+/// The captions and end time that a button's scenario specifies. The playback plan combines them with the forecast.
 #[derive(Clone, Debug)]
 pub(super) struct ActionScript {
     /// The captions of `say` and `ask`, in order.
     pub(super) captions: Vec<(Micros, FigureCaption)>,
     /// The time at which the scenario's last command completes.
     pub(super) end: Micros,
-    /// Whether playback stops at `end`, even if more is still happening.
+    /// Whether playback stops at `end`, even if the forecast has later events.
     pub(super) stops: bool,
 }
 
 impl PlaybackPlan {
-    /// The plan of a figure before the first press.
+    /// The plan of a figure before the first button press.
     pub(super) fn start(now: Micros) -> PlaybackPlan {
         let beat = TimedCaption { caption: FigureCaption::Text("start".into()), from: now, until: now, kind: CaptionValidity::Lasting };
         PlaybackPlan { beats: vec![beat], segments: Vec::new(), fencings: Vec::new(), end: now }
@@ -115,7 +115,8 @@ impl PlaybackPlan {
         let end = flights.iter().map(|flight| flight.end).chain(last).fold(script.end, Micros::max);
         let mut next_from = None;
         for beat in beats.iter_mut().rev() {
-            // End this caption just before the next one begins, because it may be false by then. Never end it before its record arrives.
+            // End this caption just before the next one begins, because it may be false by then. A caption about a record in flight lasts
+            // at least until the record arrives.
             let least = if let CaptionValidity::Travel(arrival) = beat.kind { arrival } else { beat.from };
             beat.until = next_from.map_or(end, |next: Micros| least.max(next - 1));
             next_from = Some(beat.from);
@@ -174,8 +175,8 @@ impl TimedCaption {
 /// Collects the captions of a plan.
 struct CaptionListBuilder {
     all: Vec<TimedCaption>,
-    /// The earliest time at which the next caption about a record in flight may start. This is the time of the record's previous arrival,
-    /// or of the last event that had to be shown.
+    /// The earliest start time for the next caption about a record in flight. It is the time of the record's previous arrival, or of the
+    /// last event that had to be shown.
     settled_until: Micros,
 }
 

@@ -1,4 +1,4 @@
-//! Plays a figure: handles presses, and advances time while there are captions to show.
+//! Plays a figure: handles button presses, and advances time while there are captions to show.
 
 use super::StoryError;
 use super::caption::{CaptionTrigger, FigureCaption, Sentences, lookup};
@@ -22,12 +22,12 @@ use std::rc::Rc;
 
 /// The maximum number of simulation steps for the setup or for one button press.
 pub(super) const MAX_STEPS: u64 = 200_000;
-/// In reduced-motion mode, a message is drawn where it is this long before its arrival, which is about halfway along its route.
+/// In reduced-motion mode, a message is frozen at this long before its arrival. That is about halfway along its route.
 const HALF_FLIGHT_DURATION: Micros = 1_200;
 
-/// A user's input to a figure. Presses that don't apply in the current state are ignored.
+/// A press of one of a figure's controls. A press that doesn't apply in the current state is ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Press {
+pub enum ControlPress {
     /// A button or step, by its index in [`Figure::actions`].
     Action(usize),
     /// Switches a broker off or on.
@@ -79,7 +79,7 @@ pub struct Playback {
     player: Player,
     pub(super) memory: SceneHistory,
     pub(super) focus: CaptionFocus,
-    /// How often each action was pressed.
+    /// For each action, the number of times that its button was pressed.
     presses: Vec<usize>,
     pub(super) plan: PlaybackPlan,
     /// The time at which the commands of the last button press complete.
@@ -94,7 +94,7 @@ pub struct Playback {
 }
 
 impl Playback {
-    /// Sets up the figure's cluster. Time does not advance until the first press.
+    /// Sets up the figure's cluster. Time does not advance until the first button press.
     ///
     /// # Errors
     /// Returns the line of the setup that the cluster refused.
@@ -174,7 +174,7 @@ impl Playback {
         &self.longest_caption
     }
 
-    /// The 1-based number of the current caption, and the total number of captions for the last press.
+    /// The 1-based number of the current caption, and the total number of captions for the last button press.
     pub fn progress(&self) -> (usize, usize) {
         (self.beat + 1, self.plan.beats.len())
     }
@@ -184,7 +184,7 @@ impl Playback {
         self.lab().commands().len() > self.lab().setup_len()
     }
 
-    /// Whether everything that follows from the last press has been shown.
+    /// Whether all effects of the last button press have been shown.
     pub fn is_finished(&self) -> bool {
         self.beat + 1 == self.plan.beats.len() && self.lab().now() >= self.plan.end
     }
@@ -219,7 +219,7 @@ impl Playback {
         self.waits_for_next() && self.beat > 0 && self.plan.beats[self.beat - 1].caption != FigureCaption::Ask
     }
 
-    /// The question of the last press, once it has been asked.
+    /// The quiz question of the last button press, or `None` if no question has been asked yet.
     pub fn quiz(&self) -> Option<Quiz> {
         let quiz = self.quiz.as_ref().filter(|quiz| quiz.guess.is_some() || self.is_asking())?;
         Some(Quiz { correct_option: quiz.correct_option.filter(|_| self.is_finished()), ..quiz.clone() })
@@ -284,7 +284,7 @@ impl Playback {
         self.player.lab.seek(at);
     }
 
-    /// The instant shown for the current caption with reduced motion.
+    /// The instant at which the picture is frozen for the current caption in reduced-motion mode.
     fn still_instant(&self) -> Micros {
         let beat = self.current_beat();
         match (&beat.caption, beat.arrival()) {
@@ -306,30 +306,32 @@ impl Playback {
 
     // ---- presses
 
-    /// Handles a press from the user.
+    /// Handles the user's press of a control.
     ///
     /// # Errors
     /// Returns the line of a command that the cluster refused. The run is then left unchanged.
-    pub fn press(&mut self, press: Press) -> Result<(), StoryError> {
+    pub fn press(&mut self, press: ControlPress) -> Result<(), StoryError> {
         match press {
-            Press::Action(index) => match self.figure.actions().get(index) {
+            ControlPress::Action(index) => match self.figure.actions().get(index) {
                 Some(action) if !action.is_step || self.control() == Some(PlaybackControl::Step(index)) => self.act(index)?,
                 _ => {}
             },
-            Press::Switch(broker) if self.figure.switches.contains(&broker) => self.switch(broker)?,
-            Press::Choose(choice) if choice < self.figure.choices.len() && self.figure.choice_restarts => self.restart(choice)?,
-            Press::Choose(choice) if choice < self.figure.choices.len() => self.choice = choice,
-            Press::Answer(option) if self.is_asking() => {
+            ControlPress::Switch(broker) if self.figure.switches.contains(&broker) => self.switch(broker)?,
+            ControlPress::Choose(choice) if choice < self.figure.choices.len() && self.figure.choice_restarts => self.restart(choice)?,
+            ControlPress::Choose(choice) if choice < self.figure.choices.len() => self.choice = choice,
+            ControlPress::Answer(option) if self.is_asking() => {
                 if let Some(quiz) = self.quiz.as_mut().filter(|quiz| option < quiz.options.len()) {
                     quiz.guess = Some(option);
                     self.show(self.beat + 1);
                 }
             }
-            Press::Next if self.control() == Some(PlaybackControl::Next) => self.show((self.beat + 1).min(self.plan.beats.len() - 1)),
-            Press::Back if self.can_go_back() => self.show(self.beat - 1),
-            Press::Pause if !self.waits_for_next() => self.player.playing ^= true,
-            Press::Skip if self.control() == Some(PlaybackControl::Skip) => self.skip(),
-            Press::Restart => self.restart(self.choice)?,
+            ControlPress::Next if self.control() == Some(PlaybackControl::Next) => {
+                self.show((self.beat + 1).min(self.plan.beats.len() - 1))
+            }
+            ControlPress::Back if self.can_go_back() => self.show(self.beat - 1),
+            ControlPress::Pause if !self.waits_for_next() => self.player.playing ^= true,
+            ControlPress::Skip if self.control() == Some(PlaybackControl::Skip) => self.skip(),
+            ControlPress::Restart => self.restart(self.choice)?,
             _ => {}
         }
         self.catch_up();
@@ -364,8 +366,8 @@ impl Playback {
         }
     }
 
-    /// Returns a copy of the run that ends at the instant at which the next button press takes effect. The previous press's commands are
-    /// completed first, because a button's captions assume that scenarios don't overlap.
+    /// Returns a copy of the run, ready for the next button press. The copy first completes the previous button's commands, because the
+    /// captions assume that two buttons' scenarios never overlap.
     fn run_for_press(&self) -> Lab {
         let mut lab = self.lab().clone();
         lab.advance_to(self.script_end.max(lab.now()), usize::MAX);
@@ -455,7 +457,7 @@ fn next_record_id(world: &World) -> Option<RecordId> {
     world.producers().next().map(|(_, producer)| producer.client.next_record_id())
 }
 
-/// Replaces `key=a,b,c` with one of those keys, cycling through them with each press.
+/// Replaces `key=a,b,c` with one of those keys. Each button press picks the next key, round-robin.
 fn with_rotated_key(command: &Command, presses: usize) -> Command {
     let mut command = command.clone();
     if let Command::Send { send, .. } | Command::Produce { send, .. } = &mut command {

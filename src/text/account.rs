@@ -1,11 +1,11 @@
-//! Describes a run's impact on its clients, in wording that suits both a past run and a "What if".
+//! Describes a run's impact on its clients. The wording suits both a run that has happened and a "What if" prediction.
 
 use super::say::say;
-use super::{Arg, Lang, Rich, broker_names, list, span};
+use super::{Arg, Lang, Rich, broker_names, format_duration_us, format_list};
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{AccountReport, ClientReport, ClientStats, ClientWait, ReportedClient};
+use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, ReportedClient};
 
-/// Shorter waits are not reported as trouble.
+/// The shortest client wait that is reported as a problem.
 pub const MIN_REPORTED_WAIT_DURATION: Micros = SECOND;
 
 /// One line of a report about a client.
@@ -37,15 +37,15 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
     };
     add(tally.lost > 0, true, "%0 acknowledged record|s lost", "ack를 받은 레코드 %0개 유실", &[Arg::Text(&tally.lost)]);
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
-        let (lasts, at) = (span(lang, wait.duration()), partition_suffix(wait));
+        let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
         add(true, true, "no ack for up to %0%1", "최대 %0 동안 ack 없음%1", &[Arg::Text(&lasts), Arg::Text(&at)]);
     }
     if let Some(wait) = significant_wait(tally.unread.as_ref()) {
-        let (lasts, at) = (span(lang, wait.duration()), partition_suffix(wait));
+        let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];
         add(true, true, "read nothing for %0%1, although records were available", "읽을 레코드가 있는데도 %0 동안 읽지 못함%1", &args);
     }
-    let errors = list(tally.errors.keys());
+    let errors = format_list(tally.errors.keys());
     add(
         tally.given_up > 0,
         true,
@@ -60,7 +60,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
     add(tally.out_of_order > 0, true, en, ko, &[Arg::Text(&tally.out_of_order)]);
     let retried: u64 = tally.retried.values().sum();
     let (en, ko) = ("%0 record|s retried: %1", "레코드 %0개 재전송: %1");
-    add(retried > 0, false, en, ko, &[Arg::Text(&retried), Arg::Code(&list(tally.retried.keys()))]);
+    add(retried > 0, false, en, ko, &[Arg::Text(&retried), Arg::Code(&format_list(tally.retried.keys()))]);
     if !lines.iter().any(|line| line.is_trouble) {
         lines.insert(0, ReportLine { text: undisturbed(lang, &report.client, tally), is_trouble: false });
     }
@@ -69,7 +69,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
 
 /// The line for a client that had no problems.
 fn undisturbed(lang: Lang, client: &ReportedClient, tally: &ClientStats) -> Rich {
-    let longest = |wait: &Option<ClientWait>| span(lang, wait.as_ref().map_or(0, ClientWait::duration));
+    let longest = |wait: &Option<ClientWait>| format_duration_us(lang, wait.as_ref().map_or(0, ClientWait::duration));
     match client {
         ReportedClient::Producer(_) if tally.acknowledged > 0 => {
             say(lang, "every ack came within %0", "모든 ack가 %0 안에 도착", &[Arg::Text(&longest(&tally.longest_ack_wait))])
@@ -96,34 +96,34 @@ fn partition_suffix(wait: &ClientWait) -> String {
 
 /// The impact on a partition: a full label, a short one for narrow lanes, and whether it is a problem.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Impact {
+pub struct PartitionImpact {
     pub label: String,
     pub short: String,
     pub is_trouble: bool,
 }
 
 /// The impact on a partition; empty if no client used it.
-pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) -> Impact {
+pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) -> PartitionImpact {
     let waits = [significant_wait(tally.longest_ack_wait.as_ref()), significant_wait(tally.unread.as_ref())]
-        .map(|wait| wait.map(|wait| span(lang, wait.duration())));
+        .map(|wait| wait.map(|wait| format_duration_us(lang, wait.duration())));
     let impact = |en, ko, value: &str, is_trouble| {
         let label = say(lang, en, ko, &[Arg::Text(&value)]).text();
         // A lane can be so narrow that only the number fits.
         let figure: String = value.chars().take_while(|letter| letter.is_ascii_digit() || *letter == '.').collect();
-        Impact { short: if figure.is_empty() { label.clone() } else { figure }, label, is_trouble }
+        PartitionImpact { short: if figure.is_empty() { label.clone() } else { figure }, label, is_trouble }
     };
     match (tally.lost, waits) {
         (lost @ 1.., _) => impact("%0 lost", "%0개 유실", &lost.to_string(), true),
         (0, _) if is_offline => impact("offline", "오프라인", "", true),
         (0, [Some(lasts), _]) => impact("no ack %0", "ack 없음 %0", &lasts, true),
         (0, [None, Some(lasts)]) => impact("no read %0", "읽기 멈춤 %0", &lasts, true),
-        _ if tally.acknowledged + tally.read == 0 => Impact::default(),
-        _ => Impact { short: "✓".into(), ..impact("OK", "정상", "", false) },
+        _ if tally.acknowledged + tally.read == 0 => PartitionImpact::default(),
+        _ => PartitionImpact { short: "✓".into(), ..impact("OK", "정상", "", false) },
     }
 }
 
-/// Explains why clients had to wait. This includes clients of healthy brokers, where users would otherwise look for a fault.
-pub fn wait_explanations(lang: Lang, report: &AccountReport) -> Vec<Rich> {
+/// Explains why clients had to wait. Clients of healthy brokers are included, so that users don't look for a fault in those brokers.
+pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
     let longest =
         report.clients.iter().filter_map(|client| significant_wait(client.tally.longest_ack_wait.as_ref())).map(ClientWait::duration).max();
     let mut expired = report.expired.clone();
@@ -150,11 +150,11 @@ pub fn wait_explanations(lang: Lang, report: &AccountReport) -> Vec<Rich> {
 }
 
 /// The line that says whether acknowledged records were lost.
-pub fn loss_line(lang: Lang, report: &AccountReport) -> ReportLine {
+pub fn loss_line(lang: Lang, report: &ClientImpactReport) -> ReportLine {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
     match report.lost_count() {
         0 if !report.offline.is_empty() => {
-            let args = [Arg::Code(&list(&report.offline))];
+            let args = [Arg::Code(&format_list(&report.offline))];
             let said = say(lang, "%0: no leader, so the records can't be read.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);
             ReportLine { text: said, is_trouble: true }
         }

@@ -1,7 +1,7 @@
-//! The sentences under the scene: a headline and its reason for each [`Caption`], and why time runs at its current speed.
+//! The texts under the scene: a headline and a reason for each [`Caption`], and the label that explains the playback speed.
 
 use super::say::{explain, say};
-use super::{Arg, Lang, Rich, Word, broker_names, format_position, ids, list, span};
+use super::{Arg, Lang, Rich, Word, broker_names, format_duration_us, format_ids, format_list, format_position};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::scene::caption::Caption;
@@ -55,8 +55,8 @@ fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
     sentence.text().chars().count() as Micros * letter
 }
 
-/// Returns a caption's headline and its reason, which may be empty. `with_hint` appends a suggestion for what to do next. Questions don't
-/// use the hint.
+/// Returns a caption's headline and its reason. The reason may be empty. `with_hint` appends a suggestion for what to do next; quiz
+/// questions set it to false.
 pub fn describe_caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
     let (headline, because) = statement(lang, caption);
     let hint = hint(caption).filter(|_| with_hint).map(|(en, ko)| say(lang, en, ko, &[]));
@@ -232,7 +232,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 Some(_) => ("Nothing acknowledged was lost.", "ack를 받은 레코드는 유실되지 않았습니다."),
             };
             let (why, ko_why) = match (unclean, silent) {
-                (true, _) => ("It was not in sync: an unclean election.", "ISR에 없던 복제본이 리더가 된 unclean 선출입니다."),
+                (true, _) => ("%0 was not in sync, so this is an unclean election.", "ISR에 없던 복제본이 리더가 된 unclean 선출입니다."),
                 (false, Some(_)) => (
                     "%3 sent no heartbeat for %4. Of the replicas %5, %0 is the first that may lead.",
                     "%3의 하트비트가 %4 동안 없었습니다. 복제본 %5 중 리더가 될 수 있는 첫 브로커는 %0입니다.",
@@ -243,7 +243,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 ),
                 (false, None) => ("Of the replicas %5, it is the first that may lead.", "복제본 %5 중 리더가 될 수 있는 첫 브로커입니다."),
             };
-            let (silent, replicas) = (span(lang, silent.unwrap_or(0)), ids(replicas));
+            let (silent, replicas) = (format_duration_us(lang, silent.unwrap_or(0)), format_ids(replicas));
             let args = [Broker(*to), Code(partition), Text(gone), Broker(*from), Text(&silent), Code(&replicas)];
             let (en, ko) = match is_preferred {
                 true => {
@@ -262,11 +262,11 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 ),
                 many => (
                     if many == 1 {
-                        "%1 is running but may not lead: it had fallen out of sync, so it may lack committed records."
+                        "%1 is running but may not lead: it had crashed or fallen behind, so it may lack committed records."
                     } else {
-                        "%1 are running but may not lead: they had fallen out of sync, so they may lack committed records."
+                        "%1 are running but may not lead: they had crashed or fallen behind, so they may lack committed records."
                     },
-                    "%1|은 동작 중이지만 리더가 될 수 없습니다. 동기화에서 벗어나 있었으므로 커밋된 레코드가 빠져 있을 수 있습니다.",
+                    "%1|은 동작 중이지만 리더가 될 수 없습니다. 비정상 종료했거나 뒤처졌던 복제본이라 커밋된 레코드가 빠져 있을 수 있습니다.",
                 ),
             };
             let args = [Code(partition), Name(&broker_names(lang, barred))];
@@ -286,7 +286,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::Fenced { broker, silent: Some(silent) } => told(
             ["The controller fences %0.", "No heartbeat for %1: its session timed out. While it is fenced, it can't lead."],
             ["컨트롤러가 %0|을 차단합니다.", "%1 동안 하트비트가 없어 세션이 만료됐습니다. 차단된 동안에는 리더가 될 수 없습니다."],
-            &[Broker(*broker), Text(&span(lang, *silent))],
+            &[Broker(*broker), Text(&format_duration_us(lang, *silent))],
         ),
         Caption::Fenced { broker, silent: None } => told(
             ["The controller fences %0.", "The broker asked for this, because it is shutting down."],
@@ -296,7 +296,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::SessionEnded { broker, silent: Some(silent) } => told(
             ["ZooKeeper ended the session of %0.", "No ping for %1: its session expired, and ZooKeeper deleted its ephemeral node."],
             ["ZooKeeper에서 %0의 세션이 끝났습니다.", "%1 동안 응답이 없어 세션이 만료됐고, 임시 노드도 삭제됐습니다."],
-            &[Broker(*broker), Text(&span(lang, *silent))],
+            &[Broker(*broker), Text(&format_duration_us(lang, *silent))],
         ),
         Caption::SessionEnded { broker, silent: None } => told(
             ["ZooKeeper ended the session of %0.", "It closed its session."],
@@ -350,7 +350,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::IsrShrank { partition, gone, isr } => told(
             ["%0 left the ISR of %1.", "The ISR is now %2. Writes no longer wait for other replicas."],
             ["%0|이 %1의 ISR에서 빠졌습니다.", "이제 ISR은 %2입니다. 쓰기는 그 밖의 복제본을 기다리지 않습니다."],
-            &[Name(&broker_names(lang, gone)), Code(partition), Code(&ids(isr))],
+            &[Name(&broker_names(lang, gone)), Code(partition), Code(&format_ids(isr))],
         ),
         Caption::IsrGrew { partition, back, isr } => told(
             [
@@ -394,7 +394,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     ["%2의 %1 요청에 대한 응답이 유실됐습니다.", "지정한 대로 연결이 끊겨, %2|은 %0|이 요청을 처리했는지 알 수 없습니다."],
                 ),
             };
-            told(en, ko, &[Name(server), Code(api), Name(client), Code(&error), Text(&span(lang, late))])
+            told(en, ko, &[Name(server), Code(api), Name(client), Code(&error), Text(&format_duration_us(lang, late))])
         }
         Caption::Refused { partition, error, isr, min } => {
             let (why, ko_why) = match error {
@@ -429,7 +429,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "컨트롤러는 아직 모릅니다. 세션이 만료될 때까지 %1 동안 쓰기는 %0|을 기다립니다.",
                 ),
             };
-            let args = [Broker(*broker), Text(&span(lang, *left)), Name(client)];
+            let args = [Broker(*broker), Text(&format_duration_us(lang, *left)), Name(client)];
             told(["%0 is down, and %2 gets no ack.", why], ["%0|이 죽어서 %2|이 ack를 받지 못하고 있습니다.", ko_why], &args)
         }
         Caption::Unnoticed { broker, left, leads, client: None } => {
@@ -448,7 +448,7 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "세션이 만료될 때까지 %1 동안 파티션 %2개의 리더로 남아 있고, 이 파티션들에 대한 쓰기는 대기합니다.",
                 ),
             };
-            let args = [Broker(*broker), Text(&span(lang, *left)), Text(&leads.len()), Code(&list(leads))];
+            let args = [Broker(*broker), Text(&format_duration_us(lang, *left)), Text(&leads.len()), Code(&format_list(leads))];
             let en = "%0 is down, and the controller does not know it yet.";
             told([en, why], ["%0|이 죽었지만 컨트롤러는 아직 모릅니다.", ko_why], &args)
         }
@@ -485,15 +485,19 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             ["%0|이 종료하기 전에 리더를 넘깁니다.", ""],
             &[Broker(*broker)],
         ),
-        Caption::LinkCut { from, to, one_way, .. } => {
+        Caption::LinkCut { from, to, one_way, others, .. } => {
             let (en, ko) = match one_way {
+                _ if *others > 0 => (
+                    "The link from %0 to %1 is cut, along with %2 other link|s.",
+                    "%0에서 %1|로 가는 링크와 그 밖의 링크 %2개가 끊겼습니다.",
+                ),
                 true => ("No packets pass from %0 to %1.", "%0에서 %1|로 가는 패킷이 막혔습니다."),
                 false => ("No packets pass between %0 and %1.", "%0|과 %1 사이의 패킷이 막혔습니다."),
             };
             told(
                 [en, "Nodes are not told of a cut. They notice it only when a timeout expires."],
                 [ko, "링크가 끊겨도 알림은 없습니다. 타임아웃이 나야 알 수 있습니다."],
-                &[Name(from), Name(to)],
+                &[Name(from), Name(to), Text(others)],
             )
         }
         Caption::Dropped { partition, count } => told(

@@ -1,12 +1,12 @@
 //! Error messages for a scenario line: why it can't be parsed, or why the world refuses its command.
 
 use super::say::say;
-use super::{Arg, Lang, Particle, Rich, list, particle};
-use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, ValidValues};
+use super::{Arg, Lang, Particle, Rich, format_list, particle};
+use crate::kafka::config::{ConfigError, ConfigRequirement, ConfigType, Scope, ValidValues};
 use crate::lab::link::LinkError;
 use crate::world::apply::{Refusal, Requirement};
 use crate::world::error::{LineError, ScenarioError};
-use crate::world::grammar::{Expected, ParseError};
+use crate::world::grammar::{ExpectedSyntax, ParseError};
 use crate::world::store::LoadWorldError;
 
 /// Explains why a line of a scenario failed.
@@ -63,26 +63,26 @@ fn parse_error(lang: Lang, error: &ParseError) -> Rich {
     found_and_expected(lang, found, expected(lang, &error.expected))
 }
 
-fn expected(lang: Lang, expected: &Expected) -> Rich {
+fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
     let (en, ko) = match expected {
-        Expected::Command => ("a command", "명령"),
-        Expected::Delayed => {
+        ExpectedSyntax::Command => ("a command", "명령"),
+        ExpectedSyntax::Delayed => {
             ("a command that can be scheduled, such as `start broker-1`", "나중에 실행할 수 있는 명령(예: `start broker-1`)")
         }
-        Expected::Occurrence => {
+        ExpectedSyntax::Occurrence => {
             ("a request such as `Produce`, or an event such as `LeaderElected`", "`Produce` 같은 요청이나 `LeaderElected` 같은 이벤트")
         }
-        Expected::Then(options) => {
+        ExpectedSyntax::Then(options) => {
             let (en, ko) = (
                 "an option (%0), or the command to run then, such as `kill broker-1`",
                 "%0 옵션이나 그때 실행할 명령(예: `kill broker-1`)",
             );
-            return say(lang, en, ko, &[Arg::Code(&list(*options))]);
+            return say(lang, en, ko, &[Arg::Code(&format_list(*options))]);
         }
-        Expected::OneOf(words) => return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&list(words))]),
-        Expected::Option(options) => return say(lang, "an option (%0)", "%0 옵션", &[Arg::Code(&list(*options))]),
-        Expected::Configuration(options, scope) => {
-            let args = [Arg::Text(&scope_name(lang, *scope)), Arg::Code(&list(*options))];
+        ExpectedSyntax::OneOf(words) => return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&format_list(words))]),
+        ExpectedSyntax::Option(options) => return say(lang, "an option (%0)", "%0 옵션", &[Arg::Code(&format_list(*options))]),
+        ExpectedSyntax::Configuration(options, scope) => {
+            let args = [Arg::Text(&scope_name(lang, *scope)), Arg::Code(&format_list(*options))];
             return if options.is_empty() {
                 say(lang, "a %0 configuration, as `name=value`", "`name=value` 형식의 %0 설정", &args)
             } else {
@@ -90,49 +90,51 @@ fn expected(lang: Lang, expected: &Expected) -> Rich {
                 say(lang, "an option (%1) or a %0 configuration, as `name=value`", ko, &args)
             };
         }
-        Expected::Given(option) => return say(lang, "the option %0", "%0 옵션", &[Arg::Code(option)]),
-        Expected::Once => ("a name not used yet", "아직 쓰지 않은 이름"),
-        Expected::Without(option) => {
+        ExpectedSyntax::Given(option) => return say(lang, "the option %0", "%0 옵션", &[Arg::Code(option)]),
+        ExpectedSyntax::Once => ("a name not used yet", "아직 쓰지 않은 이름"),
+        ExpectedSyntax::Without(option) => {
             return say(lang, "an option that goes with %0", "%0|과 함께 쓸 수 있는 옵션", &[Arg::Code(option)]);
         }
-        Expected::Topic => ("a topic name", "토픽 이름"),
-        Expected::Group => ("a group name", "그룹 이름"),
-        Expected::Directory => ("the name of a log directory", "로그 디렉터리 이름"),
-        Expected::Request => ("a request as a server recorded it", "서버가 기록한 요청"),
-        Expected::World => ("a stored cluster", "저장된 클러스터"),
-        Expected::OfThisRun => ("a command of this run, written exactly as it is there", "이 실행에 들어 있는 명령"),
-        Expected::Change => (
+        ExpectedSyntax::Topic => ("a topic name", "토픽 이름"),
+        ExpectedSyntax::Group => ("a group name", "그룹 이름"),
+        ExpectedSyntax::Directory => ("the name of a log directory", "로그 디렉터리 이름"),
+        ExpectedSyntax::Request => ("a request as a server recorded it", "서버가 기록한 요청"),
+        ExpectedSyntax::World => ("a stored cluster", "저장된 클러스터"),
+        ExpectedSyntax::OfThisRun => ("a command of this run, written exactly as it is there", "이 실행에 들어 있는 명령"),
+        ExpectedSyntax::Change => (
             "a setting of this run, such as `acks=all`, or `without` and one of its commands",
             "이 실행에 있는 설정(예: `acks=all`)이나, `without` 뒤에 이 실행의 명령",
         ),
-        Expected::Partition => ("a partition, such as `orders-0`", "`orders-0` 같은 파티션"),
-        Expected::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),
-        Expected::Kept => ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수"),
-        Expected::Broker => ("a broker id from 0 to 3000", "0부터 3000까지의 브로커 번호"),
-        Expected::Brokers => ("broker ids, such as `1,2,3`", "`1,2,3` 같은 브로커 번호"),
-        Expected::Ids(count) => {
+        ExpectedSyntax::Partition => ("a partition, such as `orders-0`", "`orders-0` 같은 파티션"),
+        ExpectedSyntax::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),
+        ExpectedSyntax::Kept => {
+            ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수")
+        }
+        ExpectedSyntax::Broker => ("a broker id from 0 to 3000", "0부터 3000까지의 브로커 번호"),
+        ExpectedSyntax::Brokers => ("broker ids, such as `1,2,3`", "`1,2,3` 같은 브로커 번호"),
+        ExpectedSyntax::Ids(count) => {
             let count = [Arg::Text(count)];
             return say(lang, "%0 different broker ids from 0 to 3000", "0부터 3000까지 서로 다른 브로커 번호 %0개", &count);
         }
-        Expected::ForEach(count) => {
+        ExpectedSyntax::ForEach(count) => {
             let (en, ko) = (
                 "replica ids for each of %0 partition|s, separated by `/`, and leaders that are in sync",
                 "파티션 %0개 각각의 복제본 id(`/`로 구분)와 ISR에 속한 리더",
             );
             return say(lang, en, ko, &[Arg::Text(count)]);
         }
-        Expected::Node => ("a node or client, such as `broker-1`", "`broker-1` 같은 노드나 클라이언트 이름"),
-        Expected::Client => ("a client name, such as `p1`", "`p1` 같은 클라이언트 이름"),
-        Expected::Number(low, high) => {
+        ExpectedSyntax::Node => ("a node or client, such as `broker-1`", "`broker-1` 같은 노드나 클라이언트 이름"),
+        ExpectedSyntax::Client => ("a client name, such as `p1`", "`p1` 같은 클라이언트 이름"),
+        ExpectedSyntax::Number(low, high) => {
             return say(lang, "a whole number from %0 to %1", "%0부터 %1까지의 정수", &[Arg::Text(low), Arg::Text(high)]);
         }
-        Expected::Duration => ("a duration with its unit, such as `250ms`", "`250ms`처럼 단위가 붙은 시간"),
-        Expected::Rate => ("a rate, such as `5/s`", "`5/s` 같은 속도"),
-        Expected::Fraction => ("a fraction up to 1, such as `1/10`", "`1/10` 같은 1 이하의 분수"),
-        Expected::Instant => ("a time, such as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
-        Expected::Since(when) => return say(lang, "a time no earlier than %0", "%0 이후의 시각", &[Arg::Code(when)]),
-        Expected::StringEnd => ("a complete JSON string", "온전한 JSON 문자열"),
-        Expected::End => ("the end of the line", "줄바꿈"),
+        ExpectedSyntax::Duration => ("a duration with its unit, such as `250ms`", "`250ms`처럼 단위가 붙은 시간"),
+        ExpectedSyntax::Rate => ("a rate, such as `5/s`", "`5/s` 같은 속도"),
+        ExpectedSyntax::Fraction => ("a fraction up to 1, such as `1/10`", "`1/10` 같은 1 이하의 분수"),
+        ExpectedSyntax::Instant => ("a time, such as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
+        ExpectedSyntax::Since(when) => return say(lang, "a time no earlier than %0", "%0 이후의 시각", &[Arg::Code(when)]),
+        ExpectedSyntax::StringEnd => ("a complete JSON string", "온전한 JSON 문자열"),
+        ExpectedSyntax::End => ("the end of the line", "줄바꿈"),
     };
     say(lang, en, ko, &[])
 }
@@ -229,20 +231,24 @@ pub(super) fn invalid_config(lang: Lang, error: &ConfigError) -> Rich {
 pub(super) fn expected_config_value(lang: Lang, error: &ConfigError) -> Rich {
     let (en, ko) = match &error.expected {
         // A user who writes `10s` needs to be told the unit.
-        Expectation::Type(ConfigType::Int | ConfigType::Long) if error.name.ends_with(".ms") => {
+        ConfigRequirement::Type(ConfigType::Int | ConfigType::Long) if error.name.ends_with(".ms") => {
             ("a whole number of milliseconds", "밀리초 단위의 정수")
         }
-        Expectation::Name { scope, .. } => return say(lang, "a %0 configuration", "%0 설정", &[Arg::Text(&scope_name(lang, *scope))]),
-        Expectation::Type(ConfigType::Boolean) => ("`true` or `false`", "`true`나 `false` 값"),
-        Expectation::Type(ConfigType::Int) => ("a 32-bit integer", "32비트 정수"),
-        Expectation::Type(ConfigType::Long) => ("a 64-bit integer", "64비트 정수"),
-        Expectation::Type(ConfigType::Short) => ("a 16-bit integer", "16비트 정수"),
-        Expectation::Type(ConfigType::Double) => ("a decimal number", "실수"),
-        Expectation::Type(ConfigType::Class) => ("a class name", "클래스 이름"),
-        Expectation::Type(ConfigType::List) => ("comma-separated values", "쉼표로 구분한 값"),
-        Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(ValidValues::Any) => ("a value", "값"),
-        Expectation::Valid(ValidValues::NotEmpty) => ("a value that is not empty", "비어 있지 않은 값"),
-        Expectation::Valid(ValidValues::Range { low, high, also }) => {
+        ConfigRequirement::Name { scope, .. } => {
+            return say(lang, "a %0 configuration", "%0 설정", &[Arg::Text(&scope_name(lang, *scope))]);
+        }
+        ConfigRequirement::Type(ConfigType::Boolean) => ("`true` or `false`", "`true`나 `false` 값"),
+        ConfigRequirement::Type(ConfigType::Int) => ("a 32-bit integer", "32비트 정수"),
+        ConfigRequirement::Type(ConfigType::Long) => ("a 64-bit integer", "64비트 정수"),
+        ConfigRequirement::Type(ConfigType::Short) => ("a 16-bit integer", "16비트 정수"),
+        ConfigRequirement::Type(ConfigType::Double) => ("a decimal number", "실수"),
+        ConfigRequirement::Type(ConfigType::Class) => ("a class name", "클래스 이름"),
+        ConfigRequirement::Type(ConfigType::List) => ("comma-separated values", "쉼표로 구분한 값"),
+        ConfigRequirement::Type(ConfigType::String | ConfigType::Password) | ConfigRequirement::Valid(ValidValues::Any) => {
+            ("a value", "값")
+        }
+        ConfigRequirement::Valid(ValidValues::NotEmpty) => ("a value that is not empty", "비어 있지 않은 값"),
+        ConfigRequirement::Valid(ValidValues::Range { low, high, also }) => {
             let args = [Arg::Text(low), Arg::Text(&high.as_deref().unwrap_or_default()), Arg::Text(&also.as_deref().unwrap_or_default())];
             return match (high, also) {
                 (None, _) => say(lang, "at least %0", "%0 이상의 수", &args),
@@ -250,11 +256,11 @@ pub(super) fn expected_config_value(lang: Lang, error: &ConfigError) -> Rich {
                 _ => say(lang, "a number from %0 to %1, or %2", "%0부터 %1까지의 수 또는 %2", &args),
             };
         }
-        Expectation::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
+        ConfigRequirement::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
             return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&valid.replace(',', ", "))]);
         }
-        Expectation::Valid(ValidValues::Throttled) => ("`*` or pairs of `partition:broker`", "`*` 또는 `partition:broker` 쌍"),
-        Expectation::Rule(rule) => return Rich::plain(rule),
+        ConfigRequirement::Valid(ValidValues::Throttled) => ("`*` or pairs of `partition:broker`", "`*` 또는 `partition:broker` 쌍"),
+        ConfigRequirement::Rule(rule) => return Rich::plain(rule),
     };
     say(lang, en, ko, &[])
 }

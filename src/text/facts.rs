@@ -1,12 +1,12 @@
 //! Describes facts as sentences with a subject and a predicate.
 
 use super::errors::invalid_config;
-use super::rich::{Arg, Rich, list};
+use super::rich::{Arg, Rich, format_list};
 use super::say::say;
-use super::{Lang, span};
-use crate::kafka::config::Expectation;
+use super::{Lang, format_duration_us};
+use crate::kafka::config::ConfigRequirement;
 use crate::kafka::errors::ErrorCode;
-use crate::kafka::fact::{Fact, PartitionChoice, RemovedBy, ShareChange, TransactionEnd};
+use crate::kafka::fact::{Fact, PartitionChoice, RemovalReason, ShareChange, TransactionEndReason};
 use crate::kafka::fault::{CallPart, RequestFault};
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::protocol::CallError;
@@ -31,7 +31,7 @@ pub enum SubjectRole {
 
 /// A fact as a sentence.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sentence {
+pub struct FactSentence {
     pub voice: SubjectRole,
     /// The sentence's subject: a node, the two ends of a network link, or the partition whose ISR changed.
     pub who: String,
@@ -48,13 +48,13 @@ pub(super) fn format_offset_range(partition: &TopicPartition, first: i64, last: 
     if last > first { format!("{partition}@{first}–{last}") } else { format_position(partition, first) }
 }
 
-/// The label that says how many facts are newer than the last fact shown. `or_more` adds a `+` to the number.
+/// The label that counts the new facts that are not shown yet. `or_more` adds a `+` to the number.
 pub fn new_facts_label(lang: Lang, count: usize, or_more: bool) -> String {
     format!("{}{count}{}{}", lang.pick("", "새 이벤트 "), if or_more { "+" } else { "" }, lang.pick(" new", "개"))
 }
 
 /// Describes a fact that happened at `now`. `who` is the name of the node that emitted it; `name` returns the name of any node.
-pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Sentence {
+pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> FactSentence {
     use Arg::{Broker, Code, Ids, Name, Text};
     let by = |voice| move |en: &'static str, ko: &'static str, args: &[Arg]| (voice, say(lang, en, ko, args));
     let (producer, consumer) = (by(SubjectRole::Producer), by(SubjectRole::Consumer));
@@ -73,7 +73,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::RecordAcknowledged { partition, offset: Some(offset), sent_at, .. } => producer(
             "gets the ack for %0, %1 after `send()`",
             "%0 ack 받음 (`send()` 후 %1)",
-            &[Code(&format_position(partition, *offset)), Text(&span(lang, now - sent_at))],
+            &[Code(&format_position(partition, *offset)), Text(&format_duration_us(lang, now - sent_at))],
         ),
         Fact::BatchSent { partition, records } => {
             producer("sends %1 record|s to %0", "%0에 레코드 %1개 보냄", &[Code(partition), Text(records)])
@@ -122,20 +122,20 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             producer("can't send any more: %0", "더는 아무것도 보낼 수 없음: %0", &[Code(error)])
         }
         Fact::TransactionExtended { id, partitions, .. } => {
-            leader("adds %1 to transaction %0", "트랜잭션 %0의 파티션에 %1 추가", &[Code(id), Code(&list(partitions))])
+            leader("adds %1 to transaction %0", "트랜잭션 %0의 파티션에 %1 추가", &[Code(id), Code(&format_list(partitions))])
         }
         Fact::TransactionDecided { id, commit: true, .. } => {
             leader("decides to commit transaction %0", "트랜잭션 %0 커밋 결정", &[Code(id)])
         }
-        Fact::TransactionDecided { id, by: TransactionEnd::Asked, .. } => {
+        Fact::TransactionDecided { id, by: TransactionEndReason::Asked, .. } => {
             leader("decides to abort transaction %0", "트랜잭션 %0 중단 결정", &[Code(id)])
         }
-        Fact::TransactionDecided { id, by: TransactionEnd::Fenced, .. } => leader(
+        Fact::TransactionDecided { id, by: TransactionEndReason::Fenced, .. } => leader(
             "aborts transaction %0: another producer uses this id now",
             "트랜잭션 %0 중단: 다른 프로듀서가 이 ID를 사용함",
             &[Code(id)],
         ),
-        Fact::TransactionDecided { id, by: TransactionEnd::TimedOut, .. } => {
+        Fact::TransactionDecided { id, by: TransactionEndReason::TimedOut, .. } => {
             leader("aborts transaction %0: it timed out", "트랜잭션 %0 중단: 시간 초과", &[Code(id)])
         }
         Fact::TransactionCompleted { id, .. } => {
@@ -157,10 +157,12 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::PositionReset { partition, offset } => {
             consumer("will read %0 from offset %1", "%0의 읽기 위치를 오프셋 %1|로 정함", &[Code(partition), Text(offset)])
         }
-        Fact::PartitionsRevoked { partitions, .. } => consumer("gives up %0 (revoked)", "%0 반납", &[Code(&list(partitions))]),
+        Fact::PartitionsRevoked { partitions, .. } => consumer("gives up %0 (revoked)", "%0 반납", &[Code(&format_list(partitions))]),
         Fact::PartitionsAssigned { generation, partitions, .. } => match partitions.is_empty() {
             true => consumer("is assigned no partition (generation %0)", "할당받은 파티션 없음 (세대 %0)", &[Text(generation)]),
-            false => consumer("is assigned %0 (generation %1)", "%0 할당받음 (세대 %1)", &[Code(&list(partitions)), Text(generation)]),
+            false => {
+                consumer("is assigned %0 (generation %1)", "%0 할당받음 (세대 %1)", &[Code(&format_list(partitions)), Text(generation)])
+            }
         },
         Fact::PollingStopped => consumer("no longer calls %0", "%0 호출 중단", &[Code(&"poll()")]),
         Fact::PollingResumed => consumer("calls %0 again", "%0 호출 재개", &[Code(&"poll()")]),
@@ -209,7 +211,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         ),
         Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
         Fact::OffsetsCommitted { group, offsets } => {
-            let offsets = list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
+            let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
             consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }
         Fact::RecordsShared { partition, first_offset, last_offset, member, change, .. } => {
@@ -308,7 +310,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             controller("refuses to register %0: %1", "%0 등록 거부: %1", &[Broker(*broker), Code(&error.name())])
         }
         Fact::BrokerFenced { broker, silent: Some(silent) } => {
-            let args = [Broker(*broker), Text(&span(lang, *silent))];
+            let args = [Broker(*broker), Text(&format_duration_us(lang, *silent))];
             controller("fences %0: no heartbeat for %1", "%0|을 차단(fence): %1 동안 하트비트 없음", &args)
         }
         Fact::BrokerFenced { broker, silent: None } => controller("fences %0", "%0|을 차단(fence)", &[Broker(*broker)]),
@@ -381,7 +383,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             let (voice, mut said) = controller("refuses %0: %1", "%0 거부: %1", &[Code(request), Code(&error.name())]);
             if let Some(wrong) = config {
                 said = said.append(Rich::plain(". ")).append(invalid_config(lang, wrong));
-                if let Expectation::Name { nearest: Some(nearest), .. } = &wrong.expected {
+                if let ConfigRequirement::Name { nearest: Some(nearest), .. } = &wrong.expected {
                     said = said.append(say(lang, " The nearest known name is %0.", " 가장 가까운 이름은 %0입니다.", &[Code(nearest)]));
                 }
             }
@@ -401,12 +403,12 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::RecordsRemoved { partition, from, to, by } => {
             let gone = format_offset_range(partition, *from, *to - 1);
             match by {
-                RemovedBy::Retention => leader(
+                RemovalReason::Retention => leader(
                     "deletes %0: past the topic's retention time or size",
                     "%0 삭제: 토픽의 보관 기간이나 크기 제한을 넘음",
                     &[Code(&gone)],
                 ),
-                RemovedBy::DeleteRecords => leader("deletes %0 on request", "요청에 따라 %0 삭제", &[Code(&gone)]),
+                RemovalReason::DeleteRecords => leader("deletes %0 on request", "요청에 따라 %0 삭제", &[Code(&gone)]),
             }
         }
         Fact::LogCompacted { partition, records } => leader(
@@ -418,7 +420,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             leader("can no longer write to log directory %0", "로그 디렉터리 %0에 더는 쓸 수 없음", &[Code(directory)])
         }
         Fact::DiskSlowed { latency } => {
-            you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&span(lang, *latency))])
+            you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&format_duration_us(lang, *latency))])
         }
         Fact::FaultInjected { api, client, fault } => (SubjectRole::You, injected(lang, api.name(), &name(*client), *fault)),
         Fact::Paused => leader("is paused", "일시 정지", &[]),
@@ -426,7 +428,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::LinkCut { both_ways: true, .. } => you("can no longer reach each other", "서로 연결 끊김", &[]),
         Fact::LinkCut { to, both_ways: false, .. } => you("can no longer reach %0", "%0|로 가는 패킷이 막힘", &[Name(&name(*to))]),
         Fact::LinkSlowed { latency, .. } => {
-            you("take %0 to reach each other", "메시지가 전달되는 데 %0 걸림", &[Text(&span(lang, *latency))])
+            you("take %0 to reach each other", "메시지가 전달되는 데 %0 걸림", &[Text(&format_duration_us(lang, *latency))])
         }
         Fact::LinkHealed { .. } => you("can reach each other again", "서로 다시 연결됨", &[]),
         Fact::ConnectionLost { to, why } => {
@@ -445,7 +447,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         }
         _ => who.to_owned(),
     };
-    Sentence { voice, who, said }
+    FactSentence { voice, who, said }
 }
 
 /// Describes a fault that was injected into a client's request.
@@ -456,13 +458,15 @@ fn injected(lang: Lang, api: &str, client: &str, fault: RequestFault) -> Rich {
         RequestFault::Error(error) => {
             say("refuses %1's %0 request with %2, as you asked", "지정하신 대로 %1의 %0 요청을 %2 오류로 거부", Code(&error.name()))
         }
-        RequestFault::Delay(CallPart::Request, by) => {
-            say("gets %1's %0 request %2 late, as you asked", "지정하신 대로 %1의 %0 요청을 %2 늦게 받음", Text(&span(lang, by)))
-        }
+        RequestFault::Delay(CallPart::Request, by) => say(
+            "gets %1's %0 request %2 late, as you asked",
+            "지정하신 대로 %1의 %0 요청을 %2 늦게 받음",
+            Text(&format_duration_us(lang, by)),
+        ),
         RequestFault::Delay(CallPart::Response, by) => say(
             "answers %1's %0 request %2 late, as you asked",
             "지정하신 대로 %1의 %0 요청에 보낸 응답이 %2 늦게 도착",
-            Text(&span(lang, by)),
+            Text(&format_duration_us(lang, by)),
         ),
         RequestFault::Lose(CallPart::Request) => say(
             "never gets %1's %0 request: the connection breaks, as you asked",

@@ -2,8 +2,8 @@
 
 use super::errors::expected_config_value;
 use super::say::{broker_names, say};
-use super::{Arg, Lang, Rich, Word, list};
-use crate::world::paste::{Paste, PasteError, PasteExpected, PastedBroker, PastedTopic, Remark};
+use super::{Arg, Lang, Rich, Word, format_list};
+use crate::world::paste::{ImportNote, PasteError, PasteExpected, PastedBroker, PastedCluster, PastedTopic};
 use crate::world::shell_scripts::ExportNote;
 
 /// How many brokers are listed by name.
@@ -65,7 +65,7 @@ pub fn cluster_size_label(lang: Lang, brokers: usize, partitions: usize) -> Stri
 /// The ids of the brokers found, and their racks if known.
 pub fn describe_brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
     let listed = brokers.iter().take(MAX_LISTED_BROKERS);
-    let mut ids = list(listed.clone().map(|broker| broker.id));
+    let mut ids = format_list(listed.clone().map(|broker| broker.id));
     if brokers.len() > MAX_LISTED_BROKERS {
         ids.push('…');
     }
@@ -75,7 +75,7 @@ pub fn describe_brokers(lang: Lang, brokers: &[PastedBroker]) -> Rich {
             racks.push(rack);
         }
     }
-    let racks = list(racks);
+    let racks = format_list(racks);
     let args = [Arg::Text(&brokers.len()), Arg::Text(&ids), Arg::Text(&racks)];
     if racks.is_empty() {
         say(lang, "Brokers: %0 (%1)", "브로커 %0대: %1", &args)
@@ -105,10 +105,10 @@ pub fn describe_unknown_partition(lang: Lang, name: &str, line: usize) -> Rich {
     say(lang, "%0: line %1", "%0: %1행", &[Arg::Text(&name), Arg::Text(&line)])
 }
 
-/// How the simulated cluster will differ from the pasted one, or what is unusual about it.
-pub fn describe_remark(lang: Lang, remark: &Remark) -> Rich {
+/// Describes a remark about a pasted cluster: an unusual property, or a way in which the simulated cluster will differ.
+pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
     match remark {
-        Remark::NotPreferred { partition, leader, preferred, is_in_isr } => {
+        ImportNote::NotPreferred { partition, leader, preferred, is_in_isr } => {
             let args = [Arg::Text(partition), Arg::Text(leader), Arg::Text(preferred)];
             if *is_in_isr {
                 say(
@@ -126,62 +126,62 @@ pub fn describe_remark(lang: Lang, remark: &Remark) -> Rich {
                 )
             }
         }
-        Remark::OutOfIsr { partition, brokers } => say(
+        ImportNote::OutOfIsr { partition, brokers } => say(
             lang,
             "%0: alive but not in the ISR: %1. The simulation keeps it that way until a restart",
             "%0: 살아 있지만 ISR에 없는 브로커: %1. 여기서는 재시작할 때까지 그대로 유지",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
-        Remark::Stopped { broker } => say(
+        ImportNote::Stopped { broker } => say(
             lang,
             "No leader has %0 in its ISR, so it is simulated as stopped",
             "%0|을 ISR에 둔 리더가 없음: 종료된 상태로 재현",
             &[Arg::Broker(*broker)],
         ),
-        Remark::Renumbered { ids } => say(
+        ImportNote::Renumbered { ids } => say(
             lang,
             "Broker ids only go up to 3000 here, so brokers %0 are renumbered from 1",
             "여기서는 id가 3000까지여서 브로커 %0|은 1번부터 번호를 새로 받음",
             &[Arg::Ids(ids)],
         ),
-        Remark::Undescribed { topic, partitions } => say(
+        ImportNote::Undescribed { topic, partitions } => say(
             lang,
             "%0: %1 partition|s without a readable line; simulated as in sync, on the brokers of the other partitions",
             "%0: 인식한 행이 없는 파티션 %1개. 여기서는 다른 파티션의 브로커에 모두 동기화된 상태로 재현",
             &[Arg::Code(topic), Arg::Text(partitions)],
         ),
-        Remark::Observers { partition, brokers } => say(
+        ImportNote::Observers { partition, brokers } => say(
             lang,
             "%0: %1 left out, because Apache Kafka has no observers",
             "%0: Apache Kafka에는 옵저버가 없어 %1 제외",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
-        Remark::UnknownConfig { name } => {
+        ImportNote::UnknownConfig { name } => {
             say(lang, "%0 is not a Kafka 4.4 configuration, and is left out", "%0: Kafka 4.4의 설정이 아니어서 제외", &[Arg::Code(name)])
         }
-        Remark::OutOfRange { name, value, taken } => say(
+        ImportNote::OutOfRange { name, value, taken } => say(
             lang,
             "%0: Kafka 4.4 no longer allows %1, so here it is %2",
             "%0: Kafka 4.4에서는 %1|을 쓸 수 없어 %2|로 대체",
             &[Arg::Code(name), Arg::Text(value), Arg::Text(taken)],
         ),
-        Remark::Differs { name } => say(
+        ImportNote::Differs { name } => say(
             lang,
             "%0 differs between brokers: the first value is used for all",
             "%0: 브로커마다 값이 달라 첫 번째 값을 모두에 적용",
             &[Arg::Code(name)],
         ),
-        Remark::NoPartitions { topic } => {
+        ImportNote::NoPartitions { topic } => {
             say(lang, "%0 is left out, because none of its partitions is described", "%0: 파티션 행이 없어 제외", &[Arg::Code(topic)])
         }
-        Remark::Voters { ids } => {
+        ImportNote::Voters { ids } => {
             say(lang, "Voters %0 are renumbered from 3001", "투표자 %0|은 여기서 3001번부터 번호를 새로 받음", &[Arg::Ids(ids)])
         }
     }
 }
 
 /// Says whether the pasted cluster can be loaded. `refused` is the error, if building it failed.
-pub fn describe_load_status(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
+pub fn describe_load_status(lang: Lang, paste: &PastedCluster, refused: Option<&str>) -> Rich {
     let nothing = Word::NothingLoaded.of(lang);
     let args = [Arg::Text(&(paste.relevant_line_count() - paste.error_count())), Arg::Text(&paste.relevant_line_count())];
     if let Some(refused) = refused {
@@ -207,7 +207,7 @@ pub fn describe_load_status(lang: Lang, paste: &Paste, refused: Option<&str>) ->
     }
 }
 
-/// The note below the scripts that says what the user has to fill in.
+/// The note below the exported scripts. It says which values the user has to fill in.
 pub fn fill_in_note(lang: Lang) -> Rich {
     say(
         lang,

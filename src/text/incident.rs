@@ -2,11 +2,16 @@
 
 use super::in_out::and_more_label;
 use super::say::say;
-use super::{Arg, Lang, Rich, broker_names, date, fill, format_duration_ms, list, time_of_day, time_of_day_short};
+use super::{
+    Arg, Lang, Rich, broker_names, fill_template, format_date, format_duration_ms, format_list, format_time_of_day,
+    format_time_of_day_short,
+};
 use crate::incident::events::{BrokerEvent, IncidentEvent, events};
 use crate::incident::replica::ClusterHealth;
-use crate::incident::report::{AbsenceReason, ControllerFailover, IncidentReport, IndexedPartition, Outage, Period, Risk, RiskyElection};
-use crate::incident::simulate::Simulation;
+use crate::incident::report::{
+    AbsenceReason, ControllerFailover, ElectionRisk, IncidentPeriod, IncidentReport, IndexedPartition, Outage, RiskyElection,
+};
+use crate::incident::simulate::IncidentSimulation;
 use crate::incident::why::{ChangeCause, ExplainedChange, explain_change};
 use crate::incident::{DamageKind, FileDamage, Incident, ReadLogError};
 use crate::kafka::metadata::BrokerRegistration;
@@ -46,7 +51,7 @@ pub fn describe_read_error(lang: Lang, refused: &ReadLogError) -> String {
     }
 }
 
-/// The error for finding several logs where one is expected.
+/// The error message for input that contains several metadata logs instead of one.
 pub fn several_logs_error(lang: Lang, folders: &str, count: usize) -> String {
     match lang {
         Lang::En => format!("found {count} metadata logs, expected one: choose among {folders}"),
@@ -154,28 +159,28 @@ pub fn format_partitions(lang: Lang, incident: &Incident, ids: &[IndexedPartitio
         counted += run;
         rest = &rest[run..];
         if pieces.len() == MAX_ITEMS && !rest.is_empty() {
-            return format!("{} {}", list(pieces), and_more_label(lang, ids.len() - counted));
+            return format!("{} {}", format_list(pieces), and_more_label(lang, ids.len() - counted));
         }
     }
-    list(pieces)
+    format_list(pieces)
 }
 
 /// Formats a period with its duration. `from` and `to` are in milliseconds since 1970; the date is repeated only if it differs.
 pub fn format_period(lang: Lang, from: i64, to: i64) -> String {
-    let (first, last) = (date(from), date(to));
+    let (first, last) = (format_date(from), format_date(to));
     if from == to {
-        return format!("{first} {} UTC", time_of_day(from));
+        return format!("{first} {} UTC", format_time_of_day(from));
     }
-    let last = if first == last { time_of_day(to) } else { format!("{last} {}", time_of_day(to)) };
-    format!("{first} {}–{last} UTC · {}", time_of_day(from), format_duration_ms(to - from, lang))
+    let last = if first == last { format_time_of_day(to) } else { format!("{last} {}", format_time_of_day(to)) };
+    format!("{first} {}–{last} UTC · {}", format_time_of_day(from), format_duration_ms(to - from, lang))
 }
 
 // ---- simulating the incident
 
 /// Introduces a simulation of the incident, and suggests what to try in it.
-pub fn simulation_intro(lang: Lang, simulation: &Simulation) -> Rich {
-    let Simulation { time, failing, omitted_topics: left_out, .. } = simulation;
-    let (time, brokers) = (time_of_day_short(*time), broker_names(lang, failing));
+pub fn simulation_intro(lang: Lang, simulation: &IncidentSimulation) -> Rich {
+    let IncidentSimulation { time, failing, omitted_topics: left_out, .. } = simulation;
+    let (time, brokers) = (format_time_of_day_short(*time), broker_names(lang, failing));
     let (en, ko) = match failing.len() {
         0 => (
             "This is your cluster as it was at %0. Its logs are empty, so what was lost before is not counted here.",
@@ -194,14 +199,14 @@ pub fn simulation_intro(lang: Lang, simulation: &Simulation) -> Rich {
         0 => "",
         _ => lang.pick(" Topics left out, because they are too large: %2.", " 너무 커서 제외한 토픽: %2개."),
     };
-    fill(&(lang.pick(en, ko).to_owned() + too_large), &[Arg::Name(&time), Arg::Name(&brokers), Arg::Text(left_out)])
+    fill_template(&(lang.pick(en, ko).to_owned() + too_large), &[Arg::Name(&time), Arg::Name(&brokers), Arg::Text(left_out)])
 }
 
 // ---- the report
 
-/// The category of a report section, worst first.
+/// The category of a report section. The variants are ordered from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Harm {
+pub enum HarmCategory {
     Lost,
     /// The last leader came back, so normally no records are lost.
     Safe,
@@ -212,14 +217,14 @@ pub enum Harm {
     Controller,
 }
 
-/// A line of the report, which links to an instant.
+/// A line of the incident report. Each line links to an instant in the metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IncidentLine {
     /// The line's subject: partitions, a broker or a controller.
     pub who: String,
     pub partitions: Vec<IndexedPartition>,
     pub time: i64,
-    /// The instant that this line links to, as the number of the log's changes applied by then.
+    /// The instant that this line links to, given as the number of metadata changes applied up to that instant.
     pub after: usize,
     /// The start and end in milliseconds since 1970, if the line describes a period.
     pub span: Option<(i64, i64)>,
@@ -228,7 +233,7 @@ pub struct IncidentLine {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IncidentSection {
-    pub harm: Harm,
+    pub harm: HarmCategory,
     /// The number of partitions, brokers or changes in the section. It is displayed directly before the title.
     pub count: usize,
     pub title: Rich,
@@ -241,7 +246,7 @@ pub struct IncidentSection {
 const MAX_SECTION_LINES: usize = 100;
 
 impl IncidentSection {
-    fn new(harm: Harm, count: usize, title: Rich, lines: impl ExactSizeIterator<Item = IncidentLine>) -> IncidentSection {
+    fn new(harm: HarmCategory, count: usize, title: Rich, lines: impl ExactSizeIterator<Item = IncidentLine>) -> IncidentSection {
         IncidentSection {
             harm,
             count,
@@ -253,7 +258,7 @@ impl IncidentSection {
 }
 
 /// The sections of the report, worst first.
-pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<IncidentSection> {
+pub fn report_sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec<IncidentSection> {
     let section = |harm, outages: &[Outage], (subject, en, ko), says: &Rich| {
         let count = count_partitions(outages);
         let lines = outages.iter().map(|outage| IncidentLine {
@@ -276,10 +281,10 @@ pub fn sections(lang: Lang, incident: &Incident, report: &IncidentReport) -> Vec
     };
     vec![
         lost(lang, incident, &report.elections),
-        section(Harm::Offline, &report.offline, offline, &Rich::default()),
-        section(Harm::UnderMinIsr, &report.under_min_isr, short, &refused),
+        section(HarmCategory::Offline, &report.offline, offline, &Rich::default()),
+        section(HarmCategory::UnderMinIsr, &report.under_min_isr, short, &refused),
         // Running on a single copy lost no data, but one more failure could have.
-        section(Harm::SingleCopy, &report.single_in_sync, ("partition|partitions", en, ko), &Rich::default()),
+        section(HarmCategory::SingleCopy, &report.single_in_sync, ("partition|partitions", en, ko), &Rich::default()),
         away(lang, incident, report),
         controllers(lang, report),
     ]
@@ -293,11 +298,11 @@ fn count_partitions(outages: &[Outage]) -> usize {
 fn title(lang: Lang, count: usize, subject: &str, rest: &str, ko: &str) -> Rich {
     let (one, many) = subject.split_once('|').unwrap_or((subject, subject));
     let en = format!("{} {rest}", if count == 1 { one } else { many });
-    fill(if lang == Lang::En { &en } else { ko }, &[])
+    fill_template(if lang == Lang::En { &en } else { ko }, &[])
 }
 
 /// A report line that links to the start of a period.
-fn line(incident: &Incident, span: &Period) -> IncidentLine {
+fn line(incident: &Incident, span: &IncidentPeriod) -> IncidentLine {
     let after = span.began.map_or(incident.initial_moments, |moment| incident.changes_in_same_batch(moment).end);
     IncidentLine { time: span.from, after, span: Some((span.from, span.to)), ..IncidentLine::default() }
 }
@@ -315,28 +320,28 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
     for election in elections {
         let ids = &election.partitions;
         match election.risk {
-            Risk::Unclean { from, to, all } => {
+            ElectionRisk::Unclean { from, to, all } => {
                 lost.extend(ids);
                 let says = unclean(lang, incident, election, (from, to), all);
                 lines.push(line(election, format_partitions(lang, incident, ids), ids.clone(), says));
             }
-            Risk::Crashed => safe.extend(ids),
+            ElectionRisk::Crashed => safe.extend(ids),
         }
     }
-    // Where the last leader came back, normally nothing is lost, so a single line covers all such partitions.
+    // A partition whose last leader came back normally loses nothing, so a single line covers all such partitions.
     let safe = Vec::from_iter(safe.difference(&lost).copied());
     let is_safe = lost.is_empty();
     let (harm, count, en, ko) = match is_safe {
         true => (
-            Harm::Safe,
+            HarmCategory::Safe,
             safe.len(),
             "lost nothing, unless a host lost power or its disk",
             "호스트의 전원이나 디스크까지 나가지 않았다면 유실이 없는 파티션",
         ),
-        false => (Harm::Lost, lost.len(), "may have lost acknowledged records", "ack를 받은 레코드가 유실됐을 수 있는 파티션"),
+        false => (HarmCategory::Lost, lost.len(), "may have lost acknowledged records", "ack를 받은 레코드가 유실됐을 수 있는 파티션"),
     };
     let mut section = IncidentSection::new(harm, count, title(lang, count, "partition|partitions", en, ko), lines.into_iter());
-    if let Some(first) = elections.iter().find(|election| election.risk == Risk::Crashed).filter(|_| !safe.is_empty()) {
+    if let Some(first) = elections.iter().find(|election| election.risk == ElectionRisk::Crashed).filter(|_| !safe.is_empty()) {
         let (who, says) = recovered_partitions(lang, incident, &safe, is_safe);
         section.lines.push(line(first, who, safe, says));
     }
@@ -345,7 +350,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[RiskyElection]) -> Inciden
 
 /// Describes which records an unclean election may have lost, and what triggered it.
 fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to): (i64, i64), all: bool) -> Rich {
-    let (from, to, leader) = (time_of_day(from), time_of_day(to), format!("broker-{}", election.leader));
+    let (from, to, leader) = (format_time_of_day(from), format_time_of_day(to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
             "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader. With `acks=1`, records from just before are at risk too.",
@@ -365,7 +370,7 @@ fn unclean(lang: Lang, incident: &Incident, election: &RiskyElection, (from, to)
             " unclean 선출을 수동으로 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
         ),
     };
-    fill(&(lang.pick(en, ko).to_owned() + who), &[Arg::Name(&from), Arg::Name(&to), Arg::Name(&leader)])
+    fill_template(&(lang.pick(en, ko).to_owned() + who), &[Arg::Name(&from), Arg::Name(&to), Arg::Name(&leader)])
 }
 
 /// The partitions whose last leader died and came back, and what that means for their records.
@@ -432,7 +437,7 @@ fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSec
         IncidentLine { who: format!("broker-{}", absence.broker), text: says, ..line(incident, &absence.span) }
     });
     let title = title(lang, count, "broker was|brokers were", "away", "이탈한 브로커");
-    let mut section = IncidentSection::new(Harm::BrokerAway, count, title, lines);
+    let mut section = IncidentSection::new(HarmCategory::BrokerAway, count, title, lines);
     section.lines.extend(report.total_outages.iter().take(MAX_SECTION_LINES).map(|span| IncidentLine {
         who: lang.pick("all brokers", "모든 브로커").to_owned(),
         text: Rich::plain(lang.pick("No broker was left.", "남은 브로커가 없었습니다.")),
@@ -441,8 +446,8 @@ fn away(lang: Lang, incident: &Incident, report: &IncidentReport) -> IncidentSec
     section
 }
 
-/// If there is no active controller for this long, broker failures can be missing from the log. An active controller writes every half
-/// second.
+/// The shortest period without an active controller during which broker failures can go unrecorded in the log. An active controller writes
+/// every half second.
 const LONG_CONTROLLER_GAP_MS: i64 = 2_000;
 
 fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
@@ -463,12 +468,12 @@ fn controllers(lang: Lang, report: &IncidentReport) -> IncidentSection {
         if silent_for >= LONG_CONTROLLER_GAP_MS {
             says += lang.pick(" Any failure in that time was noticed only later.", " 그동안 일어난 장애는 나중에야 감지됐습니다.");
         }
-        let (time, says) = (handover.silent_since.unwrap_or(handover.time), fill(&says, &args));
+        let (time, says) = (handover.silent_since.unwrap_or(handover.time), fill_template(&says, &args));
         IncidentLine { who: other.clone(), partitions: Vec::new(), time, after: handover.moment + 1, span: silence, text: says }
     };
     let count = report.controller_failovers.len();
     let title = title(lang, count, "change|changes", "of the active controller", "활성 컨트롤러가 바뀐 횟수");
-    IncidentSection::new(Harm::Controller, count, title, report.controller_failovers.iter().map(line))
+    IncidentSection::new(HarmCategory::Controller, count, title, report.controller_failovers.iter().map(line))
 }
 
 /// Notes on the report's assumptions and on what the log can't show.
@@ -479,7 +484,7 @@ pub fn report_notes(lang: Lang, incident: &Incident, report: &IncidentReport) ->
         notes.push(say(lang, "All of rack %0 was away at once: %1.", "랙 %0 전체가 동시에 없었습니다: %1.", &args));
     }
     if !report.topics_needing_all_replicas.is_empty() {
-        let args = [Arg::Code(&list(&report.topics_needing_all_replicas))];
+        let args = [Arg::Code(&format_list(&report.topics_needing_all_replicas))];
         notes.push(say(
             lang,
             "`min.insync.replicas` equals the number of replicas: %0. If any of their brokers fails, writes with `acks=all` stop.",
@@ -651,7 +656,7 @@ pub fn partition_state_label(lang: Lang, state: &PartitionRegistration) -> Strin
     }
 }
 
-/// Why a partition changed. Where the log allows two causes, both are named.
+/// Describes why a partition changed. If the log is consistent with two causes, both are named.
 pub fn describe_cause(lang: Lang, step: &ExplainedChange) -> Rich {
     let leader = [Arg::Broker(step.after.leader)];
     let isr_before = step.before.as_ref().map_or(&[][..], |before| &before.isr);
@@ -665,7 +670,7 @@ pub fn describe_cause(lang: Lang, step: &ExplainedChange) -> Rich {
                 AbsenceReason::Fenced => lang.pick("%0 is fenced. ", "%0|이 차단됩니다. "),
                 _ => lang.pick("%0 is fenced: its session expired. ", "%0의 세션이 만료되어 차단됩니다. "),
             };
-            fill(&(what.to_owned() + fencing_cause(lang, gone, same_process)), &[Arg::Broker(id)])
+            fill_template(&(what.to_owned() + fencing_cause(lang, gone, same_process)), &[Arg::Broker(id)])
         }
         ChangeCause::Stopped(id) => say(lang, "%0 shuts down cleanly.", "%0|이 정상 종료합니다.", &[Arg::Broker(id)]),
         ChangeCause::Registered(id) => say(
@@ -722,7 +727,7 @@ const MAX_MARKDOWN_EVENTS: usize = 500;
 /// The report and everything that happened, as Markdown.
 pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport) -> String {
     let mut text = format!("# {}\n\n", lang.pick("Incident report", "장애 보고서"));
-    let sections = sections(lang, incident, report);
+    let sections = report_sections(lang, incident, report);
     if let Some((from, to)) = incident_period(&sections) {
         text += &format!("{}\n", format_period(lang, from, to));
     } else {
@@ -734,7 +739,7 @@ pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport)
             let length = line.span.map_or(String::new(), |(from, to)| format!(", {}", format_duration_ms(to - from, lang)));
             let says = line.text.to_markdown();
             let colon = if says.is_empty() { "" } else { ": " };
-            text += &format!("- {}{length}: **{}**{colon}{says}\n", time_of_day(line.time), line.who);
+            text += &format!("- {}{length}: **{}**{colon}{says}\n", format_time_of_day(line.time), line.who);
         }
         if section.omitted > 0 {
             text += &format!("- {}\n", and_more_label(lang, section.omitted));
@@ -751,7 +756,7 @@ pub fn markdown_report(lang: Lang, incident: &Incident, report: &IncidentReport)
             text += &format!("- {}\n", say(lang, "no changes for %0", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
         }
         last = Some(told.times.1);
-        text += &format!("- {}: {}\n", time_of_day(told.times.0), describe_event(lang, incident, told).join("; "));
+        text += &format!("- {}: {}\n", format_time_of_day(told.times.0), describe_event(lang, incident, told).join("; "));
     }
     if left > 0 {
         text += &format!("- {}\n", and_more_label(lang, left));

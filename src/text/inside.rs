@@ -1,8 +1,8 @@
-//! The sentences of the detail views. Each row has a sentence that a screen reader reads in place of the row's cells.
+//! The texts of the detail views. Each row has an accessible name, which a screen reader announces instead of the row's cells.
 
-use super::rich::{Arg, Rich, list};
+use super::rich::{Arg, Rich, format_list};
 use super::say::{explain, say};
-use super::{Lang, clock, format_position, span};
+use super::{Lang, format_clock, format_duration_us, format_position};
 use crate::kafka::clients::producer::BatchState;
 use crate::kafka::fact::ShareChange;
 use crate::kafka::record::share::RecordState;
@@ -110,7 +110,11 @@ pub fn connection_label(lang: Lang, connection: &ConnectionView, slots: usize) -
 
 /// The accessible name of a batch's timer. `left` is its remaining time in microseconds, if it is running.
 pub fn timer_label(lang: Lang, timer: &BatchTimer, left: Option<i64>) -> String {
-    let args = [Arg::Text(&timer.name), Arg::Text(&span(lang, timer.length)), Arg::Text(&span(lang, left.unwrap_or(0)))];
+    let args = [
+        Arg::Text(&timer.name),
+        Arg::Text(&format_duration_us(lang, timer.length)),
+        Arg::Text(&format_duration_us(lang, left.unwrap_or(0))),
+    ];
     match left {
         Some(_) => say(lang, "%0 of %1: %2 left", "%0 %1: %2 남음", &args),
         None => say(lang, "%0 of %1: not running", "%0 %1: 작동하지 않음", &args),
@@ -164,7 +168,8 @@ pub fn describe_batch_status(lang: Lang, life: &BatchLifecycle) -> (Rich, Rich) 
         BatchState::Failed(error) => error.name(),
         _ => life.error.map_or("–", |error| error.name()),
     };
-    let (left, took) = (span(lang, ends_at.map_or(0, |at| at - life.until)), span(lang, life.until - life.created_at));
+    let (left, took) =
+        (format_duration_us(lang, ends_at.map_or(0, |at| at - life.until)), format_duration_us(lang, life.until - life.created_at));
     explain(lang, en, ko, &[Arg::Code(&life.partition), Arg::Text(&left), Arg::Text(&took), Arg::Code(&error)])
 }
 
@@ -184,7 +189,7 @@ pub fn transaction_state_label(lang: Lang, state: TransactionPhase) -> &'static 
 /// The accessible name of a transactional id's row.
 pub fn transaction_row_label(lang: Lang, id: &str, transactions: &[TransactionSpan]) -> String {
     let one = |one: &TransactionSpan| format!("{} {}–{}", transaction_state_label(lang, one.state), one.first_offset, one.last_offset);
-    format!("{id}: {}", list(transactions.iter().map(one)))
+    format!("{id}: {}", format_list(transactions.iter().map(one)))
 }
 
 /// The accessible name of the log's row.
@@ -240,7 +245,7 @@ pub fn visibility_summary(lang: Lang, view: &TransactionInside) -> (Rich, Rich) 
         ),
         None => ("It is decided, but consumers can't see its marker yet.", "결과는 정해졌지만 마커가 아직 보이지 않습니다."),
     };
-    let aborted_from = clock(holds.aborted_from.unwrap_or(EPOCH) - EPOCH);
+    let aborted_from = format_clock(holds.aborted_from.unwrap_or(EPOCH) - EPOCH);
     let args = [Arg::Name(&holds.id), Arg::Text(&holds.offsets), partition, Arg::Text(&holds.others), Arg::Text(&aborted_from)];
     explain(lang, [en, why], [ko, ko_why], &args)
 }
@@ -277,7 +282,8 @@ pub fn fenced_label(lang: Lang, error: Option<&str>) -> Rich {
 
 // ---- share groups
 
-/// The name of a record's state in a share group. `state` is `None` if the group has not reached the record, or started after it.
+/// The name of a record's state in a share group. `state` is `None` if the group has not reached the record yet, or if the record precedes
+/// the group's starting offset.
 pub fn record_state_label(lang: Lang, state: Option<RecordState>) -> &'static str {
     let Some(state) = state else { return lang.pick("not read by the group", "그룹이 읽지 않음") };
     match state {
@@ -327,7 +333,7 @@ pub fn share_member_label(lang: Lang, member: &ShareMemberView) -> String {
             lang,
             "%0 holds %1 record|s; the first lock expires in %2",
             "%0: 레코드 %1개 처리 중, 첫 잠금은 %2 뒤 만료",
-            &[Arg::Text(&member.name), Arg::Text(&count), Arg::Text(&span(lang, left))],
+            &[Arg::Text(&member.name), Arg::Text(&count), Arg::Text(&format_duration_us(lang, left))],
         ),
         None => say(lang, "%0 holds nothing", "%0: 처리 중인 레코드 없음", &[Arg::Text(&member.name)]),
     }
@@ -414,7 +420,7 @@ pub fn describe_share_record(lang: Lang, story: &DeliveryHistory, limit: i32) ->
         }
     };
     let holder = story.holder.as_ref();
-    let (name, left) = (holder.map_or("", |holder| &holder.name), span(lang, holder.map_or(0, |holder| holder.left)));
+    let (name, left) = (holder.map_or("", |holder| &holder.name), format_duration_us(lang, holder.map_or(0, |holder| holder.left)));
     let args = [
         Arg::Code(&format_position(&story.partition, story.offset)),
         Arg::Text(&count),

@@ -1,6 +1,6 @@
 //! Chooses Korean particles by the last sound of the word before them, whether that is Hangul, a number or a Latin name.
 
-/// A particle with two forms.
+/// A Korean particle that has two forms. The last sound of the preceding word selects the form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Particle {
     /// 은 or 는.
@@ -15,7 +15,7 @@ pub enum Particle {
     To,
 }
 
-/// The last sound of a word, as far as particles depend on it.
+/// The last sound of a word, classified by the particle form that it requires.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FinalSound {
     Vowel,
@@ -23,7 +23,7 @@ enum FinalSound {
     Consonant,
 }
 
-/// The form of a particle after `word`.
+/// Returns the form of the particle `which` that must follow `word`.
 pub fn particle(word: &str, which: Particle) -> &'static str {
     let (after_consonant, after_vowel) = match which {
         Particle::Topic => ("은", "는"),

@@ -4,7 +4,7 @@ use super::say::say;
 use super::{Arg, Lang, Rich};
 use crate::scene::inside::keys::{KeyClient, KeyCounts, KeyMovement, KeyPlacement, KeyRow};
 
-/// How many keys two clients send to different partitions.
+/// Says for how many keys the two clients choose different partitions.
 pub fn describe_differing_keys(lang: Lang, placed: &KeyPlacement) -> Rich {
     let args = [Arg::Name(&placed.differ), Arg::Name(&placed.places.len())];
     match placed.differ {
@@ -18,7 +18,7 @@ pub fn describe_differing_keys(lang: Lang, placed: &KeyPlacement) -> Rich {
     }
 }
 
-/// The number of records and keys, as in `262 records, 40 keys`, and how many lines were left out.
+/// The label for the number of records and keys, as in `262 records, 40 keys`. It also says how many input lines were left out.
 pub fn key_count_label(lang: Lang, keys: &KeyCounts) -> String {
     let args = [Arg::Text(&keys.records), Arg::Text(&keys.rows.len()), Arg::Text(&keys.left_out)];
     match keys.left_out {
@@ -93,12 +93,12 @@ pub fn partitioner_fix_hint(lang: Lang) -> Rich {
     )
 }
 
-/// The number of keys that are not shown.
+/// The label that says how many more keys are not shown.
 pub fn more_keys_label(lang: Lang, count: usize) -> String {
     say(lang, "%0 more keys", "키 %0개 더 보기", &[Arg::Text(&count)]).text()
 }
 
-/// The accessible name of the diagram of moving keys.
+/// The accessible name of the diagram that shows which keys move to another partition.
 pub fn movement_diagram_label(lang: Lang, from: u32, to: u32) -> String {
     say(lang, "from %0 to %1 partition|s", "파티션 %0개에서 %1개로", &[Arg::Text(&from), Arg::Text(&to)]).text()
 }

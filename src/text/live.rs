@@ -3,7 +3,7 @@
 use super::say::{explain, say};
 use super::{Arg, Lang, Rich};
 
-/// Says how long ago the shown instant was, given a formatted duration such as `18.3 s`.
+/// Says how long ago the displayed instant was. `span` is a formatted duration such as `18.3 s`.
 pub fn time_ago_label(lang: Lang, span: &str) -> String {
     say(lang, "%0 ago", "%0 전", &[Arg::Text(&span)]).text()
 }

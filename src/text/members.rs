@@ -2,7 +2,7 @@
 
 use super::facts::format_offset_range;
 use super::say::{explain, say};
-use super::time::clock;
+use super::time::format_clock;
 use super::{Arg, Lang, Rich};
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
@@ -40,7 +40,8 @@ pub fn category_label(lang: Lang, glance: MemberCategory) -> String {
     }
 }
 
-/// The label for `members` members with `partitions` partitions each. If `is_short`, it is only the number of members.
+/// A label such as "3 with 2 partitions", which counts the members that own that many partitions. If `is_short`, the label is only the
+/// member count.
 pub fn assignment_size_label(lang: Lang, partitions: usize, members: usize, is_short: bool) -> String {
     let args = [Arg::Text(&members), Arg::Text(&partitions)];
     match partitions {
@@ -61,7 +62,7 @@ pub fn describe_read_rate(lang: Lang, tile: &MemberTile) -> Rich {
 /// Describes records that were read twice, and why. `name` returns the name of a client.
 pub fn describe_reread(lang: Lang, again: &Reread, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
     let records = format_offset_range(&again.partition, again.first, again.last);
-    let (before_at, at) = (clock(again.previous_read_at - EPOCH), clock(again.at - EPOCH));
+    let (before_at, at) = (format_clock(again.previous_read_at - EPOCH), format_clock(again.at - EPOCH));
     let (before, by) = (name(again.previous_reader), name(again.reader));
     let args = [Arg::Name(&before), Arg::Code(&records), Arg::Text(&before_at), Arg::Name(&by), Arg::Text(&at)];
     if again.previous_reader == again.reader {

@@ -33,12 +33,12 @@ mod what_if;
 mod why;
 mod words;
 
-pub use account::{Impact, MIN_REPORTED_WAIT_DURATION, ReportLine, client_lines, loss_line, since_label, wait_explanations};
+pub use account::{MIN_REPORTED_WAIT_DURATION, PartitionImpact, ReportLine, client_lines, loss_line, since_label, wait_explanations};
 pub use caption::{caption_reading_time, describe_caption, pace_reason_label, reading_time};
 pub use configs::{ConfigEffect, describe_config_effect};
 pub use errors::{describe_line_error, describe_link_error};
 use facts::format_position;
-pub use facts::{Sentence, SubjectRole, describe_fact, new_facts_label};
+pub use facts::{FactSentence, SubjectRole, describe_fact, new_facts_label};
 pub use help::help;
 pub use josa::{Particle, particle};
 pub use live::{
@@ -49,14 +49,17 @@ pub use questions::{
     answered_count_label, describe_command, describe_election, leader_hint, next_leader_question, question_number_label,
     queued_command_caption, result_announcement, variant_name,
 };
-pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill, ids, list};
+pub use rich::{Arg, PieceStyle, Rich, RichPiece, fill_template, format_ids, format_list};
 pub use runs::{
     branch_name, describe_open_error, empty_branch_name, incident_run_name, link_copied_notice, shared_run_notice, simulated_branch_name,
 };
 pub use say::*;
 pub use state::*;
 pub use terms::Term;
-pub use time::{clock, clock_short, date, format_duration_ms, format_speed, local_time, span, time_of_day, time_of_day_short};
+pub use time::{
+    format_clock, format_clock_short, format_date, format_duration_ms, format_duration_us, format_local_time, format_speed,
+    format_time_of_day, format_time_of_day_short,
+};
 pub use waiting::describe_wait_reason;
 pub use what_if::{
     describe_assumed_traffic, describe_measured_duration, failing_brokers_label, failure_duration_label, inject_failure_label,
@@ -92,7 +95,7 @@ impl Lang {
     }
 
     /// Picks this language's text from an English and Korean pair.
-    pub fn of(self, [en, ko]: &[String; 2]) -> &str {
+    pub fn select(self, [en, ko]: &[String; 2]) -> &str {
         self.pick(en.as_str(), ko)
     }
 }

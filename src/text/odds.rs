@@ -2,7 +2,7 @@
 
 use super::say::say;
 use super::search::format_thousands;
-use super::{Arg, Lang, Rich, Word, clock};
+use super::{Arg, Lang, Rich, Word, format_clock};
 use crate::search::odds::{Disruption, FORKS_PER_INSTANT, OddsPlan};
 use crate::sim::Micros;
 
@@ -61,7 +61,7 @@ pub fn confidence_interval_label(lang: Lang, [lost, runs]: [usize; 2]) -> String
     say(lang, "%2 confidence interval: %0 to %1", "%2 신뢰 구간: %0~%1", &args).text()
 }
 
-/// The phrase that is displayed after a number of runs and says whether they lost a record. `runs` selects singular or plural.
+/// The phrase that says whether runs lost a record. It is displayed after the run count `runs`, which selects singular or plural.
 pub fn outcome_label(lang: Lang, loses: bool, runs: usize) -> &'static str {
     match (loses, runs) {
         (true, 1) => lang.pick("loses an acknowledged record", "ack를 받은 레코드 유실"),
@@ -81,7 +81,7 @@ pub fn describe_result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
     say(lang, en, ko, &args).text()
 }
 
-/// The name of a run that was opened.
+/// The name given to one of the sampled runs when the user opens it.
 pub fn run_name(lang: Lang, of: &Disruption, number: u64) -> String {
     format!("{} {}", disruption_label(lang, of), number + 1)
 }
@@ -100,7 +100,7 @@ pub fn describe_point_of_no_return(lang: Lang, at: Option<Micros>) -> Rich {
     let Some(at) = at else {
         return Rich::plain(lang.pick("Looking for the point of no return…", "유실을 피할 수 없게 된 시점을 찾는 중…"));
     };
-    let args = [Arg::Text(&clock(at)), Arg::Text(&FORKS_PER_INSTANT)];
+    let args = [Arg::Text(&format_clock(at)), Arg::Text(&FORKS_PER_INSTANT)];
     say(lang, "From %0 on, the record was lost in all %1 reruns.", "%0부터는 %1번을 다시 실행해도 매번 유실됐습니다.", &args)
 }
 

@@ -1,7 +1,7 @@
 //! The texts about external clients.
 
 use super::say::say;
-use super::{Arg, Lang, span};
+use super::{Arg, Lang, format_duration_us};
 use crate::scene::view::AckView;
 use crate::sim::MILLISECOND;
 
@@ -11,9 +11,9 @@ pub fn ack_status_label(lang: Lang, ack: AckView) -> Option<(&'static str, Strin
         AckView::None => None,
         AckView::Last(..MILLISECOND) => Some((lang.pick("last ack", "마지막 ack"), lang.pick("just now", "방금").to_owned())),
         AckView::Last(ago) => {
-            Some((lang.pick("last ack", "마지막 ack"), say(lang, "%0 ago", "%0 전", &[Arg::Text(&span(lang, ago))]).text()))
+            Some((lang.pick("last ack", "마지막 ack"), say(lang, "%0 ago", "%0 전", &[Arg::Text(&format_duration_us(lang, ago))]).text()))
         }
-        AckView::Missing(waits) => Some((lang.pick("no ack for", "ack 없음"), span(lang, waits))),
+        AckView::Missing(waits) => Some((lang.pick("no ack for", "ack 없음"), format_duration_us(lang, waits))),
     }
 }
 
@@ -32,7 +32,7 @@ pub fn acks_and_rate_label(lang: Lang, acks: i16, per_second: i64) -> String {
     }
 }
 
-/// The number of clients that have no card of their own.
+/// The label "and 3 more", which counts the clients that have no card of their own.
 pub fn more_clients_label(lang: Lang, count: usize) -> String {
     say(lang, "and %0 more", "외 %0개", &[Arg::Text(&count)]).text()
 }

@@ -4,8 +4,8 @@ use super::account::significant_wait;
 use super::facts::format_position;
 use super::members::describe_reread;
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, clock, span};
-use crate::lab::review::Review;
+use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us};
+use crate::lab::review::RunReview;
 use crate::sim::{EPOCH, NodeId};
 use crate::world::account::{ClientErrorCount, ClientWait, ReportedClient, WorstCase};
 use crate::world::command::Promise;
@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 /// States a promise as a sentence.
 pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
-    let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&span(lang, us))]);
+    let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&format_duration_us(lang, us))]);
     match promise {
         Promise::NothingLost => say(lang, "No acknowledged record is lost", "ack를 받은 레코드는 유실되지 않음", &[]),
         Promise::NothingReadLost => say(lang, "No record is lost after it was read", "읽은 레코드는 유실되지 않음", &[]),
@@ -35,7 +35,7 @@ pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
 pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
     let at = |case: &WorstCase| if case.offset < 0 { case.partition.to_string() } else { format_position(&case.partition, case.offset) };
     let first = verdict.worst.as_ref().map(at).unwrap_or_default();
-    let lasts = span(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
+    let lasts = format_duration_us(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
     let reader = match verdict.worst.as_ref().and_then(|case| case.reader.as_ref()) {
         Some(ReportedClient::Group(group)) => group.clone(),
         Some(ReportedClient::Consumer(node) | ReportedClient::Producer(node)) => name(*node),
@@ -93,7 +93,7 @@ pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(Nod
 }
 
 /// How many promises a run broke.
-pub fn broken_count_label(lang: Lang, review: &Review) -> String {
+pub fn broken_count_label(lang: Lang, review: &RunReview) -> String {
     let broken = review.verdicts.iter().filter(|verdict| !verdict.is_kept).count();
     let args = [Arg::Text(&broken), Arg::Text(&review.verdicts.len())];
     match broken {
@@ -102,9 +102,9 @@ pub fn broken_count_label(lang: Lang, review: &Review) -> String {
     }
 }
 
-/// The whole report as text: the verdicts, then the errors and waits that clients saw. Reports of two runs of the same test differ only in
-/// their times.
-pub fn format_report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> String {
+/// Formats the whole report as text: the verdicts, then the errors and waits that clients saw. Repeating a test changes only the times in
+/// its report.
+pub fn format_report(lang: Lang, review: &RunReview, name: impl Fn(NodeId) -> Rc<str>) -> String {
     let mut lines = vec![broken_count_label(lang, review) + "."];
     for verdict in &review.verdicts {
         let (promised, proof) = (describe_promise(lang, &verdict.promise).text(), describe_evidence(lang, verdict, &name).text());
@@ -113,7 +113,7 @@ pub fn format_report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<st
             lines.push(format!("  {}  {sentence}", lang.pick("kept  ", "충족")));
             continue;
         }
-        let at = verdict.worst_case_time().map(|at| format!(" ({})", clock(at - EPOCH))).unwrap_or_default();
+        let at = verdict.worst_case_time().map(|at| format!(" ({})", format_clock(at - EPOCH))).unwrap_or_default();
         lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "위반")));
         lines.extend(proof.lines().map(|line| format!("          {line}")));
     }
@@ -132,7 +132,7 @@ pub fn format_report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<st
 
 /// Describes a client's wait. If `is_ack`, the client got no ack. Otherwise it read nothing although records were available.
 pub fn describe_stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
-    let args = [Arg::Text(&span(lang, wait.duration()))];
+    let args = [Arg::Text(&format_duration_us(lang, wait.duration()))];
     let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
     say(lang, en, ko, &args).text()
 }
@@ -142,9 +142,9 @@ pub fn describe_client_error(lang: Lang, seen: &ClientErrorCount) -> Rich {
     say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
 }
 
-/// Describes the longest wait of any client, for an ack if `is_ack` and otherwise to read available records. `None` if the wait is too
-/// short to report.
-fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
+/// Describes the longest wait of any client, or returns `None` if it is too short to report. `is_ack` selects waits for an ack instead of
+/// waits to read available records.
+fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
     let waits = review.report.top_level_clients().filter_map(|client| {
         let is_producer = matches!(client.client, ReportedClient::Producer(_));
         let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
@@ -152,7 +152,7 @@ fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
     });
     let (client, wait) = waits.max_by_key(|(_, wait)| wait.duration())?;
     let place = wait.partition.as_ref().map(|partition| format!(", {partition}")).unwrap_or_default();
-    let args = [Arg::Text(&span(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
+    let args = [Arg::Text(&format_duration_us(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
     Some(match is_ack {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
         false => say(

@@ -1,9 +1,9 @@
 //! The texts that the page shows for all questions. The wording of an individual question is in that question's folder.
 
-use super::facts::{Sentence, SubjectRole};
+use super::facts::{FactSentence, SubjectRole};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
 use super::say::say;
-use super::{Lang, Rich, span};
+use super::{Lang, Rich, format_duration_us};
 use crate::kafka::fault::RequestFault;
 use crate::kafka::protocol::ElectionType;
 use crate::sim::{Micros, NodeId};
@@ -11,7 +11,7 @@ use crate::world::World;
 use crate::world::command::{Command, NodeName};
 
 /// Describes a command of a question's scenario as an event, without attributing it to the user. `acks` is the producer's `acks` setting.
-pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
+pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> FactSentence {
     let say = |en: &'static str, ko: &'static str, args: &[super::Arg]| say(lang, en, ko, args);
     let node = |name: &NodeName| match name {
         NodeName::Node(id) => world.name(NodeId(*id)),
@@ -36,8 +36,8 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         Command::PowerLoss { node: name, .. } => (node(name), say("loses power", "전원 꺼짐", &[])),
         Command::LoseDisk { node: name } => (node(name), say("loses its disk", "디스크 유실", &[])),
         Command::After { delay, command } => {
-            let Sentence { who, said, .. } = describe_command(lang, world, command, acks);
-            (who.as_str().into(), said.append(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
+            let FactSentence { who, said, .. } = describe_command(lang, world, command, acks);
+            (who.as_str().into(), said.append(say(", %0 later", " (%0 뒤)", &[Text(&format_duration_us(lang, *delay))])))
         }
         Command::Start { node: NodeName::Node(id), .. } => (world.name(NodeId(*id)), say("starts again", "다시 시작", &[])),
         Command::Stop { node: NodeName::Node(id) } => (world.name(NodeId(*id)), say("begins a clean shutdown", "정상 종료 시작", &[])),
@@ -61,7 +61,7 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         Command::Close { client } => (client.clone(), say("closes", "종료", &[])),
         Command::Producer { producer, .. } => (producer.clone(), say("starts", "시작", &[])),
         Command::Rate { producer, rate, .. } => {
-            let args = [Text(&rate.count), Text(&span(lang, rate.per))];
+            let args = [Text(&rate.count), Text(&format_duration_us(lang, rate.per))];
             (producer.clone(), say("sends %0 record|s every %1", "%1마다 레코드 %0개 전송", &args))
         }
         Command::Commit { client } => (client.clone(), say("commits", "커밋", &[])),
@@ -75,11 +75,11 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         Command::Partitions { topic, count } => (topic.clone(), say("grows to %0 partitions", "파티션을 %0개로 늘림", &[Text(count)])),
         Command::Fault { fault: RequestFault::Lose(_), .. } => ("".into(), say("A message is lost", "메시지 유실", &[])),
         Command::Fault { fault: RequestFault::Delay(_, by), .. } => {
-            ("".into(), say("A message is delayed by %0", "메시지 %0 지연", &[Text(&span(lang, *by))]))
+            ("".into(), say("A message is delayed by %0", "메시지 %0 지연", &[Text(&format_duration_us(lang, *by))]))
         }
         other => ("".into(), say("%0", "%0", &[Code(other)])),
     };
-    Sentence { voice: SubjectRole::You, who: who.to_string(), said }
+    FactSentence { voice: SubjectRole::You, who: who.to_string(), said }
 }
 
 /// The position of the open question, as in "Question 2 of 10".
@@ -110,7 +110,7 @@ pub fn variant_name(lang: Lang, values: &str, ending: Option<&str>) -> String {
     format!("{values}: {}", ending.unwrap_or(super::Word::Running.of(lang)))
 }
 
-/// Asks who will lead next, after a partition's leader has just failed in the user's own run.
+/// Asks the user which broker will lead next. It is shown when a partition's leader has just failed in the user's own run.
 pub fn next_leader_question(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) -> Rich {
     say(
         lang,
@@ -131,13 +131,13 @@ pub fn describe_election(lang: Lang, failed: i32, replicas: &[i32], leader: i32,
         lang,
         "%1 leads %2 now: it is the first in the list of replicas, %0, that is alive and in sync. The controller first waited until %4 had sent no heartbeat for %3.",
         "이제 %1|이 %2의 리더입니다. 복제본 목록 %0에서 살아 있고 동기화된 첫 브로커입니다. 컨트롤러는 %4의 하트비트가 %3 동안 끊길 때까지 기다렸습니다.",
-        &[Ids(replicas), Broker(leader), Code(&partition), Text(&span(lang, session_timeout)), Broker(failed)],
+        &[Ids(replicas), Broker(leader), Code(&partition), Text(&format_duration_us(lang, session_timeout)), Broker(failed)],
     )
 }
 
 /// The caption for a command that the user issued while playback was paused.
 pub fn queued_command_caption(lang: Lang, world: &World, command: &Command) -> (Rich, Rich) {
-    let Sentence { who, said, .. } = describe_command(lang, world, command, None);
+    let FactSentence { who, said, .. } = describe_command(lang, world, command, None);
     let start = match who.is_empty() {
         true => say(lang, "You asked for this: ", "요청한 일: ", &[]),
         false => say(lang, "You asked for this: %0 ", "요청한 일: %0 ", &[Name(&who)]),

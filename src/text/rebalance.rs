@@ -2,7 +2,7 @@
 
 use super::say::say;
 use super::twin::explain_twin_stop;
-use super::{Arg, Lang, Rich, list, span};
+use super::{Arg, Lang, Rich, format_duration_us, format_list};
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::lab::group_protocol::GroupProtocol;
 use crate::lab::twin::TwinStopReason;
@@ -39,9 +39,9 @@ pub fn unread_reason_label(lang: Lang, waits: &UnreadReason) -> String {
     .text()
 }
 
-/// The accessible name of a bar.
+/// The accessible name of a bar in the rebalance view.
 pub fn bar_label(lang: Lang, member: &str, partitions: &str, bar: &SegmentKind, lasts: i64) -> String {
-    let lasts = span(lang, lasts);
+    let lasts = format_duration_us(lang, lasts);
     match bar {
         SegmentKind::Stays => say(lang, "%0 has %1", "%0의 담당: %1", &[Arg::Text(&member), Arg::Text(&partitions)]).text(),
         SegmentKind::Moves => {
@@ -63,14 +63,22 @@ pub fn describe_member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> 
         return say(lang, "%0 has stopped", "%0 종료됨", &[name]).text();
     }
     if row.stopped > 0 {
-        return say(lang, "%0 reads nothing for %1", "%0|은 %1 동안 아무것도 읽지 않음", &[name, Arg::Text(&span(lang, row.stopped))])
-            .text();
+        return say(
+            lang,
+            "%0 reads nothing for %1",
+            "%0|은 %1 동안 아무것도 읽지 않음",
+            &[name, Arg::Text(&format_duration_us(lang, row.stopped))],
+        )
+        .text();
     }
     match (row.joined, first_read) {
-        (Some(_), Some(after)) => {
-            say(lang, "%0 joins, and starts reading after %1", "%0|은 합류하고 %1 뒤부터 읽음", &[name, Arg::Text(&span(lang, after))])
-                .text()
-        }
+        (Some(_), Some(after)) => say(
+            lang,
+            "%0 joins, and starts reading after %1",
+            "%0|은 합류하고 %1 뒤부터 읽음",
+            &[name, Arg::Text(&format_duration_us(lang, after))],
+        )
+        .text(),
         (Some(_), None) => say(lang, "%0 joins, and reads nothing yet", "%0|은 합류했지만 아직 읽지 않음", &[name]).text(),
         (None, _) if row.lines.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &[name]).text(),
         (None, _) => say(lang, "%0 keeps reading", "%0|은 계속 읽음", &[name]).text(),
@@ -80,12 +88,14 @@ pub fn describe_member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> 
 /// Members that had to stop: `c1 for 7.1 s, c2 for 18 ms`.
 pub fn stopped_members_label(lang: Lang, figures: &RebalanceStats) -> String {
     const MAX_NAMED: usize = 2;
-    let one = |(name, lasts): &(Rc<str>, i64)| say(lang, "%0 for %1", "%0 %1", &[Arg::Text(name), Arg::Text(&span(lang, *lasts))]).text();
+    let one = |(name, lasts): &(Rc<str>, i64)| {
+        say(lang, "%0 for %1", "%0 %1", &[Arg::Text(name), Arg::Text(&format_duration_us(lang, *lasts))]).text()
+    };
     match figures.stopped.as_slice() {
         [] => lang.pick("none", "없음").to_owned(),
-        few if few.len() <= MAX_NAMED => list(few.iter().map(one)),
+        few if few.len() <= MAX_NAMED => format_list(few.iter().map(one)),
         [(_, longest), ..] => {
-            let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&span(lang, *longest))];
+            let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&format_duration_us(lang, *longest))];
             say(lang, "%0, up to %1", "%0개, 최대 %1", &args).text()
         }
     }
@@ -96,13 +106,13 @@ pub fn unread_partitions_label(lang: Lang, figures: &RebalanceStats) -> String {
     if figures.unread == 0 {
         return lang.pick("none", "없음").to_owned();
     }
-    let lasts = span(lang, figures.longest);
+    let lasts = format_duration_us(lang, figures.longest);
     let args = [Arg::Text(&figures.unread), Arg::Text(&figures.partitions), Arg::Text(&lasts)];
     say(lang, "%0 of %1, up to %2", "%1개 중 %0개, 최대 %2", &args).text()
 }
 
-/// The label and value of the statistic that says how long it took until reading resumed. With exactly one new member, it refers to that
-/// member. Otherwise it refers to all partitions.
+/// The label and value of the statistic "time until reading resumed". If exactly one member joined, the time is measured for that member.
+/// Otherwise it is measured for all partitions.
 pub fn time_to_read_statistic(lang: Lang, figures: &RebalanceStats) -> (String, String) {
     let not_yet = || lang.pick("not yet", "아직").to_owned();
     match figures.newcomers.as_slice() {
@@ -110,10 +120,16 @@ pub fn time_to_read_statistic(lang: Lang, figures: &RebalanceStats) -> (String, 
             let label = say(lang, "%0 reads after", "%0|이 읽기까지", &[Arg::Text(name)]).text();
             let value = match reads {
                 None => not_yet(),
-                Some((first, last)) if span(lang, *first) == span(lang, *last) => span(lang, *first),
-                Some((first, last)) => {
-                    say(lang, "%0, all at %1", "%0, 전부는 %1", &[Arg::Text(&span(lang, *first)), Arg::Text(&span(lang, *last))]).text()
+                Some((first, last)) if format_duration_us(lang, *first) == format_duration_us(lang, *last) => {
+                    format_duration_us(lang, *first)
                 }
+                Some((first, last)) => say(
+                    lang,
+                    "%0, all at %1",
+                    "%0, 전부는 %1",
+                    &[Arg::Text(&format_duration_us(lang, *first)), Arg::Text(&format_duration_us(lang, *last))],
+                )
+                .text(),
             };
             (label, value)
         }
@@ -122,7 +138,7 @@ pub fn time_to_read_statistic(lang: Lang, figures: &RebalanceStats) -> (String, 
             let value = match figures.duration {
                 None => not_yet(),
                 Some(0) => lang.pick("at once", "바로").to_owned(),
-                Some(over) => span(lang, over),
+                Some(over) => format_duration_us(lang, over),
             };
             (label, value)
         }
@@ -134,18 +150,20 @@ pub fn short_summary(lang: Lang, figures: &RebalanceStats) -> String {
     match (figures.stopped.as_slice(), figures.unread) {
         ([], 0) => lang.pick("nothing stops", "멈춤 없음").to_owned(),
         ([], count) => {
-            let args = [Arg::Text(&count), Arg::Text(&span(lang, figures.longest))];
+            let args = [Arg::Text(&count), Arg::Text(&format_duration_us(lang, figures.longest))];
             say(lang, "%0 partition|s unread, %1", "멈춤: 파티션 %0개, %1", &args).text()
         }
-        ([(name, lasts)], _) => say(lang, "%0 stops, %1", "멈춤: %0 전체, %1", &[Arg::Text(name), Arg::Text(&span(lang, *lasts))]).text(),
+        ([(name, lasts)], _) => {
+            say(lang, "%0 stops, %1", "멈춤: %0 전체, %1", &[Arg::Text(name), Arg::Text(&format_duration_us(lang, *lasts))]).text()
+        }
         ([(_, lasts), ..], _) => {
-            let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&span(lang, *lasts))];
+            let args = [Arg::Text(&figures.stopped.len()), Arg::Text(&format_duration_us(lang, *lasts))];
             say(lang, "%0 members stop, %1", "멈춤: 멤버 %0개, %1", &args).text()
         }
     }
 }
 
-/// The number of members that have no row of their own.
+/// The label that counts the members that have no row of their own.
 pub fn other_members_label(lang: Lang, count: usize) -> String {
     say(lang, "%0 others keep their partitions", "다른 멤버 %0개는 그대로", &[Arg::Text(&count)]).text()
 }
@@ -161,10 +179,10 @@ pub fn describe_missing_stats(lang: Lang, stopped: Option<&TwinStopReason>, prog
     }
 }
 
-/// Compares the whole run's impact on the group under its own protocol with the impact under the other protocols.
+/// Compares how the group performed over the whole run with its own protocol and with each of the other protocols.
 pub fn describe_comparison(lang: Lang, lived: &[ProtocolRebalance]) -> (Rich, Rich) {
     let Some(own) = lived.iter().find(|one| one.is_this_run) else { return Default::default() };
-    let unread = |one: &ProtocolRebalance| span(lang, one.tally.unread.as_ref().map_or(0, ClientWait::duration));
+    let unread = |one: &ProtocolRebalance| format_duration_us(lang, one.tally.unread.as_ref().map_or(0, ClientWait::duration));
     let twice = |one: &ProtocolRebalance| one.tally.read_twice as i64;
     let args = [Arg::Name(&protocol_name(own.protocol)), Arg::Text(&unread(own)), Arg::Text(&twice(own))];
     let headline = say(

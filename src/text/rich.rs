@@ -89,18 +89,18 @@ impl Arg<'_> {
             Arg::Broker(id) => piece(PieceStyle::Name, format!("broker-{id}")),
             Arg::Code(code) => piece(PieceStyle::Code, code.to_string()),
             Arg::Text(text) => piece(PieceStyle::Plain, text.to_string()),
-            Arg::Ids(list) => piece(PieceStyle::Plain, ids(list)),
+            Arg::Ids(list) => piece(PieceStyle::Plain, format_ids(list)),
         }
     }
 }
 
 /// Broker ids as Kafka's tools print them, or ∅ if there are none.
-pub fn ids(ids: &[i32]) -> String {
+pub fn format_ids(ids: &[i32]) -> String {
     if ids.is_empty() { "∅".to_owned() } else { joined(ids, ",") }
 }
 
 /// Joins items with commas: `orders-0, orders-1`.
-pub fn list(items: impl IntoIterator<Item = impl Display>) -> String {
+pub fn format_list(items: impl IntoIterator<Item = impl Display>) -> String {
     joined(items, ", ")
 }
 
@@ -126,7 +126,7 @@ fn particle_named(first: char) -> Option<Particle> {
 /// - `%0 record|s` gives `1 record` or `2 records`.
 /// - Text in backticks is code, and text between `**` is bold.
 /// - Hangul and punctuation directly after an argument are never wrapped onto the next line.
-pub fn fill(template: &str, args: &[Arg]) -> Rich {
+pub fn fill_template(template: &str, args: &[Arg]) -> Rich {
     let mut pieces: Vec<RichPiece> = Vec::new();
     let mut chars = template.chars().peekable();
     let mut text_kind = PieceStyle::Plain;

@@ -1,17 +1,17 @@
 //! The names of runs, and the errors for runs that can't be opened.
 
 use super::say::say;
-use super::{Arg, Lang, Rich, clock_short, describe_line_error, time_of_day_short};
+use super::{Arg, Lang, Rich, describe_line_error, format_clock_short, format_time_of_day_short};
 use crate::world::error::LineError;
 
 /// Names a branch after its first command: `kill 1` at 0:09.427.
 pub fn branch_name(lang: Lang, command: &str, since: i64) -> Rich {
-    say(lang, "%0 at %1", "%0 (%1)", &[Arg::Code(&command), Arg::Text(&clock_short(since))])
+    say(lang, "%0 at %1", "%0 (%1)", &[Arg::Code(&command), Arg::Text(&format_clock_short(since))])
 }
 
 /// Names a branch that has no command of its own yet.
 pub fn empty_branch_name(lang: Lang, since: i64) -> Rich {
-    say(lang, "Branch at %0", "%0에서 분기", &[Arg::Text(&clock_short(since))])
+    say(lang, "Branch at %0", "%0에서 분기", &[Arg::Text(&format_clock_short(since))])
 }
 
 /// Names a simulated branch of the server's live cluster.
@@ -19,9 +19,9 @@ pub fn simulated_branch_name(lang: Lang, branch: &Rich) -> Rich {
     say(lang, "Simulation: ", "시뮬레이션: ", &[]).append(branch.clone())
 }
 
-/// Names a simulation of an incident after its start time, in milliseconds since 1970.
+/// The name of a run that simulates an incident. The name gives the run's start `time`, a Unix time in milliseconds.
 pub fn incident_run_name(lang: Lang, time: i64) -> Rich {
-    say(lang, "From %0 of your incident", "내 클러스터 장애의 %0부터", &[Arg::Text(&time_of_day_short(time))])
+    say(lang, "From %0 of your incident", "내 클러스터 장애의 %0부터", &[Arg::Text(&format_time_of_day_short(time))])
 }
 
 /// The message shown when a shared link is opened.

@@ -1,7 +1,7 @@
 //! The page's sentences. Each sentence is a function that takes the values to fill in.
 
-use super::rich::{Arg, Rich, fill, list};
-use super::{Lang, Word, span};
+use super::rich::{Arg, Rich, fill_template, format_list};
+use super::{Lang, Word, format_duration_us};
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use crate::kafka::record::RecordsUnavailable;
 use crate::kafka::record::compression::Compression;
@@ -9,7 +9,7 @@ use crate::scene::metrics::Metric;
 use crate::world::fate::RecordVerdict;
 
 pub(super) fn say(lang: Lang, en: &'static str, ko: &'static str, args: &[Arg]) -> Rich {
-    fill(lang.pick(en, ko), args)
+    fill_template(lang.pick(en, ko), args)
 }
 
 /// Fills in a headline and the sentence that explains it, in the language `lang`.
@@ -55,14 +55,14 @@ pub fn leads_partitions_label(lang: Lang, list: &str) -> String {
     }
 }
 
-/// The label that lists the partitions that a dead broker led. It is shown until the controller notices the failure.
+/// The label that lists the partitions that a dead broker led. The label is shown until the controller notices the failure.
 pub fn led_partitions_label(lang: Lang, list: &str) -> String {
     say(lang, "led %0", "%0의 리더였음", &[Arg::Text(&list)]).text()
 }
 
 /// The label for a producer's steady rate of `count` records every `per` microseconds.
 pub fn send_rate_label(lang: Lang, count: u32, per: i64) -> String {
-    say(lang, "%0 every %1", "%1에 %0개", &[Arg::Text(&count), Arg::Text(&span(lang, per))]).text()
+    say(lang, "%0 every %1", "%1에 %0개", &[Arg::Text(&count), Arg::Text(&format_duration_us(lang, per))]).text()
 }
 
 /// Says that the controller still lists a dead broker as the leader of the partitions in `list`.
@@ -161,7 +161,7 @@ pub fn describe_safe_records(lang: Lang, safe: i64, acknowledged: i64) -> Rich {
 }
 
 /// The label for an acknowledged record that survived a failover.
-pub fn survived_record_label(lang: Lang, record: &str) -> String {
+pub fn surviving_record_label(lang: Lang, record: &str) -> String {
     say(lang, "%0 acked, safe", "%0 ack 받음, 안전", &[Arg::Code(&record)]).text()
 }
 
@@ -224,7 +224,7 @@ pub fn describe_record_locations(lang: Lang, on: &[i32], leader: Option<i32>, wa
 
 /// Joins broker names into a phrase: "broker-1 and broker-3".
 pub fn broker_names(lang: Lang, brokers: &[i32]) -> String {
-    let names = |ids: &[i32]| list(ids.iter().map(|id| format!("broker-{id}")));
+    let names = |ids: &[i32]| format_list(ids.iter().map(|id| format!("broker-{id}")));
     match brokers {
         [others @ .., last] if lang == Lang::En && !others.is_empty() => format!("{} and broker-{last}", names(others)),
         _ => names(brokers),
@@ -273,7 +273,8 @@ pub fn explain_metric(lang: Lang, metric: Metric) -> &'static str {
     lang.pick(en, ko)
 }
 
-/// The rows of the table that compares ZooKeeper mode with KRaft mode. Each row names a job and the component that does it in each mode.
+/// The rows of the table that compares ZooKeeper mode with KRaft mode. Each row names a task, and the component responsible for it in each
+/// mode.
 pub fn zookeeper_vs_kraft_rows(lang: Lang) -> [(&'static str, [&'static str; 2]); 4] {
     [
         (
@@ -309,10 +310,11 @@ pub fn zookeeper_vs_kraft_rows(lang: Lang) -> [(&'static str, [&'static str; 2])
 
 /// The label for the time left in a broker's session. `us` is that time in microseconds.
 pub fn session_time_left_label(lang: Lang, us: i64) -> String {
-    say(lang, "%0 left", "%0 남음", &[Arg::Text(&span(lang, us))]).text()
+    say(lang, "%0 left", "%0 남음", &[Arg::Text(&format_duration_us(lang, us))]).text()
 }
 
-/// Says between which two times a silent broker will be fenced. The time is not exact because the controller checks sessions periodically.
+/// Gives the earliest and latest time at which a silent broker will be fenced. The exact time is unknown, because the controller checks
+/// sessions only periodically.
 pub fn describe_fencing_window(lang: Lang, broker: i32, from: &str, to: &str, every: &str) -> Rich {
     say(
         lang,

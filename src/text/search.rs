@@ -2,9 +2,9 @@
 
 use super::promise::{describe_evidence, describe_promise};
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, clock, describe_line_error, list, span};
+use super::{Arg, Lang, Rich, Word, describe_line_error, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
-use crate::lab::review::Review;
+use crate::lab::review::RunReview;
 use crate::search::SearchError;
 use crate::search::fault::{FaultKind, NodeClass};
 use crate::search::job::RemedyResult;
@@ -38,7 +38,7 @@ pub fn node_class_label(lang: Lang, role: NodeClass) -> &'static str {
     }
 }
 
-/// The entry in the "Not tried" list for faults in the nodes that `who` names.
+/// The entry in the "Not tried" list for nodes into which no faults were injected. `who` is the label of those nodes.
 pub fn untried_faults_label(lang: Lang, who: &str) -> String {
     say(lang, "faults in %0", "%0 장애", &[Arg::Text(&who)]).text()
 }
@@ -55,7 +55,7 @@ pub fn more_untried_topics_label(lang: Lang, count: usize) -> String {
 
 /// Describes what a producer sends while faults are injected.
 pub fn describe_search_traffic(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
-    let args = [Arg::Name(&producer), Arg::Code(&list(partitions))];
+    let args = [Arg::Name(&producer), Arg::Code(&format_list(partitions))];
     say(lang, "During each run, %0 sends two records to %1.", "실행마다 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
 }
 
@@ -93,7 +93,11 @@ pub fn approximate_case_count_label(lang: Lang, count: u64) -> String {
 /// The label for a maximum duration, such as "up to 3 min".
 pub fn max_duration_label(lang: Lang, lasts: Micros) -> String {
     const HOUR: Micros = 3_600_000_000;
-    let text = if lasts < 2 * HOUR { span(lang, lasts) } else { format_thousands((lasts / HOUR) as u64) + lang.pick(" h", "시간") };
+    let text = if lasts < 2 * HOUR {
+        format_duration_us(lang, lasts)
+    } else {
+        format_thousands((lasts / HOUR) as u64) + lang.pick(" h", "시간")
+    };
     say(lang, "up to %0", "최대 %0", &[Arg::Text(&text)]).text()
 }
 
@@ -131,10 +135,10 @@ pub fn describe_random_runs(lang: Lang, promised: &Promise, tally: &CaseTally) -
 
 /// The label for the estimated remaining time, in whole seconds.
 pub fn time_left_label(lang: Lang, left: Micros) -> String {
-    say(lang, "About %0 left", "약 %0 남음", &[Arg::Text(&span(lang, left.max(1_000_000) / 1_000_000 * 1_000_000))]).text()
+    say(lang, "About %0 left", "약 %0 남음", &[Arg::Text(&format_duration_us(lang, left.max(1_000_000) / 1_000_000 * 1_000_000))]).text()
 }
 
-/// Says from which time on the search injects faults, and which promise it checks.
+/// Says when the search starts to inject faults, and which promise it checks.
 pub fn describe_search_start(lang: Lang, promised: &Promise, clock: &str) -> Rich {
     let since = say(
         lang,
@@ -178,7 +182,7 @@ pub fn describe_violation(lang: Lang, promised: &Promise, kinds: &[FaultKind]) -
 }
 
 /// Describes the evidence that the promise is broken in the run that the search found.
-pub fn describe_violation_evidence(lang: Lang, promised: &Promise, review: &Review, world: &World) -> Rich {
+pub fn describe_violation_evidence(lang: Lang, promised: &Promise, review: &RunReview, world: &World) -> Rich {
     let verdict = review.verdicts.iter().find(|verdict| verdict.promise == *promised);
     let proof = verdict.map(|verdict| describe_evidence(lang, verdict, |node| world.name(node))).unwrap_or_default();
     match promised {
@@ -192,7 +196,7 @@ pub fn describe_violation_evidence(lang: Lang, promised: &Promise, review: &Revi
 
 /// The name for a run that the search found: "Found: " followed by the run's faults.
 pub fn found_run_name(lang: Lang, steps: &[FaultStep]) -> String {
-    let steps = list(steps.iter().map(|step| &step.line));
+    let steps = format_list(steps.iter().map(|step| &step.line));
     let found = lang.pick("Found", "찾은 실행");
     if steps.is_empty() { found.to_owned() } else { format!("{found}: {steps}") }
 }
@@ -231,7 +235,7 @@ pub fn describe_remedy_result(lang: Lang, tried: &RemedyResult) -> String {
 
 /// Warns that the verdict doesn't cover writes to these topics.
 pub fn untested_topics_warning(lang: Lang, topics: &[String]) -> Rich {
-    let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
+    let names = format_list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
     say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
@@ -241,7 +245,7 @@ pub fn case_aria_label(lang: Lang, promised: &Promise, fault: &str, of: &FirstFa
         Some(tally) => outcome(lang, promised, tally.tried_count(), tally.broken),
         None => Word::NotYetTried.of(lang).to_owned(),
     };
-    let args = [Arg::Code(&fault), Arg::Text(&clock(of.at)), Arg::Text(&outcome)];
+    let args = [Arg::Code(&fault), Arg::Text(&format_clock(of.at)), Arg::Text(&outcome)];
     say(lang, "%0 at %1: %2", "%0 (%1): %2", &args).text()
 }
 
@@ -253,8 +257,8 @@ pub fn describe_cases_tried(lang: Lang, tried: u64) -> String {
 
 /// Lists the kinds of faults that were tried, and how long each fault lasted.
 pub fn describe_tried_faults(lang: Lang, kinds: &[FaultKind], lasts: Micros) -> String {
-    let kinds = list(kinds.iter().map(|of| fault_kind_label(lang, *of)));
-    let args = [Arg::Text(&kinds), Arg::Text(&span(lang, lasts))];
+    let kinds = format_list(kinds.iter().map(|of| fault_kind_label(lang, *of)));
+    let args = [Arg::Text(&kinds), Arg::Text(&format_duration_us(lang, lasts))];
     say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
 }
 

@@ -3,7 +3,7 @@
 
 use super::facts::{format_offset_range, format_position};
 use super::say::say;
-use super::time::fine_span;
+use super::time::format_precise_duration_us;
 use super::{Arg, Lang, Rich, Word};
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
@@ -15,7 +15,7 @@ use crate::scene::space_time::{IgnoreReason, LateRecord, MessageLine};
 use crate::world::World;
 use crate::world::command::Command;
 
-/// The short label beside a step of the causal chain. It omits the node's name, because the label is drawn on that node's lane.
+/// The short label beside a step of the causal chain. The label is drawn on the node's lane, so it omits the node's name.
 pub fn step_label(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     use Arg::{Broker, Text};
     let entry = match &moment.what {
@@ -85,9 +85,9 @@ pub fn describe_message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -
     };
     let fate = match line.way {
         DeliveryStatus::Flying => Word::Underway.of(lang).to_owned(),
-        DeliveryStatus::Arrived => {
-            line.ignored.map_or_else(|| fine_span(lang, line.seen_at - line.sent_at), |why| explain_ignored_records(lang, why, to))
-        }
+        DeliveryStatus::Arrived => line
+            .ignored
+            .map_or_else(|| format_precise_duration_us(lang, line.seen_at - line.sent_at), |why| explain_ignored_records(lang, why, to)),
         DeliveryStatus::Unread => Word::ArrivedUnread.of(lang).to_owned(),
         DeliveryStatus::Lost => Word::LostOnItsWay.of(lang).to_owned(),
     };
@@ -98,7 +98,11 @@ pub fn describe_message(lang: Lang, line: &MessageLine, [from, to]: [&str; 2]) -
 /// The caption for a record that reached a broker after that broker had become the leader.
 pub fn late_record_caption(lang: Lang, world: &World, late: &LateRecord) -> (Rich, Rich) {
     let LateRecord { partition, offset, leader, late_by: by, acknowledged, .. } = late;
-    let args = [Arg::Name(&world.name(*leader)), Arg::Text(&fine_span(lang, *by)), Arg::Code(&format_position(partition, *offset))];
+    let args = [
+        Arg::Name(&world.name(*leader)),
+        Arg::Text(&format_precise_duration_us(lang, *by)),
+        Arg::Code(&format_position(partition, *offset)),
+    ];
     let headline = say(lang, "%0 became the leader %1 before %2 reached it.", "%2|이 도착하기 %1 전에 %0|이 리더가 되었습니다.", &args);
     let because = match acknowledged {
         Some(client) => say(

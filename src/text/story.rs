@@ -52,7 +52,7 @@ pub enum StoryLabel {
 }
 
 impl StoryLabel {
-    pub fn of(self, lang: Lang) -> &'static str {
+    pub fn text(self, lang: Lang) -> &'static str {
         let (en, ko) = match self {
             StoryLabel::Producer => ("Producer", "프로듀서"),
             StoryLabel::Consumer => ("Consumer", "컨슈머"),
@@ -131,9 +131,9 @@ pub fn partition_label(lang: Lang, number: i32) -> String {
 pub fn partitions_label(lang: Lang, numbers: &[i32]) -> String {
     let noun = lang.pick(if numbers.len() == 1 { "partition" } else { "partitions" }, "파티션");
     match numbers {
-        [] => StoryLabel::NoPartitions.of(lang).to_owned(),
+        [] => StoryLabel::NoPartitions.text(lang).to_owned(),
         [first, _, .., last] if (last - first) as usize == numbers.len() - 1 => format!("{noun} {first}–{last}"),
-        _ => format!("{noun} {}", super::list(numbers)),
+        _ => format!("{noun} {}", super::format_list(numbers)),
     }
 }
 

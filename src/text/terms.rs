@@ -37,8 +37,8 @@ macro_rules! terms {
     };
 }
 
-// The words in square brackets get an explanation wherever they appear in a sentence. Very common terms have empty brackets, so they get
-// none.
+// The words in square brackets get an explanation wherever they appear in a sentence. Very common terms have empty brackets, so they are
+// not explained inline.
 terms! {
     Record "record" "레코드" []
         "One item of data: a value, and often a key. Many texts call it a message, which is the same thing."
@@ -143,7 +143,7 @@ impl Term {
         Term::ALL.iter().copied().find(names)
     }
 
-    /// Splits a text into pieces, pairing each piece that needs an explanation with its term. Each term is marked only once.
+    /// Splits a text into pieces. A piece that is a glossary term is paired with its `Term`, but only at the term's first occurrence.
     pub fn split_marked(text: &str) -> Vec<(&str, Option<Term>)> {
         // ASCII lowercasing preserves byte offsets.
         let lower = text.to_ascii_lowercase();

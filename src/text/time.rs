@@ -3,7 +3,7 @@
 use super::Lang;
 
 /// Formats the microseconds since the start of the run as the page's clock shows them: `0:04.209`, `1:02:03.004`.
-pub fn clock(us: i64) -> String {
+pub fn format_clock(us: i64) -> String {
     let ms = us.max(0) / 1_000;
     let (hours, minutes, seconds) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
     if hours > 0 {
@@ -13,9 +13,9 @@ pub fn clock(us: i64) -> String {
     }
 }
 
-/// Like [`clock`], but without trailing zeros, for the timeline's ruler: `0:03.3`, `0:06`.
-pub fn clock_short(us: i64) -> String {
-    let mut text = clock(us);
+/// Like `format_clock`, but without trailing zeros, for the timeline's ruler: `0:03.3`, `0:06`.
+pub fn format_clock_short(us: i64) -> String {
+    let mut text = format_clock(us);
     let whole = text.len() - 4;
     let kept = text.get(whole..).map_or(0, |decimals| decimals.trim_end_matches('0').trim_end_matches('.').len());
     text.truncate(whole + kept);
@@ -23,7 +23,7 @@ pub fn clock_short(us: i64) -> String {
 }
 
 /// Formats a duration given in microseconds: `250 µs`, `11 ms`, `8.9 s`, `3 min`.
-pub fn span(lang: Lang, us: i64) -> String {
+pub fn format_duration_us(lang: Lang, us: i64) -> String {
     let us = us.max(0);
     if us < 1_000 {
         format!("{us} µs")
@@ -36,9 +36,10 @@ pub fn span(lang: Lang, us: i64) -> String {
     }
 }
 
-/// Like [`span`], but adds one decimal between 1 and 10 ms (`1.8 ms`), where a fraction can decide which event came first.
-pub(super) fn fine_span(lang: Lang, us: i64) -> String {
-    if (1_000..10_000).contains(&us) { tenths(us / 100) + " ms" } else { span(lang, us) }
+/// Like `format_duration_us`, but shows one decimal for durations from 1 to 10 ms (`1.8 ms`). At that scale, the decimal can show which
+/// event came first.
+pub(super) fn format_precise_duration_us(lang: Lang, us: i64) -> String {
+    if (1_000..10_000).contains(&us) { tenths(us / 100) + " ms" } else { format_duration_us(lang, us) }
 }
 
 fn tenths(tenths: i64) -> String {
@@ -59,27 +60,28 @@ pub fn format_speed(ppm: i64, lang: Lang) -> String {
 }
 
 /// Formats a Unix time in milliseconds as the time of day in UTC: `07:12:05.314`.
-pub fn time_of_day(ms: i64) -> String {
+pub fn format_time_of_day(ms: i64) -> String {
     let ms = ms.rem_euclid(86_400_000);
     format!("{:02}:{:02}:{:02}.{:03}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000)
 }
 
-/// Like [`time_of_day`], but without milliseconds: `07:12:05`.
-pub fn time_of_day_short(ms: i64) -> String {
-    let mut time = time_of_day(ms);
+/// Like `format_time_of_day`, but without milliseconds: `07:12:05`.
+pub fn format_time_of_day_short(ms: i64) -> String {
+    let mut time = format_time_of_day(ms);
     time.truncate(8);
     time
 }
 
-/// Formats a Unix time in milliseconds as the time of day `offset` minutes east of UTC: `16:12:05 UTC+9`. Returns `None` if `offset` is 0.
-pub fn local_time(ms: i64, offset: i64) -> Option<String> {
+/// Formats a Unix time in milliseconds as a local time of day: `16:12:05 UTC+9`. `offset` is the time zone's offset from UTC, in minutes.
+/// Returns `None` if `offset` is 0.
+pub fn format_local_time(ms: i64, offset: i64) -> Option<String> {
     let (sign, hours, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60);
     let minutes = if minutes == 0 { String::new() } else { format!(":{minutes:02}") };
-    (offset != 0).then(|| format!("{} UTC{sign}{hours}{minutes}", time_of_day_short(ms + offset * 60_000)))
+    (offset != 0).then(|| format!("{} UTC{sign}{hours}{minutes}", format_time_of_day_short(ms + offset * 60_000)))
 }
 
 /// Formats a Unix time in milliseconds as a date in UTC: `2026-12-17`.
-pub fn date(ms: i64) -> String {
+pub fn format_date(ms: i64) -> String {
     // Howard Hinnant's `civil_from_days`: years begin in March, so that the leap day comes last.
     let days = ms.div_euclid(86_400_000) + 719_468;
     let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));

@@ -1,13 +1,13 @@
 //! The sentences that compare two runs, such as a run and its twin: their outcomes, and the events that occur in only one of them.
 
-use super::facts::{Sentence, describe_fact, format_position};
+use super::facts::{FactSentence, describe_fact, format_position};
 use super::say::say;
-use super::{Arg, Lang, PieceStyle, Rich, clock, describe_cause_step, list, span};
+use super::{Arg, Lang, PieceStyle, Rich, describe_cause_step, format_clock, format_duration_us, format_list};
 use crate::kafka::fact::Fact;
 use crate::lab::alternatives::{Alternative, ChangeKind};
 use crate::lab::change::Change;
 use crate::lab::comparison::{
-    Comparison, DifferenceKind, NothingInCommon, ResentRecord, RunDifference, RunMetrics, Side, differ_significantly,
+    Comparison, DifferenceKind, NoCommonTopicError, ResentRecord, RunDifference, RunMetrics, Side, durations_differ_significantly,
 };
 use crate::lab::twin::TwinStopReason;
 use crate::lab::why::{CauseKind, WhyTarget, cause_chain};
@@ -22,7 +22,7 @@ pub struct ComparedStat {
     pub label: &'static str,
     pub values: [String; 2],
     pub differs: bool,
-    /// For each of the two runs, whether its value is a nonzero count of lost records.
+    /// For each of the two runs, whether this statistic shows that the run lost records.
     pub is_loss: [bool; 2],
 }
 
@@ -36,8 +36,8 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> [ComparedStat; 6]
     };
     let time = |en, ko, of: fn(&RunMetrics) -> i64| ComparedStat {
         label: lang.pick(en, ko),
-        values: [a, b].map(|outcome| if of(outcome) > 0 { span(lang, of(outcome)) } else { "–".to_owned() }),
-        differs: differ_significantly(of(a), of(b)),
+        values: [a, b].map(|outcome| if of(outcome) > 0 { format_duration_us(lang, of(outcome)) } else { "–".to_owned() }),
+        differs: durations_differ_significantly(of(a), of(b)),
         is_loss: [false; 2],
     };
     [
@@ -69,7 +69,7 @@ pub fn summarize_comparison(lang: Lang, comparison: &Comparison) -> String {
     if changed.is_empty() { lang.pick("same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
 }
 
-/// Changes of the same kind that have the same result.
+/// A group of alternative changes that are of the same kind and have the same result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChangeGroup {
     pub sort: ChangeKind,
@@ -115,7 +115,7 @@ pub fn difference_caption(lang: Lang, runs: [&Lab; 2], difference: &RunDifferenc
     let run = runs[*side as usize];
     let said = |side: Side, entry: &TraceEntry| {
         let name = |node| runs[side as usize].world().name(node).to_string();
-        let Sentence { who, said, .. } = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
+        let FactSentence { who, said, .. } = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
         with_subject(lang, &who, said)
     };
     let letter = side_letter(*side);
@@ -233,7 +233,7 @@ pub fn side_headings(lang: Lang, change: &Change, run: &[RecordedCommand]) -> [R
     [own, say(lang, "the same run, %0", "같은 실행, %0", &[Arg::Code(change)])]
 }
 
-/// The caption under two compared runs until the change has its first consequence.
+/// The caption that says that two compared runs are still the same. It is shown until the twin's change has its first consequence.
 pub fn same_so_far_caption(lang: Lang, is_all_the_same: bool) -> Rich {
     if is_all_the_same {
         return say(lang, "Up to here, both runs are the same.", "여기까지는 두 실행이 같습니다.", &[]);
@@ -247,7 +247,7 @@ pub fn describe_twin_progress(lang: Lang, at: Micros) -> Rich {
         lang,
         "Repeating the run. B has reached %0.",
         "같은 실행을 반복하는 중입니다. B는 %0까지 진행했습니다.",
-        &[Arg::Text(&clock(at - EPOCH))],
+        &[Arg::Text(&format_clock(at - EPOCH))],
     )
 }
 
@@ -261,8 +261,8 @@ pub fn differences_passed_label(lang: Lang, passed: usize, count: usize) -> Stri
     say(lang, "Differences up to this point: %0 of %1", "이 시점까지의 차이: %1개 중 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
 }
 
-/// A whole comparison as lines of text: the statistics of both runs, the first difference with its cause, and up to `more` later
-/// differences.
+/// Formats a comparison as lines of text. The lines give the statistics of both runs, the first difference with its cause, and up to `more`
+/// later differences.
 pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: usize) -> Vec<String> {
     let [a, b] = &comparison.metrics;
     let figures = compared_stats(lang, [a, b]);
@@ -277,7 +277,7 @@ pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, mo
     };
     let told = |one: &RunDifference| {
         let (headline, because) = difference_caption(lang, runs, one);
-        (format!("{}  {}", clock(one.entry.at - EPOCH), headline.text()), because.text())
+        (format!("{}  {}", format_clock(one.entry.at - EPOCH), headline.text()), because.text())
     };
     let (headline, because) = told(first);
     lines.push(lang.pick("First difference:", "첫 차이:").to_owned());
@@ -291,8 +291,8 @@ pub fn comparison_lines(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, mo
 }
 
 /// Explains why two recordings can't be compared.
-pub fn explain_nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) -> Rich {
-    let topics = |topics: &[Rc<str>]| if topics.is_empty() { lang.pick("none", "없음").to_owned() } else { list(topics) };
+pub fn explain_nothing_in_common(lang: Lang, NoCommonTopicError([a, b]): &NoCommonTopicError) -> Rich {
+    let topics = |topics: &[Rc<str>]| if topics.is_empty() { lang.pick("none", "없음").to_owned() } else { format_list(topics) };
     say(
         lang,
         "There is nothing to compare: A has the topics %0, and B has %1. They need at least one topic in common.",

@@ -1,9 +1,9 @@
 //! The texts that answer the page's question "Why not?" by saying what a client or partition is waiting for.
 
 use super::Lang;
-use super::rich::{Arg, Rich, list};
+use super::rich::{Arg, Rich, format_list};
 use super::say::{broker_names, say};
-use super::time::{clock, span};
+use super::time::{format_clock, format_duration_us};
 use crate::scene::waiting::WaitReason;
 use crate::sim::{EPOCH, Micros};
 
@@ -11,7 +11,7 @@ use crate::sim::{EPOCH, Micros};
 pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
     use Arg::{Broker, Code, Name, Text};
     let say = |en: &'static str, ko: &'static str, args: &[Arg]| say(lang, en, ko, args);
-    let clock_at = |at: Micros| clock(at - EPOCH);
+    let clock_at = |at: Micros| format_clock(at - EPOCH);
     match waiting {
         WaitReason::Followers { partition, followers, offset, until } => {
             let names = broker_names(lang, followers);
@@ -101,7 +101,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::Response { partition, timeout } => say(
             "A record for %0 has no ack yet. The producer gives up %1 after sending it.",
             "%0|로 보낸 레코드가 아직 ack를 받지 못했습니다. 프로듀서는 보낸 지 %1 뒤에 포기합니다.",
-            &[Code(partition), Text(&span(lang, *timeout))],
+            &[Code(partition), Text(&format_duration_us(lang, *timeout))],
         ),
         WaitReason::Poll { until: None } => say(
             "Its application does not call `poll()`, so it reads nothing.",
@@ -126,7 +126,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::MemberSession { group, partitions, until } => say(
             "Group %0 has not noticed yet. Until its session expires at %1, no member reads %2.",
             "그룹 %0|은 아직 이를 모릅니다. %1에 세션이 만료될 때까지 %2|은 아무도 읽지 않습니다.",
-            &[Code(group), Text(&clock_at(*until)), Code(&list(partitions))],
+            &[Code(group), Text(&clock_at(*until)), Code(&format_list(partitions))],
         ),
         WaitReason::Rebalance { group, missing } if missing.is_empty() => say(
             "Group %0 is rebalancing: partitions are being assigned.",
@@ -136,7 +136,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::Rebalance { group, missing } => say(
             "Group %0 is rebalancing and waits for %1 to join.",
             "그룹 %0 리밸런스 중: %1의 참여를 기다립니다.",
-            &[Code(group), Name(&list(missing))],
+            &[Code(group), Name(&format_list(missing))],
         ),
         WaitReason::Release { group, holders } if holders.is_empty() => say(
             "Group %0 is assigning partitions. This consumer gets its share with a later heartbeat.",
@@ -146,7 +146,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::Release { group, holders } => say(
             "It waits for partitions that %1 has not given up yet. The rest of group %0 keeps reading.",
             "%1|이 아직 반납하지 않은 파티션을 기다립니다. 그룹 %0의 다른 멤버는 계속 읽습니다.",
-            &[Code(group), Name(&list(holders))],
+            &[Code(group), Name(&format_list(holders))],
         ),
         WaitReason::GroupType { group, is_share: true } => say(
             "Group %0 is a share group, which refuses ordinary consumers. It needs another `group.id`.",
@@ -172,7 +172,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::NewPartitions { group, partitions, every } => say(
             "No member of group %0 reads %1 yet. Members check for new partitions every %2 (`metadata.max.age.ms`).",
             "그룹 %0에서 아직 아무도 %1|을 읽지 않습니다. 멤버는 %2마다(`metadata.max.age.ms`) 새 파티션을 확인합니다.",
-            &[Code(group), Code(&list(partitions)), Text(&span(lang, *every))],
+            &[Code(group), Code(&format_list(partitions)), Text(&format_duration_us(lang, *every))],
         ),
         WaitReason::Transaction { partition, id, until } => {
             let id = id.as_deref().unwrap_or("?");

@@ -1,12 +1,12 @@
-//! The sentences of "What if": which brokers could fail, and how that affected the clients in a fork of the run.
+//! The sentences of "What if": which brokers could fail, and how each failure affects the clients in a fork of the run.
 
-use super::account::{Impact, partition_line, significant_wait};
+use super::account::{PartitionImpact, partition_line, significant_wait};
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, broker_names, clock, fill, list, span};
+use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
 use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
-use crate::world::account::{AccountReport, ClientReport, ClientStats, ClientWait};
+use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 
 /// The label for the simulated time to which the "What if" table applies, such as "at 0:04.209".
 pub fn table_time_label(lang: Lang, clock: &str) -> String {
@@ -18,7 +18,7 @@ pub fn failing_brokers_label(lang: Lang, row: &WhatIfRow) -> String {
     match (&row.rack, row.brokers.as_slice()) {
         (Some(rack), _) => format!("{} {rack}", Word::Rack.of(lang)),
         (None, [id]) => format!("broker-{id}"),
-        (None, ids) => list(ids),
+        (None, ids) => format_list(ids),
     }
 }
 
@@ -29,12 +29,12 @@ pub fn inject_failure_label(lang: Lang, row: &WhatIfRow) -> String {
 
 /// The label for the duration of a failure, or "permanent" if `lasts` is `None`.
 pub fn failure_duration_label(lang: Lang, lasts: Option<Micros>) -> String {
-    lasts.map_or_else(|| lang.pick("permanent", "영구").to_owned(), |lasts| span(lang, lasts))
+    lasts.map_or_else(|| lang.pick("permanent", "영구").to_owned(), |lasts| format_duration_us(lang, lasts))
 }
 
 /// Says for how long the impact of a table row's failure was measured.
 pub fn describe_measured_duration(lang: Lang, outcome: &FailureImpact) -> Rich {
-    let args = [Arg::Text(&span(lang, outcome.report.until - outcome.report.since))];
+    let args = [Arg::Text(&format_duration_us(lang, outcome.report.until - outcome.report.since))];
     if outcome.healed {
         say(
             lang,
@@ -68,7 +68,7 @@ pub fn describe_assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich 
 }
 
 /// The impact that the failure would have on a partition.
-pub fn partition_impact(lang: Lang, report: &AccountReport, partition: &TopicPartition) -> Impact {
+pub fn partition_impact(lang: Lang, report: &ClientImpactReport, partition: &TopicPartition) -> PartitionImpact {
     let nothing = ClientStats::default();
     partition_line(lang, report.partition(partition).unwrap_or(&nothing), report.offline.contains(partition))
 }
@@ -79,7 +79,7 @@ fn longest(outcome: &FailureImpact, of: fn(&ClientStats) -> Option<&ClientWait>)
     waits.max_by_key(|(_, wait)| wait.duration())
 }
 
-/// The caption that says how a table row's failure would affect the clients, or `None` until that failure has been simulated.
+/// The caption that says how a table row's failure would affect the clients. Returns `None` if the failure has not been simulated yet.
 pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> Option<(Rich, Rich)> {
     let outcome = row.outcome.as_ref()?;
     let who = if row.rack.is_some() { failing_brokers_label(lang, row) } else { broker_names(lang, &row.brokers) };
@@ -91,9 +91,9 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     };
     let (write, read) = (longest(outcome, |tally| tally.longest_ack_wait.as_ref()), longest(outcome, |tally| tally.unread.as_ref()));
     let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.read > 0);
-    let lasts = [write, read].map(|wait| wait.map(|(_, wait)| span(lang, wait.duration())).unwrap_or_default());
+    let lasts = [write, read].map(|wait| wait.map(|(_, wait)| format_duration_us(lang, wait.duration())).unwrap_or_default());
     let names = [write, read].map(|wait| wait.map(|(client, _)| client.name.to_string()).unwrap_or_default());
-    let (lost, at) = (outcome.report.lost_count(), clock(outcome.report.since - EPOCH));
+    let (lost, at) = (outcome.report.lost_count(), format_clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {
         (1.., ..) => lang.pick(", %3 acknowledged record|s would be lost.", " ack를 받은 레코드 %3개가 유실됩니다."),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
@@ -106,7 +106,7 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     };
     let first = if write.is_some() { 0 } else { 1 };
     let args = [Arg::Name(&who), Arg::Name(&names[first]), Arg::Text(&lasts[first]), Arg::Text(&lost), Arg::Text(&at)];
-    let headline = fill(&format!("{fails}{then}"), &args);
+    let headline = fill_template(&format!("{fails}{then}"), &args);
     let mut because = Vec::new();
     if lost > 0 && write.is_some() {
         let args = [Arg::Name(&names[0]), Arg::Text(&lasts[0])];
@@ -117,13 +117,13 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
         because.push(say(lang, "%0 would read nothing for %1.", "%0|은 %1 동안 아무것도 읽지 못합니다.", &args));
     }
     if !outcome.report.offline.is_empty() {
-        let args = [Arg::Code(&list(&outcome.report.offline))];
+        let args = [Arg::Code(&format_list(&outcome.report.offline))];
         because.push(say(lang, "%0 would be left without a leader.", "%0|은 리더가 없는 상태로 남습니다.", &args));
     } else if lost == 0 && is_used {
         because.push(say(lang, "No acknowledged record would be lost.", "ack를 받은 레코드는 유실되지 않습니다.", &[]));
     }
     if !outcome.healed && outcome.report.offline.is_empty() {
-        let measured = span(lang, outcome.report.until - outcome.report.since);
+        let measured = format_duration_us(lang, outcome.report.until - outcome.report.since);
         because.push(say(
             lang,
             "The cluster would not fully recover within %0.",

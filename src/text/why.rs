@@ -1,6 +1,6 @@
 //! Describes the steps of the causal chain that answers "Why?".
 
-use super::facts::{Sentence, SubjectRole, describe_fact};
+use super::facts::{FactSentence, SubjectRole, describe_fact};
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names};
 use crate::kafka::errors::ErrorCode;
@@ -8,15 +8,15 @@ use crate::kafka::fact::Fact;
 use crate::kafka::timer::{BrokerTimer, ControllerTimer, GroupTimer, Timer, ZkTimer, ZooKeeperTimer};
 use crate::lab::why::{CauseKind, CauseStep};
 use crate::sim::NodeId;
-use crate::world::command::{Command, Outside, Send};
+use crate::world::command::{Command, Outside, SendSpec};
 use crate::world::trace::TraceEntry;
 use crate::world::{ClientNode, World};
 
 /// Describes one step of a causal chain.
-pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
+pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> FactSentence {
     let name = |node: NodeId| world.name(node).to_string();
     match &moment.what {
-        CauseKind::Command(command) => Sentence {
+        CauseKind::Command(command) => FactSentence {
             voice: SubjectRole::You,
             who: lang.pick("You", "나").to_owned(),
             said: user_command(lang, command, moment.acks.as_deref()),
@@ -28,10 +28,10 @@ pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Sen
                 Outside::Request { .. } => say(lang, "sends %0", "%0 요청을 보냄", &args),
                 Outside::Close { .. } => say(lang, "closes its connection", "연결을 닫음", &[]),
             };
-            Sentence { voice: SubjectRole::Producer, who: client.to_string(), said }
+            FactSentence { voice: SubjectRole::Producer, who: client.to_string(), said }
         }
         CauseKind::Timer(node, timer) => {
-            Sentence { voice: voice_of(world, *node), who: name(*node), said: Rich::plain(timer_words(lang, *timer)) }
+            FactSentence { voice: voice_of(world, *node), who: name(*node), said: Rich::plain(timer_words(lang, *timer)) }
         }
         CauseKind::Fact(entry) => {
             let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
@@ -39,7 +39,7 @@ pub fn describe_cause_step(lang: Lang, world: &World, moment: &CauseStep) -> Sen
                 Some(more) => told.said.append(more),
                 None => told.said,
             };
-            Sentence { said, ..told }
+            FactSentence { said, ..told }
         }
     }
 }
@@ -50,7 +50,8 @@ fn request_name(input: &Outside) -> &'static str {
 
 /// Describes a command that the user issued.
 fn user_command(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
-    if let Command::Send { send: Send { key: Some(key), .. }, .. } | Command::Produce { send: Send { key: Some(key), .. }, .. } = command
+    if let Command::Send { send: SendSpec { key: Some(key), .. }, .. } | Command::Produce { send: SendSpec { key: Some(key), .. }, .. } =
+        command
         && let Some(acks) = acks
     {
         let args = [Arg::Code(key), Arg::Code(&format!("acks={acks}"))];

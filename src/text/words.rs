@@ -63,6 +63,7 @@ words! {
     RackView "Cluster view" "클러스터 보기",
     SpaceTime "Space-time" "시공간",
     Messages "Messages" "메시지",
+    TimePasses "Time passes…" "시간이 흐릅니다…",
     MessageGone "This message is no longer in flight. While time plays, the caption tells what happens next." "이 메시지는 더 이상 전송 중이 아닙니다. 재생하면 그다음에 일어나는 일을 설명합니다.",
     Underway "on its way" "전송 중",
     ArrivedUnread "arrived, but was never read" "도착했지만 읽히지 않음",

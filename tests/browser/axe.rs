@@ -13,7 +13,7 @@ const AXE_SCRIPT: &str = "const { violations } = await axe.run({ runOnly: ['wcag
     return violations.map(({ id, nodes }) => `${id}, ${nodes.length} times: ${nodes[0].html} ${nodes[0].failureSummary}`)";
 
 /// Injects axe into the open page.
-pub(crate) fn load(browser: &Browser) -> TestResult {
+pub(crate) fn inject(browser: &Browser) -> TestResult {
     let axe = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/axe/node_modules/axe-core/axe.min.js");
     browser.js(&std::fs::read_to_string(&axe).map_err(|e| format!("{}: {e}; run: cargo xtask test", axe.display()))?).map(|_| ())
 }
@@ -30,7 +30,7 @@ fn press(browser: &Browser, name: &str) -> TestResult {
 
 fn ensure_no_violations(lang: Lang, options: &Options) -> TestResult {
     let (browser, site) = open(options)?;
-    load(&browser)?;
+    inject(&browser)?;
     let mut broken = Vec::new();
     let mut check = |view: &str, is_there: &str| -> TestResult {
         browser.wait_for(&format!("return !!({is_there})"))?;

@@ -65,7 +65,7 @@ const SCRIPT_PRELUDE: &str = "
     const lost = () => parseInt(all('button', '', one('list', 'Cluster health') ?? null).at(-1)?.textContent ?? 0);
     const caption = () => [...document.querySelectorAll('[data-caption]')].find((sentence) => sentence.checkVisibility());";
 
-/// A pool of idle browsers. They are reused because starting one and compiling the wasm in it takes longer than most tests.
+/// A pool of idle browsers. Browsers are reused, because starting one and compiling the wasm takes longer than most tests.
 static IDLE_DRIVERS: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
 
 /// A browser with one new tab. Earlier tests may have used the same browser, but with other origins.

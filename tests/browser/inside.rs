@@ -54,8 +54,8 @@ fn one_transaction_is_committed_and_one_aborted() -> TestResult {
     ensure(aborted == json!(1), || format!("{aborted} records were aborted"))
 }
 
-/// Builds a script that finds the displayed share group's records whose state is `state`. `rest` is appended to the resulting array
-/// expression.
+/// Builds a script that finds the displayed share group's records in the given `state`. `rest` is JavaScript that is appended to the array
+/// expression, such as `[0].click()`.
 fn records(state: &str, rest: &str) -> String {
     format!("return all('button', '', section('group mailers')).filter((record) => record.ariaLabel?.includes(', {state},')){rest}")
 }

@@ -81,7 +81,7 @@ fn pausing_the_page_does_not_pause_the_live_cluster() -> TestResult {
 
 #[test]
 fn the_connect_panel_closes_when_an_application_connects() -> TestResult {
-    // Why: a user who starts a cluster first needs to see its address, and later needs that part of the screen to watch the application.
+    // Why: after starting a cluster, a user needs to see its address. Later, the user needs that screen space to watch the application.
     let cluster = ServedCluster::start()?;
     let browser = open(&cluster)?;
     browser.wait_for(&format!("return section('Connect your application')?.textContent.includes('{}')", cluster.bootstrap))?;

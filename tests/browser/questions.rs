@@ -19,7 +19,7 @@ fn questions_dir() -> PathBuf {
 
 fn entries() -> Result<Vec<IndexEntry>, String> {
     let text = std::fs::read_to_string(questions_dir().join("index.txt")).map_err(|e| e.to_string())?;
-    Ok(index::parse(&text).map_err(|wrong| wrong.to_string())?.into_iter().flat_map(|section| section.entries).collect())
+    Ok(index::parse_index(&text).map_err(|wrong| wrong.to_string())?.into_iter().flat_map(|section| section.entries).collect())
 }
 
 fn question(folder: &str) -> Result<(Question, QuestionRun), String> {
@@ -178,7 +178,7 @@ fn on_a_phone_the_whole_answer_is_below_the_scene() -> TestResult {
 
 #[test]
 fn the_outcome_is_hidden_and_a_command_leaves_the_question() -> TestResult {
-    // Why: a timeline that shows the outcome makes the guess worthless, and a user who tries a command must be able to return to the
+    // Why: the timeline must not reveal the outcome before the user guesses. A user who tries a command must be able to return to the
     // question.
     let (browser, _site) = open(&reduced_motion("en-US"))?;
     open_question_list(&browser)?;
@@ -214,8 +214,8 @@ fn a_link_leads_to_the_question() -> TestResult {
 
 #[test]
 fn a_lesson_opens_from_a_link_and_from_a_file() -> TestResult {
-    // Why: teachers have no site of their own. The class gets the questions in order, in the only language that the lesson has. A question
-    // without an intro hides its title at first, because the title may reveal the answer.
+    // Why: teachers have no site of their own. The class must get the questions in order, in the lesson's only language. A question without
+    // an intro hides its title at first, because the title may reveal the answer.
     let file = |folder: &str, file: &str| std::fs::read_to_string(questions_dir().join(folder).join(file)).map_err(|e| e.to_string());
     let mut lesson = String::new();
     for folder in ["leader-writes", "order"] {
@@ -251,7 +251,8 @@ fn a_lesson_opens_from_a_link_and_from_a_file() -> TestResult {
 
 #[test]
 fn other_values_are_tried_by_keyboard() -> TestResult {
-    // Why: one unlucky run looks like a rule. The grid of similar cases shows how large the risk is, and must work without a pointer.
+    // Why: users tend to generalize from one unlucky run. The grid of similar cases shows how large the risk is, and must work without a
+    // pointer.
     let (browser, _site) = open(&reduced_motion("en-US"))?;
     open_question_list(&browser)?;
     browser.js(OPEN_ACKS)?;
@@ -309,7 +310,7 @@ fn a_question_opens_again_without_a_network() -> TestResult {
 
 #[test]
 fn a_newcomer_is_asked_about_their_own_broker() -> TestResult {
-    // Why: many users kill a broker before they send anything. They need the same question, and hints for the next step.
+    // Why: many users kill a broker before they send anything. The page must still ask them who leads next, and then hint at the next step.
     let (browser, _site) = open(&Options::default())?;
     browser.js("hits('power')[0].dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return document.querySelectorAll('[data-target]').length === 2 && !playground.state().playing")?;

@@ -71,7 +71,8 @@ fn leads_from_the_opening_scene_to_a_loss_and_back() -> TestResult {
 
 #[test]
 fn playback_pauses_while_the_form_is_open() -> TestResult {
-    // Why: the form once announced 119 cases on one partition while the result had 141 on another, because the run had advanced in between.
+    // Why: the form once announced 119 cases on one partition, but the result had 141 cases on another. The run had advanced before the
+    // search started.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('rate p1 orders 2/s key=a,b,c,d'); playground.play()")?;
     open_form(&browser)?;
@@ -125,8 +126,8 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> TestResult {
     browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
 }
 
-/// A JavaScript expression for the chart bar that counts the runs with `setting` that did or did not lose a record. The bar is a button
-/// only once its count is positive.
+/// A JavaScript expression that finds a bar of the chart. The bar counts the runs with `setting` that lost a record (if `loses`) or lost
+/// none. It is a button only once its count is positive.
 fn bar(setting: &str, loses: bool) -> String {
     format!("one('group', '{setting}')?.querySelector('button[data-loses={loses}]')")
 }
@@ -138,7 +139,7 @@ fn run_count(browser: &Browser, setting: &str, loses: bool) -> Result<i64, Strin
 
 #[test]
 fn counts_how_often_a_rolling_restart_loses_a_record() -> TestResult {
-    // Why: "it went well last time" is not an answer. A user who plans a restart sees how often it loses data, which setting helps, and why
+    // Why: one successful restart proves nothing. A user who plans a restart must see how often it loses data, which setting helps, and why
     // a particular run failed.
     let (browser, _site) = open_paused()?;
     start_small_cluster(&browser, "", "1")?;
@@ -170,7 +171,7 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> TestResult {
 
 #[test]
 fn says_in_korean_that_no_run_lost_anything() -> TestResult {
-    // Why: "nothing was lost" is a result too, and must claim no more than was counted. The test uses only the keyboard.
+    // Why: a result without any loss must claim nothing beyond the runs that were counted. The test uses only the keyboard.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
     browser.js("playground.pause()")?;
     super::keep_sending(&browser)?;
@@ -212,7 +213,7 @@ fn excluded_nodes_are_listed_and_can_be_searched_next() -> TestResult {
 
 #[test]
 fn explains_the_loss_that_it_found_and_not_an_earlier_one() -> TestResult {
-    // Why: users search right after losing a record, and used to get that record's explanation under the new verdict.
+    // Why: users often search right after losing a record. The page used to show that record's explanation below the search's verdict.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST_RECORD_SCENARIO)?;
     open_search(&browser)?;

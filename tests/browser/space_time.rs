@@ -16,7 +16,7 @@ const STEP_NUMBERS: &str =
 
 #[test]
 fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
-    // Why: two messages that cross are the reason for this loss, and only this view shows them.
+    // Why: this record is lost because two messages cross in flight, and only this view shows the crossing.
     let (browser, site) = open_paused()?;
     let player = Player::open(LATE_REPLICATION_SCENARIO).map_err(|error| format!("{error}"))?;
     browser.navigate(&format!("{}#{}", site.lab_url(), link::encode_link(&player.lab, "", "")))?;
@@ -68,8 +68,8 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> TestResult {
 
 /// Sends a record, then repeatedly clicks the middle of the network link to the leader until a click selects the Produce request.
 fn select_produce_request(browser: &Browser) -> TestResult {
-    // A click that misses the request selects the network link. Open the side panel first, so that such a selection does not shift the
-    // scene.
+    // A click that misses the request selects the network link, which would open the side panel and shift the scene. So open the panel
+    // first.
     unfold(browser, "Events")?;
     advance_seconds(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;

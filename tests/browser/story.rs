@@ -8,8 +8,8 @@ use kafka_playground::text::Lang;
 use serde_json::json;
 
 const READY: &str = "return document.documentElement.dataset.program === 'ready'";
-/// JavaScript helpers: `figure(name)` finds a figure, `control(name, press)` one of its visible controls, and `said(name)` returns its
-/// caption.
+/// JavaScript helpers. `figure(name)` finds a figure. `control(name, press)` finds one of the figure's visible controls. `said(name)`
+/// returns the figure's caption.
 const FIGURE_HELPERS: &str = "
     const figure = (name) => document.querySelector(`[data-figure='${name}']`);
     const control = (name, press) => [...figure(name).querySelectorAll(`[data-press='${press}']`)].find((one) => one.getClientRects().length);
@@ -92,7 +92,8 @@ fn a_record_flows_and_survives_its_leader() -> TestResult {
 
 /// Plays every figure by keyboard with reduced motion. Runs the axe accessibility checks at the start, at each quiz, and at the end.
 fn whole_story(lang: Lang, options: &Options) -> TestResult {
-    // Each figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed for as long as they are offered.
+    // Each entry holds a figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed until they
+    // disappear.
     let figures: [(&str, &[&str], [&str; 2]); 9] = [
         ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
         ("log", &["send", "again"], ["The bookmark goes back", "책갈피를 0번으로"]),
@@ -105,7 +106,7 @@ fn whole_story(lang: Lang, options: &Options) -> TestResult {
         ("acks", &["step"], ["plum is gone for good", "plum은 완전히"]),
     ];
     let (browser, _site) = open(&Options { reduced_motion: true, ..options.clone() })?;
-    axe::load(&browser)?;
+    axe::inject(&browser)?;
     let mut broken = axe::violations(&browser)?;
     for (name, presses, [en, ko]) in figures {
         for control in presses {

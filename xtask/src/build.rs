@@ -29,7 +29,8 @@ const ON_DEMAND_FOLDERS: [&str; 2] = ["questions/", "samples/"];
 /// The recorded metadata logs that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// The size limit for everything that the front page loads before its Send button works, in gzipped bytes as GitHub Pages serves them.
+/// The size limit for the files that the front page must load before its Send button works. It is in gzipped bytes, as GitHub Pages serves
+/// the files.
 const MAX_FRONT_PAGE_BYTES: usize = 1_200_000;
 /// The size limit for everything that the lab page loads, in gzipped bytes.
 const MAX_LAB_BYTES: usize = 2_439_000;
@@ -45,7 +46,7 @@ pub fn target_dir() -> PathBuf {
 }
 
 /// Prints the description `what` and runs the command in the repository's root. Fails if the command fails.
-pub fn run(what: &str, command: &mut Command) -> Result<(), String> {
+pub fn run_command(what: &str, command: &mut Command) -> Result<(), String> {
     println!("· {what}");
     let status = command.current_dir(root()).status().map_err(|e| format!("{what}: {command:?}: {e}"))?;
     if status.success() { Ok(()) } else { Err(format!("{what}: {command:?} failed with {status}")) }
@@ -58,7 +59,7 @@ pub fn ensure_wasm_target() -> Result<(), String> {
     if sysroot.join("lib/rustlib").join(WASM_TARGET).exists() {
         return Ok(());
     }
-    run("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", WASM_TARGET]))
+    run_command("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", WASM_TARGET]))
 }
 
 /// Adds the path to an I/O error's message.
@@ -78,7 +79,7 @@ pub fn profile_dir(profile: &str) -> &str {
 
 /// Builds the site into the folder `site`. `generator_profile` is the Cargo profile of the native program that generates the story pages.
 /// If another native build follows, pass that build's profile, so that the libraries are compiled only once.
-pub fn site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
+pub fn build_site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), String> {
     ensure_wasm_target()?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", WASM_TARGET, "--profile", profile]);
@@ -90,9 +91,12 @@ pub fn site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), S
     // Run both builds in parallel: each leaves cores idle at times, and they use separate output folders.
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
-            run("compiling the story generator", Command::new("cargo").args(["build", "--bin", "front", "--profile", generator_profile]))
+            run_command(
+                "compiling the story generator",
+                Command::new("cargo").args(["build", "--bin", "front", "--profile", generator_profile]),
+            )
         });
-        let pages = run("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
+        let pages = run_command("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
         pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;
 
@@ -115,7 +119,7 @@ pub fn site(site: &Path, profile: &str, generator_profile: &str) -> Result<(), S
     std::thread::scope(|scope| {
         let lab = scope.spawn(|| bind("app", profile, &new));
         bind("front", profile, &new)?;
-        run("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
+        run_command("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
         lab.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })?;
     hash_names(&new)?;
@@ -153,18 +157,18 @@ fn files_in(folder: &Path) -> Result<Vec<String>, String> {
 }
 
 /// Builds the optimised site in `dist/`.
-pub fn dist() -> Result<(), String> {
+pub fn build_dist() -> Result<(), String> {
     let dist = root().join("dist");
-    site(&dist, SITE_PROFILE, DEV_PROFILE)?;
+    build_site(&dist, SITE_PROFILE, DEV_PROFILE)?;
     let sizes = [("index.html", MAX_FRONT_PAGE_BYTES), ("ko/index.html", MAX_FRONT_PAGE_BYTES), ("lab.html", MAX_LAB_BYTES)];
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
 /// Builds the command-line binary with `site` embedded. Returns the binary's path.
-pub fn binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
+pub fn build_binary_with_page(site: &Path, profile: &str) -> Result<PathBuf, String> {
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
-    run("compiling the binary with the page embedded", &mut cargo)?;
+    run_command("compiling the binary with the page embedded", &mut cargo)?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
     let built = target_dir().join(profile_dir(profile)).join(&name);
     // Copy the binary, because builds without the page overwrite it. Remove the old copy first: a running binary can't be overwritten.
@@ -196,7 +200,7 @@ fn hash(bytes: &[u8]) -> String {
 fn hash_names(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !is_on_demand(file));
-    // Process each file later than the files that it refers to, because their new names change its content. `app.js` sorts before
+    // Rename a file before the files that refer to it, because the new name changes their content and so their hash. `app.js` sorts before
     // `boot.js`.
     files.sort_by_cached_key(|file| match file.rsplit('.').next() {
         Some("css" | "webmanifest") => 1,

@@ -10,5 +10,5 @@ pub fn run() -> Result<(), String> {
     if !Command::new("mdbook").arg("--version").output().is_ok_and(|output| output.status.success()) {
         return Err(format!("mdBook is missing; install it with: {INSTALL_MDBOOK}"));
     }
-    build::run("building the documentation in dist/docs", Command::new("mdbook").args(["build", "docs"]))
+    build::run_command("building the documentation in dist/docs", Command::new("mdbook").args(["build", "docs"]))
 }

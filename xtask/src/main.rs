@@ -90,7 +90,7 @@ fn run(given: &[String]) -> Result<(), String> {
         // Each rebuild runs wasm-bindgen, which takes 15 s in an unoptimised xtask. Optimising xtask pays off only for repeated builds.
         "serve" if cfg!(debug_assertions) && rest.iter().any(|word| word == "--watch") => {
             let arguments = ["run", "--package", "xtask", "--profile", build::QUICK_PROFILE, "--"];
-            build::run("optimising xtask for repeated builds", std::process::Command::new("cargo").args(arguments).args(given))
+            build::run_command("optimising xtask for repeated builds", std::process::Command::new("cargo").args(arguments).args(given))
         }
         "serve" => {
             let (rest, more) = rest.split_at(rest.iter().position(|word| word == "--").unwrap_or(rest.len()));
@@ -111,9 +111,9 @@ fn run(given: &[String]) -> Result<(), String> {
         }
         "dist" => {
             let given = Arguments::read(rest, &["--page"], &[])?;
-            build::dist()?;
+            build::build_dist()?;
             if !given.has("--page") {
-                let program = build::binary_with_page(&build::root().join("dist"), "release")?;
+                let program = build::build_binary_with_page(&build::root().join("dist"), "release")?;
                 println!("{} has the page inside", program.display());
             }
             Ok(())
@@ -125,7 +125,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "record" => record(rest),
         "docs" => Arguments::read(rest, &[], &[]).and_then(|_| docs::run()),
         "pictures" => Arguments::read(rest, &[], &[]).and_then(|_| pictures::run()),
-        "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench()),
+        "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench_page()),
         "shot" => {
             let given = Arguments::read(rest, &[], &["--out"])?;
             let default = build::root().join("target/shots");

@@ -9,7 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Tests the named rules, or all rules. Fails if the search finds no loss with a rule removed, or finds a loss in the unmodified sources.
+/// Tests the named rules, or all rules. The search must find a loss when a rule is removed, and no loss in the unmodified sources.
 pub fn run(given: &[String]) -> Result<(), String> {
     let rules = rules()?;
     if let Some(unknown) = given.iter().find(|name| !rules.contains(name)) {
@@ -68,7 +68,7 @@ impl SourceCopy {
     /// Applies the patch that removes a rule.
     fn remove_rule(&self, rule: &str) -> Result<(), String> {
         let mut git = Command::new("git");
-        // Without this, Git would apply the patch relative to the repository that contains the copy.
+        // Without this variable, Git would apply the patch relative to the enclosing repository instead of the copy.
         git.env("GIT_CEILING_DIRECTORIES", build::root().join("target"));
         self.run_quietly(&format!("tests/mutants/{rule}.patch"), git.arg("apply").arg(folder().join(format!("{rule}.patch"))))
     }

@@ -28,7 +28,7 @@ pub fn ensure_kafka(version: &str) -> Result<PathBuf, String> {
         let mut mvn = Command::new("mvn");
         mvn.args(["-q", "-f", "tests/kafka/recorder/pom.xml", "dependency:copy-dependencies"]);
         mvn.arg(format!("-Dkafka.version={version}")).arg(format!("-DoutputDirectory={}", new.display()));
-        build::run(&format!("fetching Kafka {version} with Maven"), &mut mvn)?;
+        build::run_command(&format!("fetching Kafka {version} with Maven"), &mut mvn)?;
         fs::rename(&new, &jars).map_err(|e| format!("{}: {e}", jars.display()))?;
     }
     Ok(jars)

@@ -29,7 +29,7 @@ pub fn run() -> Result<(), String> {
         return Err(format!("{missing} is missing; install it"));
     }
     test::ensure_browser()?;
-    build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::DEV_PROFILE)?;
+    build::build_site(&build::quick_site_dir(), build::QUICK_PROFILE, build::DEV_PROFILE)?;
     let site = Site::serve(&build::quick_site_dir())?;
     let www = build::root().join("www");
     for (address, language) in [("", "en"), ("ko/", "ko")] {
@@ -59,7 +59,10 @@ pub fn run() -> Result<(), String> {
         }
         frame(2_500)?;
     }
-    build::run("writing the animation", convert.args(["+dither", "-fuzz", "2%", "-layers", "optimize"]).arg(www.join("first-screen.gif")))
+    build::run_command(
+        "writing the animation",
+        convert.args(["+dither", "-fuzz", "2%", "-layers", "optimize"]).arg(www.join("first-screen.gif")),
+    )
 }
 
 fn open(address: &str, size: (u32, u32)) -> Result<Browser, String> {

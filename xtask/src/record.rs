@@ -21,7 +21,8 @@ use std::process::Command;
 /// The last Kafka version that supports ZooKeeper, for `profile=3.9-zk`. The clients still use the jars of `needs::KAFKA_VERSION`.
 pub(crate) const VERSION_ZK: &str = "3.9.1";
 
-/// A scenario that makes nodes load most of their classes. The JVM class-data archives from this run halve the nodes' startup time.
+/// A scenario that makes nodes load most of their classes. Running it creates the JVM class-data archives, which halve the nodes' startup
+/// time.
 const WARM_UP: &str = "\
 cluster brokers=1
 topic t replicas=1
@@ -118,7 +119,7 @@ fn check_needs() -> Result<(), String> {
     if missing.is_empty() { Ok(()) } else { Err(format!("missing prerequisites for recording: {}", missing.join(", "))) }
 }
 
-/// Downloads Kafka, compiles the client and creates the class archives, unless they exist.
+/// Downloads Kafka, compiles the client and creates the class-data archives. Skips each step whose output already exists.
 fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
     for version in [KAFKA_VERSION, VERSION_ZK].into_iter().take(if zookeeper { 2 } else { 1 }) {
         needs::ensure_kafka(version)?;
@@ -147,7 +148,7 @@ fn run_checked(command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(format!("{:?} failed: {status}", command.get_program())) }
 }
 
-/// Builds a command that reruns this program as PID 1 of private namespaces, so that all its child processes exit with it.
+/// Builds a command that reruns this program as PID 1 in private namespaces. When PID 1 exits, all its child processes exit too.
 fn namespaced_command(scenario: &Path, out: &Path) -> Result<Command, String> {
     fs::create_dir_all("/run/netns").map_err(|e| format!("/run/netns: {e}"))?;
     let this = std::env::current_exe().map_err(|e| format!("finding this program: {e}"))?;
@@ -199,7 +200,7 @@ fn merge(a: &str, b: &str) -> Result<String, String> {
 mod tests {
     use super::merge;
 
-    /// Why: a recording must require exactly the output that is the same in every run.
+    /// Why: a recording must keep the words that are the same in every run, and accept any value for the other words.
     #[test]
     fn differing_words_become_wildcards() {
         let a = "produce p1 t count=2\n----\nt-0@1 t-0@2\n1 start=0 end=7 epochs=0:0 |\n";

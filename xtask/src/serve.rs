@@ -18,7 +18,7 @@ impl ServeOptions {
     /// Builds the page and, with `--watch`, starts a thread that rebuilds it on changes.
     fn build(&self, generator_profile: &'static str) -> Result<(), String> {
         let profile = if self.is_release { build::SITE_PROFILE } else { build::QUICK_PROFILE };
-        build::site(&build::quick_site_dir(), profile, generator_profile)?;
+        build::build_site(&build::quick_site_dir(), profile, generator_profile)?;
         if self.watch {
             println!("· watching the sources");
             std::thread::spawn(move || watch_sources(&build::quick_site_dir(), profile, generator_profile));
@@ -37,7 +37,8 @@ impl ServeOptions {
 /// Serves the page together with a simulated cluster, until the cluster is stopped.
 pub fn serve_with_cluster(options: &ServeOptions, arguments: &[String]) -> Result<(), String> {
     options.build(build::TEST_PROFILE)?;
-    let program = build::binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE })?;
+    let program =
+        build::build_binary_with_page(&build::quick_site_dir(), if options.is_release { "release" } else { build::TEST_PROFILE })?;
     let mut serve = Command::new(&program);
     serve.args(["serve", "--page", &options.port.to_string()]).args(arguments).stdout(Stdio::piped());
     let mut cluster = serve.spawn().map_err(|e| format!("{}: {e}", program.display()))?;
@@ -75,7 +76,7 @@ fn watch_sources(out: &Path, profile: &str, generator_profile: &str) {
         let now = latest_source_change(&build::root());
         if now > built {
             built = now;
-            if let Err(why) = build::site(out, profile, generator_profile) {
+            if let Err(why) = build::build_site(out, profile, generator_profile) {
                 eprintln!("xtask: {why}");
             } else {
                 println!("· rebuilt; reload the page");

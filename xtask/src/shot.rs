@@ -13,11 +13,11 @@ const IS_RENDERED_SCRIPT: &str = "return !!window.playground && hits('b').length
 const IN_FLIGHT_COUNTS: [u32; 3] = [100, 1_000, 10_000];
 
 /// Opens the lab from `dist/` in a browser. Builds `dist/` first if it is missing.
-pub fn open(options: &Options) -> Result<(Browser, Site), String> {
+pub fn open_lab(options: &Options) -> Result<(Browser, Site), String> {
     test::ensure_browser()?;
     let dist = build::root().join("dist");
     if !dist.join("index.html").exists() {
-        build::dist()?;
+        build::build_dist()?;
     }
     let site = Site::serve(&dist)?;
     let browser = Browser::start(options)?;
@@ -39,7 +39,7 @@ pub fn run(out: &Path) -> Result<(), String> {
     for (language, short) in [("en-US", "en"), ("ko-KR", "ko")] {
         for dark in [false, true] {
             let theme = if dark { "dark" } else { "light" };
-            let (browser, _site) = open(&Options { language, dark, ..Options::default() })?;
+            let (browser, _site) = open_lab(&Options { language, dark, ..Options::default() })?;
             std::thread::sleep(Duration::from_secs(6));
             for (width, height) in SIZES {
                 browser.resize(width, height)?;
@@ -57,9 +57,8 @@ pub fn run(out: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// A script that runs the code substituted for `START`, then measures each frame's script time for five seconds. The script time includes
-/// the frame callback and the microtasks in which Yew updates components. Returns the median, the 95th percentile and the frames per
-/// second.
+/// A script that measures each frame's script time for five seconds, including the microtasks in which Yew updates components. The
+/// placeholder `START` is the code to run first. Returns the median, the 95th percentile and the frames per second.
 const MEASURE_FRAMES_SCRIPT: &str = "
     const frame = window.requestAnimationFrame.bind(window);
     const spent = [];
@@ -83,7 +82,7 @@ const MEASURE_FRAMES_SCRIPT: &str = "
         frame(count);
     });";
 
-/// A script that animates squares on a window-sized canvas. The placeholder SQUARES is their number.
+/// A script that animates squares on a window-sized canvas. The placeholder `SQUARES` is the number of squares.
 const BARE_CANVAS: &str = "
     const canvas = document.body.appendChild(document.createElement('canvas'));
     [canvas.width, canvas.height] = [innerWidth, innerHeight];
@@ -103,11 +102,11 @@ fn measure(browser: &Browser, start: &str) -> Result<String, String> {
 
 /// Measures frame times with many messages in flight. As a baseline for the machine, also measures a bare canvas with the same number of
 /// squares.
-pub fn bench() -> Result<(), String> {
+pub fn bench_page() -> Result<(), String> {
     println!("{:>8}   {:<28}   a bare canvas", "", "the page");
     println!("{:>8}   {:>10} {:>10} {:>6}   {:>10} {:>10} {:>6}", "messages", "median", "95 %", "fps", "median", "95 %", "fps");
     for wanted in IN_FLIGHT_COUNTS {
-        let (browser, _site) = open(&Options::default())?;
+        let (browser, _site) = open_lab(&Options::default())?;
         // With acks=0 and no batching, each record is a request of its own. Slow links keep the requests in flight.
         browser.js("playground.pause(); playground.apply('producer flood acks=0 batch.size=0 linger.ms=0 enable.idempotence=false'); \
              playground.apply('send flood orders partition=0 value=x'); playground.seek(playground.state().time + 2_000_000); \
@@ -128,7 +127,7 @@ pub fn bench() -> Result<(), String> {
 
 /// Measures frame times while the front page scrolls and its figures play.
 fn front_page() -> Result<(), String> {
-    let (browser, site) = open(&Options::default())?;
+    let (browser, site) = open_lab(&Options::default())?;
     browser.navigate(&site.address)?;
     browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
     browser.js("for (const send of document.querySelectorAll('[data-press=send]')) if (send.checkVisibility()) send.click()")?;
@@ -139,7 +138,7 @@ fn front_page() -> Result<(), String> {
 
 /// Measures frame times while the opening scenario is shown beside its `acks=1` twin.
 fn side_by_side() -> Result<(), String> {
-    let (browser, _site) = open(&Options::default())?;
+    let (browser, _site) = open_lab(&Options::default())?;
     browser.click("one('checkbox', 'Keep sending')")?;
     browser.js("const field = document.getElementById('console'); field.value = 'twin acks=1'; field.form.requestSubmit()")?;
     browser.wait_for("return !!one('group', 'B: ')")?;
@@ -149,7 +148,7 @@ fn side_by_side() -> Result<(), String> {
 
 /// Measures frame times while records arrive and the page shows the view of a group with 198 consumers and 200 partitions.
 fn large_group() -> Result<(), String> {
-    let (browser, _site) = open(&Options::default())?;
+    let (browser, _site) = open_lab(&Options::default())?;
     browser.js("playground.pause(); const field = document.getElementById('console'); \
          field.value = 'cluster brokers=6'; field.form.requestSubmit()")?;
     browser.wait_for("return hits('b').length === 6")?;

@@ -1,7 +1,7 @@
 //! `cargo xtask test` and `cargo xtask lint`: run the native tests, the browser tests and the lints. A missing tool is installed or
 //! reported.
 
-use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run as step};
+use crate::build::{self, QUICK_PROFILE, WASM_TARGET, run_command as step};
 use crate::driver::{Browser, Options};
 use std::env;
 use std::io::{BufRead, BufReader};
@@ -66,8 +66,8 @@ fn ensure_axe() -> Result<(), String> {
     step("installing axe", Command::new("npm").args(["install", "--no-audit", "--no-fund", "axe-core@4.14.1", "--prefix"]).arg(folder))
 }
 
-/// Installs Debian packages when running as root on Debian, as in a CI container. Otherwise returns an error with the command that installs
-/// them.
+/// Installs Debian packages. This requires running as root on Debian, as in a CI container. Elsewhere, returns an error that gives the
+/// install command.
 fn install(what: &str, packages: &[&str], on_macos: &str) -> Result<(), String> {
     let is_root = Command::new("id").arg("-u").output().is_ok_and(|o| o.stdout == b"0\n");
     if !is_root || !Path::new("/usr/bin/apt-get").exists() {
@@ -132,8 +132,8 @@ fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
 /// Builds the site and tests it. Native tests run meanwhile, because a browser mostly waits.
 fn page(times: &Times) -> Vec<Check> {
     let site = check("the site", || {
-        build::site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
-        build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE).map(|_| ())
+        build::build_site(&build::quick_site_dir(), QUICK_PROFILE, build::TEST_PROFILE)?;
+        build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE).map(|_| ())
     });
     // Skip the tests if the build failed, because they would check an old site.
     let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));

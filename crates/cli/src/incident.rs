@@ -2,10 +2,10 @@
 
 use crate::print_result;
 use kafka_playground::incident::report::{
-    Absence, ControllerFailover, IncidentReport, IndexedPartition, Outage, Period, Risk, RiskyElection,
+    Absence, ControllerFailover, ElectionRisk, IncidentPeriod, IncidentReport, IndexedPartition, Outage, RiskyElection,
 };
 use kafka_playground::incident::source::METADATA_LOG_DIR;
-use kafka_playground::incident::{File, FileDamage, Incident, reader};
+use kafka_playground::incident::{FileDamage, Incident, InputFile, reader};
 use kafka_playground::text::{Lang, incident as text};
 use serde_json::json;
 use std::io::{self, Read, Write};
@@ -46,7 +46,7 @@ impl IncidentArgs {
     }
 }
 
-/// Converts `state`, the output of the `describe` commands, to JSON with the same `command` and `answer` keys as `run --json`.
+/// Converts the output of the `describe` commands (`state`) to JSON. The keys are `command` and `answer`, as in `run --json`.
 fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
     let answers = state.split("\n\n").filter_map(|answer| {
         let (command, lines) = answer.split_once("\n----\n")?;
@@ -60,13 +60,13 @@ fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
 fn json_report(incident: &Incident, report: &IncidentReport) -> String {
     let names =
         |ids: &[IndexedPartition]| ids.iter().map(|(topic, partition)| incident.partition_name(*topic, *partition)).collect::<Vec<_>>();
-    let to = |span: &Period| span.ended.map(|_| span.to);
+    let to = |span: &IncidentPeriod| span.ended.map(|_| span.to);
     let outage = |outage: &Outage| json!({ "partitions": names(&outage.partitions), "from": outage.span.from, "to": to(&outage.span), "ms": outage.span.duration_ms() });
     let outages = |outages: &[Outage]| outages.iter().map(outage).collect::<Vec<_>>();
     let election = |election: &RiskyElection| {
         let (risk, from, to, all) = match election.risk {
-            Risk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
-            Risk::Crashed => ("crashed", None, None, None),
+            ElectionRisk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
+            ElectionRisk::Crashed => ("crashed", None, None, None),
         };
         json!({ "partitions": names(&election.partitions), "time": election.time, "leader": election.leader, "risk": risk, "from": from, "to": to, "acksAll": all })
     };
@@ -102,13 +102,13 @@ fn state(incident: &Incident, offset: i64, lang: Lang) -> Result<String, String>
     }
 }
 
-/// Reads standard input, a single file, or all files of a metadata log directory, which may be nested below `path`.
-fn read_log_files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
+/// Reads standard input, a single file, or all files of a metadata log directory. That directory may be nested below `path`.
+fn read_log_files(path: &str, lang: Lang) -> Result<Vec<InputFile>, String> {
     let failed = |error: io::Error| error.to_string();
     if path == "-" {
         let mut data = Vec::new();
         io::stdin().read_to_end(&mut data).map_err(failed)?;
-        return Ok(vec![File { path: path.to_owned(), data }]);
+        return Ok(vec![InputFile { path: path.to_owned(), data }]);
     }
     let path = Path::new(path);
     if !path.is_dir() {
@@ -148,6 +148,6 @@ fn find_log_directories(folder: &Path, deepest: usize) -> io::Result<Vec<PathBuf
     Ok(found)
 }
 
-fn file(path: &Path) -> io::Result<File> {
-    Ok(File { path: path.to_string_lossy().into_owned(), data: std::fs::read(path)? })
+fn file(path: &Path) -> io::Result<InputFile> {
+    Ok(InputFile { path: path.to_string_lossy().into_owned(), data: std::fs::read(path)? })
 }

@@ -47,7 +47,7 @@ enum Command {
         /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
         file: String,
     },
-    /// Run a scenario and print the URL fragment that opens it when appended to the page's URL
+    /// Run a scenario and print its URL fragment. Append the fragment to the page's URL to open the run
     Link {
         /// A scenario file; `-` reads standard input
         file: String,

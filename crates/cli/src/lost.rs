@@ -26,7 +26,7 @@ pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<
     for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
         let [(partition, first), ..] = together else { continue };
         let last = together.last().map_or(first.offset, |(_, last)| last.offset);
-        let at = lost_at(lab, partition, *first).map(|at| format!(" ({})", text::clock(at - EPOCH))).unwrap_or_default();
+        let at = lost_at(lab, partition, *first).map(|at| format!(" ({})", text::format_clock(at - EPOCH))).unwrap_or_default();
         match together.len() {
             1 => writeln!(out, "{partition}@{last} was acknowledged and lost{at}:")?,
             count => writeln!(out, "{partition}@{}–{last}: {count} records were acknowledged and lost{at}. The first one:", first.offset)?,
@@ -40,7 +40,7 @@ pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<
 pub(crate) fn print_causes(lab: &Lab, question: &WhyTarget, out: &mut impl Write) -> io::Result<()> {
     for moment in cause_chain(lab, question) {
         let told = text::describe_cause_step(Lang::En, lab.world(), &moment);
-        writeln!(out, "  {}  {} {}", text::clock(moment.at - EPOCH), told.who, told.said.text())?;
+        writeln!(out, "  {}  {} {}", text::format_clock(moment.at - EPOCH), told.who, told.said.text())?;
     }
     Ok(())
 }

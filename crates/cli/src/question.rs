@@ -4,7 +4,7 @@ use crate::{EXIT_ERROR, EXIT_SUCCESS, print_result, run};
 use kafka_playground::question::index::{self, IndexEntry};
 use kafka_playground::question::{FILE_NAMES, Question, QuestionError, QuestionFiles, QuestionRun, draft_question, lesson_link};
 use kafka_playground::sim::EPOCH;
-use kafka_playground::text::{Lang, clock};
+use kafka_playground::text::{Lang, format_clock};
 use kafka_playground::world::error::ScenarioError;
 use std::fs;
 use std::io::{self, Write};
@@ -23,7 +23,7 @@ pub(crate) enum QuestionCommand {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
     },
-    /// Print the URL fragment that asks these questions in order when appended to the page's URL
+    /// Print a URL fragment for these questions. Append it to the page's URL to get the questions in order
     Link {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
@@ -33,7 +33,7 @@ pub(crate) enum QuestionCommand {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
     },
-    /// Draft a question about a scenario's run, for you to edit, in a new folder named after the scenario
+    /// Write an editable draft of a question about a scenario's run. The draft goes in a new folder named after the scenario
     Draft { file: String },
 }
 
@@ -93,7 +93,7 @@ fn read(path: &Path) -> Result<Vec<(String, QuestionFiles)>, String> {
         return Ok(vec![(name.to_string(), QuestionFiles(FILE_NAMES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
     }
     let lesson = fs::read_to_string(path).map_err(|error| format!("{name}: {error}"))?;
-    let questions = QuestionFiles::of_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
+    let questions = QuestionFiles::from_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
     if questions.is_empty() {
         return Err(format!("{name}: found no question, expected one"));
     }
@@ -102,7 +102,7 @@ fn read(path: &Path) -> Result<Vec<(String, QuestionFiles)>, String> {
 
 fn check_index(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<bool> {
     let index_file = folder.join(INDEX_FILE);
-    let sections = match index::parse(index) {
+    let sections = match index::parse_index(index) {
         Ok(sections) => sections,
         Err(wrong) => {
             writeln!(out, "{}/{wrong}", folder.display())?;
@@ -136,7 +136,7 @@ fn check_question(
     let checked = Question::parse(texts).and_then(|question| {
         let run = question.run()?;
         let option = |option: usize| question.options()[option].as_str();
-        let time = |at| clock(at - EPOCH);
+        let time = |at| format_clock(at - EPOCH);
         let (asked, decided) = (time(run.asked_at), time(run.decided_at));
         let mut lines = vec![match run.correct_option {
             Some(right) => format!("asks at {asked}, `{}` is confirmed correct at {decided}", option(right)),
@@ -176,8 +176,8 @@ fn write_draft(file: &str, run: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    // Learners trust a question's verdict, so the question's goals must cover the outcome of every run. This is checked for every "Try it"
-    // value and in both languages.
+    // Learners trust a question's verdict, so the question's goals must cover the outcome of every run. The test checks every "Try it"
+    // value in both languages.
     #[test]
     fn every_bundled_question_is_valid() {
         let shelf = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/questions").to_owned();

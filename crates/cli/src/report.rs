@@ -2,7 +2,7 @@
 
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::review::Review;
+use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, link};
 use kafka_playground::text::{Lang, promise};
 use kafka_playground::world::World;
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 /// The maximum length of a printed link to a run. Many tools truncate longer URLs.
 const MAX_LINK_BYTES: usize = 8_000;
-/// The maximum size of a scenario that is replayed to find the causes and build the link. A larger one could take minutes.
+/// The size limit for replaying a scenario. The replay finds the causes and builds the link, and could take minutes for a larger scenario.
 const MAX_REPLAY_SCENARIO_BYTES: usize = 3_000_000;
 
 /// Report which promises a run kept; exit with 1 if it broke one
@@ -47,17 +47,17 @@ impl ReportArgs {
         if let Some(junit) = &self.junit {
             write_junit(junit, &self.file, &review, world, None)?;
         }
-        Ok(if review.is_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
+        Ok(if review.has_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
     }
 }
 
-pub(crate) fn print(review: &Review, world: &World, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn print(review: &RunReview, world: &World, out: &mut impl Write) -> io::Result<()> {
     out.write_all(promise::format_report(Lang::En, review, |node| world.name(node)).as_bytes())
 }
 
 /// Prints the cause of the first broken promise, and a link that opens the run at the time of the violation. Prints nothing for very long
 /// scenarios.
-pub(crate) fn print_worst_violation(text: &str, review: &Review, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn print_worst_violation(text: &str, review: &RunReview, out: &mut impl Write) -> io::Result<()> {
     if text.len() > MAX_REPLAY_SCENARIO_BYTES {
         return Ok(());
     }
@@ -80,12 +80,12 @@ pub(crate) fn print_link_hint(why: &str, lab: &Lab, text: &str, view: &str, out:
     if link.len() <= MAX_LINK_BYTES { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
 }
 
-/// Writes a JUnit XML report with one test case per promise. If `command` is given, the user's test command gets a test case too. `command`
-/// holds the command line and, if the command failed, the failure message.
+/// Writes a JUnit XML report with one test case per promise, and one for the user's test command if `command` is given. `command` is a
+/// pair: the command line, and the failure message if there is one.
 pub(crate) fn write_junit(
     file: &Path,
     name: &str,
-    review: &Review,
+    review: &RunReview,
     world: &World,
     command: Option<(&str, Option<String>)>,
 ) -> io::Result<()> {

@@ -19,7 +19,8 @@ pub(crate) struct RunArgs {
     /// Scenario files or links; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
     files: Vec<String>,
-    /// Compare the answers with the expected ones in the file, where `*` matches any text within a line; exit with 1 if any differs
+    /// Compare the answers with the expected ones in the file; exit with 1 if any differs. In an expected answer, `*` matches any text
+    /// within a line
     #[arg(long)]
     check: bool,
     /// Print one JSON object per command: {"line":…,"command":…,"answer":[…]}; --check adds the key "holds"
@@ -112,7 +113,7 @@ impl RunArgs {
 /// Reads a scenario from a file, from a link, or from standard input if `file` is `-`.
 pub(crate) fn read_scenario(file: &str) -> io::Result<String> {
     if let Some((_, link)) = file.split_once('#').filter(|_| !Path::new(file).exists()) {
-        return link::read(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
+        return link::decode(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
     }
     if file != "-" {
         return std::fs::read_to_string(file);

@@ -8,7 +8,7 @@ use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{SearchLevel, SearchReport, SearchSpec, Shard};
 use kafka_playground::search::{self, SearchError};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Lang, clock, list, span};
+use kafka_playground::text::{Lang, format_clock, format_duration_us, format_list};
 use kafka_playground::world::command::Command as Line;
 use kafka_playground::world::error::{LineError, ScenarioError};
 use std::io::{self, Write};
@@ -16,15 +16,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Barrier, Mutex};
 use std::thread;
 
-/// How many simulation steps a thread runs before it checks whether another thread has found a violation.
+/// The number of simulation steps between a thread's checks for a violation found by another thread.
 const STEPS_PER_SLICE: usize = 10_000;
 /// The number of shards per CPU core. Several shards balance the load, because some shards take longer than others.
 const SHARDS_PER_CORE: usize = 4;
 
 /// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
 ///
-/// Injects every fault at every instant at which it can make a difference: first no fault, then one, then two, and so on. Exits with 1 if a
-/// record is lost.
+/// Injects each fault at every instant at which it could change the outcome. Tries runs with no fault first, then with one fault, then two,
+/// and so on. Exits with 1 if a record is lost.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub(crate) struct SearchArgs {
@@ -62,7 +62,7 @@ pub(crate) struct SearchArgs {
     /// Inject faults at every step, including the steps that are normally skipped (slow)
     #[arg(long)]
     every_step: bool,
-    /// Inject a fault even in states equal to one already tried, which are normally skipped (slow)
+    /// Also inject faults in states that equal an already tried state; normally these states are skipped (slow)
     #[arg(long)]
     equal_states: bool,
     /// Search only the I-th of N equal shards, from 1/N to N/N
@@ -171,7 +171,7 @@ fn format_error(file: &str, wrong: SearchError) -> String {
     }
 }
 
-/// Simulates `runs` rolling restarts on all cores. Returns a sampler that can analyze a single run further, and the outcomes of all runs.
+/// Simulates `runs` rolling restarts on all cores. Returns a sampler for analyzing individual runs, and the outcomes of all runs.
 fn odds(scenario: &str, runs: usize) -> Result<(OddsSampler, Vec<TrialOutcome>), SearchError> {
     let all = OddsSampler::new(scenario, &OddsPlan::RESTART, Shard::ALL)?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
@@ -199,7 +199,7 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
     // Print at most ten of the loss times, always including the last one.
     let tenth = lost.len().div_ceil(10);
     for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {
-        writeln!(out, "  by {}: {count}", clock(*at))?;
+        writeln!(out, "  by {}: {count}", format_clock(*at))?;
     }
     writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
     out.flush()?;
@@ -207,7 +207,7 @@ fn print_odds(odds: &OddsSampler, outcomes: &[TrialOutcome], out: &mut impl Writ
         writeln!(
             out,
             "From {} on, the loss was unavoidable: {FORKS_PER_INSTANT} of {FORKS_PER_INSTANT} continuations lose the record too.",
-            clock(at)
+            format_clock(at)
         )?;
     }
     Ok(EXIT_CHECK_FAILED)
@@ -313,14 +313,19 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
         Some(found) => {
             writeln!(out, "`{}` is broken by {}:", question.promise, faults(found.steps.len()))?;
             for step in &found.steps {
-                writeln!(out, "  {}  {}", clock(step.at), step.line)?;
+                writeln!(out, "  {}  {}", format_clock(step.at), step.line)?;
             }
         }
         None if question.promise == SearchSpec::new("").promise => writeln!(out, "No loss found.")?,
         None => writeln!(out, "Nothing found that breaks `{}`.", question.promise)?,
     }
-    writeln!(out, "\nFaults tried, each lasting {}: {}", span(Lang::En, question.lasts.unwrap_or_default()), report.faults.join(", "))?;
-    writeln!(out, "Meanwhile: {}", list(&question.meanwhile))?;
+    writeln!(
+        out,
+        "\nFaults tried, each lasting {}: {}",
+        format_duration_us(Lang::En, question.lasts.unwrap_or_default()),
+        report.faults.join(", ")
+    )?;
+    writeln!(out, "Meanwhile: {}", format_list(&question.meanwhile))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
         writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried_count(), level.tally.broken))?;

@@ -51,7 +51,7 @@ fn run(tasks: impl Iterator<Item = Command>) -> String {
     .collect()
 }
 
-/// Extracts two things from a JSON report: each level's counts of total and tried cases, and the kinds of fault that were found.
+/// Extracts two things from a JSON report: the total and tried case counts per search level, and the kinds of fault found.
 fn result(report: &str) -> (Vec<[u64; 2]>, Value) {
     let report: Value = serde_json::from_str(report).unwrap();
     let count = |level: &Value| {

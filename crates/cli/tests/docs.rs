@@ -124,7 +124,7 @@ fn assert_up_to_date(file: &str, generated: &str) {
 
 #[test]
 fn the_scenario_reference_matches_help() {
-    // A command that is missing from the reference cannot be found by the book's search.
+    // The book's search finds only the commands that the reference lists.
     let mut generated = String::new();
     for example in output_of(&["help"]).lines().filter(|line| !line.starts_with('#')) {
         let name = example.split(' ').next().unwrap();
@@ -279,7 +279,7 @@ fn check_link(document: &Document, link: &str) -> Result<(), &'static str> {
     let source = root().join(&document.path);
     let target = if file.is_empty() { source } else { source.with_file_name(file) };
     let target = target.canonicalize().map_err(|_| "does not exist")?;
-    // The book contains only `docs/`, and mdBook renames README.md to index.html without changing the links to it.
+    // The book contains only `docs/`. Links to README.md also break there, because mdBook renames the file to index.html.
     let is_in_book = target.starts_with(root().join("docs")) && !target.ends_with("README.md");
     if document.path.starts_with("docs") && !document.path.ends_with("SUMMARY.md") && !is_in_book {
         return Err("does not work in the book");

@@ -70,8 +70,8 @@ pub enum Effect {
     SendOneWay { call: CallId, to: NodeId, channel: Channel, request: Rc<Request> },
     /// Respond to a request.
     Respond { ticket: Ticket, response: Response },
-    /// End a request without a response. If `close` is true, also close the connection, which is how a broker rejects a request with
-    /// acks=0.
+    /// End a request without a response. If `close` is true, also close the connection. A broker rejects an acks=0 request by closing the
+    /// connection.
     EndWithoutResponse { ticket: Ticket, close: bool },
     /// Close the connection to a peer; its in-flight calls fail.
     Disconnect { to: NodeId, channel: Channel },

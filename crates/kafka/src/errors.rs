@@ -147,8 +147,8 @@ impl ErrorCode {
         Self::ALL.iter().copied().find(|error| error.name() == name)
     }
 
-    /// Converts the error code to the exception that the application sees. Only UNKNOWN_SERVER_ERROR is shown under the name of its
-    /// exception class.
+    /// Converts the error code to the exception that the application sees. UNKNOWN_SERVER_ERROR becomes `Exception::UnknownServer`; all
+    /// other errors keep their error code.
     pub(crate) fn to_exception(self) -> Exception {
         if self == ErrorCode::UnknownServerError { Exception::UnknownServer } else { self.into() }
     }

@@ -29,7 +29,7 @@ pub enum PartitionChoice {
 
 /// Why records were removed from the start of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum RemovedBy {
+pub enum RemovalReason {
     /// `retention.ms` or `retention.bytes`.
     Retention,
     /// A DeleteRecords request from an administrator.
@@ -38,7 +38,7 @@ pub enum RemovedBy {
 
 /// The reason why a transaction ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum TransactionEnd {
+pub enum TransactionEndReason {
     /// The producer committed or aborted the transaction.
     Asked,
     /// A new producer with the same transactional id fenced the old one.
@@ -70,7 +70,7 @@ pub enum ShareChange {
     DeadLettered,
 }
 
-/// Something that happened at a node. The trace adds the time and the cause.
+/// An event that a node reports. The trace adds the event's time and cause.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Fact {
     // ---- producers
@@ -146,10 +146,10 @@ pub enum Fact {
     /// Partitions were added to a transaction. `began` is true if this started the transaction.
     TransactionExtended { id: Rc<str>, partitions: Vec<TopicPartition>, began: bool },
     /// The coordinator decided to commit or abort a transaction.
-    TransactionDecided { id: Rc<str>, commit: bool, by: TransactionEnd },
+    TransactionDecided { id: Rc<str>, commit: bool, by: TransactionEndReason },
     /// The markers of a transaction were written to all its partitions.
     TransactionCompleted { id: Rc<str>, commit: bool },
-    /// Records of a share group changed state at the partition leader. `member` is the member that acquired or held them.
+    /// Records of a share group changed state at the partition leader. `member` is the group member that acquired or held the records.
     RecordsShared {
         group: Rc<str>,
         partition: TopicPartition,
@@ -188,8 +188,8 @@ pub enum Fact {
     /// A replica became a follower.
     BecameFollower { partition: TopicPartition, leader: i32, leader_epoch: i32 },
     /// Old records were removed from the start of a log.
-    RecordsRemoved { partition: TopicPartition, from: i64, to: i64, by: RemovedBy },
-    /// Compaction removed records that a later record with the same key superseded.
+    RecordsRemoved { partition: TopicPartition, from: i64, to: i64, by: RemovalReason },
+    /// Compaction removed records that were superseded by later records with the same key.
     LogCompacted { partition: TopicPartition, records: i32 },
     /// A replica truncated its log.
     Truncated { partition: TopicPartition, from: i64, to: i64 },
@@ -246,7 +246,7 @@ pub enum Fact {
     PartitionsAdded { topic: Topic, from: i32, to: i32 },
     /// A configuration value changed. `value` is `None` if it was reset to its default.
     ConfigChanged { resource: Rc<str>, name: Rc<str>, value: Option<Rc<str>> },
-    /// Kafka accepts this configuration, but the simulation doesn't act on it.
+    /// A configuration was set that Kafka accepts but the simulation ignores.
     ConfigNotSimulated { name: Rc<str>, value: Rc<str> },
     /// An admin request was rejected. `config` is set if an invalid configuration was the reason.
     AdminRefused { request: Api, error: ErrorCode, config: Option<Rc<ConfigError>> },
@@ -257,7 +257,7 @@ pub enum Fact {
     Killed,
     /// A process ended by itself.
     Stopped,
-    /// An external client that had no open connection opened one.
+    /// An external client opened a connection, and had no other connection open.
     Connected,
     /// An external client closed its last connection. Its process may still be running.
     Disconnected,
@@ -301,16 +301,16 @@ pub enum FactSubject<'a> {
     Node(NodeId),
 }
 
-/// The category of a fact, which indicates how important it is to a user watching a run.
+/// The category of a fact. It indicates how important the fact is to a user watching a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FactKind {
     /// A failure, including an injected one.
     Fault,
     /// A controller election, or a controller's decision about leaders, ISRs or cluster membership.
     Decision,
-    /// A change to the cluster, its clients or its groups that is neither a fault nor a controller decision.
+    /// Any other change to the cluster, its clients or its groups. Faults and controller decisions have their own categories.
     Cluster,
-    /// Something happened to records.
+    /// An event that concerns individual records.
     Records,
     /// A consequence of other facts, or routine activity on an internal topic.
     Detail,

@@ -8,7 +8,7 @@ use super::record::TopicPartition;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 
-/// Selects the request or the response of a call.
+/// One half of a call: either its request or its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CallPart {
     Request,
@@ -22,8 +22,7 @@ pub enum RequestFault {
     Error(ErrorCode),
     /// The request or the response is delayed by this duration.
     Delay(CallPart, Micros),
-    /// The connection breaks instead of delivering the message. A client that gets no response doesn't know whether the request took
-    /// effect.
+    /// The connection breaks before the request or response is delivered. The client then doesn't know whether the request took effect.
     Lose(CallPart),
 }
 

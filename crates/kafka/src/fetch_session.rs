@@ -15,7 +15,7 @@ pub struct FetchSessionHandler {
 }
 
 impl FetchSessionHandler {
-    /// Adds the partitions that have changed since the last request to `request`. `wanted` must list all partitions to fetch, in sorted
+    /// Fills `request` with the partitions that have changed since the last request. `wanted` must list all partitions to fetch, in sorted
     /// order.
     pub fn fill_request(&mut self, request: &mut FetchRequest, wanted: impl Iterator<Item = FetchPartition>) {
         let mut at = 0;

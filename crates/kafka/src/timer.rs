@@ -5,7 +5,7 @@ use crate::sim::network::Ticket;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// Tracks the pending firing times of one timer, so that a node sets the timer only when no pending firing is early enough.
+/// Tracks the pending firing times of one timer. A node uses it to avoid setting a timer when an earlier firing is already pending.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(crate) struct Alarm {
     /// The pending firing times, latest first.
@@ -43,11 +43,11 @@ pub enum Timer {
 /// A broker's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum BrokerTimer {
-    /// Send the broker's registration or its next heartbeat. The number distinguishes the current timer from stale ones.
+    /// Send the broker's registration or its next heartbeat. The value is a timer id, used to detect stale timers.
     Lifecycle(u32),
-    /// The controller should have registered the broker by now.
+    /// The deadline for registering with the controller has passed.
     RegistrationDeadline,
-    /// The controller has not allowed the shutdown in time.
+    /// The deadline for the controller to approve a controlled shutdown has passed.
     ShutdownDeadline,
     /// Fetch metadata again.
     Metadata,
@@ -90,9 +90,9 @@ pub enum GroupTimer {
     Session { group: u32, member: u32 },
     /// The join phase of a rebalance has timed out, or the group's initial rebalance delay is over.
     Join { group: u32, stamp: u32 },
-    /// Every member of the generation should have synced by now.
+    /// The deadline for all members of the generation to send SyncGroup has passed.
     Sync { group: u32, generation: i32 },
-    /// A member using the consumer protocol should have revoked its partitions by now.
+    /// The deadline for a member to revoke its partitions has passed. Only the consumer protocol uses this timer.
     Rebalance { group: u32, member: u32 },
     /// Look for expired offsets.
     OffsetRetention,
@@ -112,7 +112,7 @@ pub enum TransactionTimer {
 /// The timers of a broker's ZooKeeper client and of the controller inside the broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkTimer {
-    /// Connect to ZooKeeper. The number distinguishes the current timer from stale ones.
+    /// Connect to ZooKeeper. The value is a timer id, used to detect stale timers.
     Connect(u32),
     /// Retry the write whose response was lost.
     Write,
@@ -122,7 +122,7 @@ pub enum ZkTimer {
     Send(i32),
     /// Retry the ControlledShutdown request.
     Shutdown,
-    /// The process ends.
+    /// End the broker's process.
     End,
 }
 

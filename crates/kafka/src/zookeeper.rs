@@ -29,7 +29,7 @@ pub struct ZkSession {
     pub expires_at: Micros,
 }
 
-/// A ping whose response is held back until a watch fires or its maximum wait expires.
+/// A ping that ZooKeeper has not answered yet. The response is sent when a watch fires or the ping's maximum wait expires.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct PendingPing {
     ticket: Ticket,

@@ -1,9 +1,9 @@
 //! Tests that configurations have the same validation and defaults as in Kafka.
 
-use kafka_sim::config::nearest::{edit_distance, nearest};
+use kafka_sim::config::nearest::{edit_distance, nearest_word};
 use kafka_sim::config::{
-    Config, ConfigError, ConfigType, Configs, EffectiveProducer, Scope, UpdateMode, check, check_broker, check_consumer, check_producer,
-    keys, lookup,
+    Config, ConfigError, ConfigType, Configs, EffectiveProducerConfig, Scope, UpdateMode, check, check_broker, check_consumer,
+    check_producer, keys, lookup,
 };
 use kafka_sim::sim::SortedMap;
 use std::rc::Rc;
@@ -12,7 +12,7 @@ fn configs(pairs: &[(&str, &str)]) -> Configs {
     pairs.iter().map(|(name, value)| (Rc::from(*name), Rc::from(*value))).collect()
 }
 
-fn producer(pairs: &[(&str, &str)]) -> Result<EffectiveProducer, ConfigError> {
+fn producer(pairs: &[(&str, &str)]) -> Result<EffectiveProducerConfig, ConfigError> {
     check_producer(&Config::new(Scope::Producer, &configs(pairs)).expect("each setting is valid by itself"))
 }
 
@@ -119,8 +119,8 @@ fn errors_say_what_was_expected() {
     );
 }
 
-// Idempotence is on by default. Conflicting settings silently disable it, unless it was enabled explicitly. Each case was tried on Kafka
-// 4.1.1.
+// Idempotence is on by default, and a conflicting setting silently disables it. If idempotence was enabled explicitly, the conflict is an
+// error. Each case was tried on Kafka 4.1.1.
 #[test]
 fn conflicting_producer_settings_are_resolved_or_rejected() {
     let idempotent = |pairs: &[(&str, &str)]| producer(pairs).map(|producer| producer.idempotent).map_err(|error| error.name.to_string());
@@ -164,7 +164,8 @@ fn conflicting_broker_settings_are_rejected() {
     assert!(!refused("broker.heartbeat.interval.ms", "9000"));
 }
 
-// A topic without its own value inherits the broker's value. If the broker sets it in several units, the finest unit wins.
+// A topic without its own value inherits the broker's value. If the broker sets a duration in several units, such as hours and
+// milliseconds, the smallest unit wins.
 #[test]
 fn a_topic_inherits_broker_defaults() {
     let broker = Config::new(Scope::Broker, &configs(&[("log.retention.hours", "2"), ("min.insync.replicas", "2")])).expect("valid");
@@ -191,13 +192,13 @@ fn settings_that_are_not_simulated_are_marked() {
 #[test]
 fn only_similar_names_are_suggested() {
     let commands = ["produce", "producer", "partitions", "power-loss", "pause", "read"];
-    assert_eq!(nearest("prodcue", commands), Some("produce"));
-    assert_eq!(nearest("Producer", commands), Some("producer"));
-    assert_eq!(nearest("raed", commands), Some("read"));
-    assert_eq!(nearest("powerloss", commands), Some("power-loss"));
-    assert_eq!(nearest("elephant", commands), None);
-    assert_eq!(nearest("x", ["y"]), None);
-    assert_eq!(nearest("", commands), None);
+    assert_eq!(nearest_word("prodcue", commands), Some("produce"));
+    assert_eq!(nearest_word("Producer", commands), Some("producer"));
+    assert_eq!(nearest_word("raed", commands), Some("read"));
+    assert_eq!(nearest_word("powerloss", commands), Some("power-loss"));
+    assert_eq!(nearest_word("elephant", commands), None);
+    assert_eq!(nearest_word("x", ["y"]), None);
+    assert_eq!(nearest_word("", commands), None);
 }
 
 // Swapped letters are the most common typo.

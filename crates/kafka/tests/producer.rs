@@ -202,7 +202,7 @@ fn the_producer_fails_over_from_an_unresponsive_leader() {
     let call = play.take_produce_request();
     (play.leader, play.leader_epoch) = (2, 1);
     play.advance(30 * SECOND);
-    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), CallError::TimedOut, out));
+    play.act(|producer, now, out| producer.on_connection_lost(now, NodeId(1), CallError::TimedOut, out));
     play.reply(call, Err(CallError::TimedOut));
     for _ in 0..100 {
         assert!(play.calls.iter().all(|(_, to, _)| *to == NodeId(2)));
@@ -215,7 +215,7 @@ fn the_producer_fails_over_from_an_unresponsive_leader() {
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0))]);
 }
 
-/// A batch that was never sent goes out even with retries=0.
+/// A failure to connect does not count as a send attempt, so the batch is still sent with `retries=0`.
 #[test]
 fn an_unreachable_broker_costs_no_attempt() {
     let mut play = ProducerHarness::new(ProducerConfig { retries: 0, idempotence: false, ..ProducerConfig::default() }, 1);
@@ -305,7 +305,7 @@ fn a_lost_cluster_is_forgotten() {
     play.send(Some(0), None, "a");
     let call = play.take_produce_request();
     play.acknowledge(call, 0);
-    play.act(|producer, now, out| producer.on_lost(now, NodeId(1), CallError::Disconnected, out));
+    play.act(|producer, now, out| producer.on_connection_lost(now, NodeId(1), CallError::Disconnected, out));
     for _ in 0..20 {
         while let Some(call) = play.calls.pop() {
             play.reply(call, Err(CallError::Unreachable));

@@ -151,8 +151,8 @@ fn leaders_verify_what_older_producers_have_added() {
 
 #[test]
 fn a_producer_keeps_its_id_after_an_error() {
-    // Why: the producer sends its current id and epoch (KIP-360). This stops it from fencing a newer instance, and from being fenced by its
-    // own retry.
+    // Why: the producer sends its current id and epoch (KIP-360). That way it can't fence a newer instance, and its own retry can't fence
+    // it.
     let mut bench = TransactionHarness::new();
     let first = bench.producer(&init(None)).expect("an id");
     let second = bench.producer(&init(Some(first))).expect("the next epoch");

@@ -24,7 +24,7 @@
 //! # Concepts
 //!
 //! - A [`World`] is a cluster with its clients. It takes [`Command`]s, which are lines of the scenario language (`docs/reference/scenarios.md`),
-//!   and reports each [`Fact`] that happens in an [`Entry`].
+//!   and reports each [`Fact`] that happens in a [`TraceEntry`].
 //! - Time is simulated, in microseconds ([`Micros`]), and only passes in [`World::step`] and [`World::advance_to`]. It starts at [`EPOCH`].
 //! - The same commands at the same instants give the same run on every platform. Cloning a world forks the run.
 //! - A [`Lab`] records a world, so that it can be rewound. A [`Player`] plays a lab in real time.

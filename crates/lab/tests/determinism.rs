@@ -6,7 +6,7 @@ use kafka_lab::lab::player::{Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, golden};
 use kafka_lab::sim::{EPOCH, MILLISECOND, Micros, SECOND};
-use kafka_lab::world::account::Account;
+use kafka_lab::world::account::ClientAccounting;
 use kafka_lab::world::command::Command;
 use kafka_lab::world::script::Script;
 use kafka_lab::world::{World, canon};
@@ -123,7 +123,7 @@ fn stepping_back_undoes_a_step_forward() {
     assert_eq!((lab.applied_count(), lab.world().step), (applied, step));
 }
 
-// A command applied in the past must discard the recorded future, while a clone taken earlier keeps all of it.
+// Applying a command after a rewind must discard the later part of the recording. A clone taken beforehand must keep the whole recording.
 #[test]
 fn acting_in_the_past_starts_a_new_run() {
     let mut lab = busy_lab();
@@ -143,7 +143,7 @@ fn acting_in_the_past_starts_a_new_run() {
     assert_eq!(hash(old.world()), end);
 }
 
-// If a refused command changed the lab, a typo made while rewound would start a new run.
+// A refused command must not change the lab. Otherwise a typo after a rewind would start a new run.
 #[test]
 fn a_refused_command_changes_nothing() {
     let mut lab = busy_lab();
@@ -219,7 +219,7 @@ fn observing_changes_no_hash() {
         world.apply(&command(line)).expect("a read-only command");
         assert_eq!(world.state_hash(), before, "after `{line}`");
     }
-    Account::begin(&world).report(&world);
+    ClientAccounting::begin(&world).report(&world);
     canon::fingerprint(&world);
     world.drain_facts();
     assert_eq!(world.state_hash(), before);

@@ -35,7 +35,7 @@ fn count(outcome: &ScenarioResult, name: &str) -> usize {
     outcome.facts.iter().filter(|entry| <&str>::from(&entry.fact) == name).count()
 }
 
-// Why: exact timing is the purpose of `on`. Broker 1 never stores the third record, because it dies before it handles the request.
+// Why: exact timing is the purpose of `on`. Broker 1 dies before it handles the third produce request, so it never stores that record.
 #[test]
 fn a_command_is_applied_exactly_when_a_request_arrives() {
     let (outcome, answers) = run_after_scene(
@@ -332,8 +332,8 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     assert_eq!(back.lab.world().state_hash(), state, "a snapshot includes the pending triggers");
 }
 
-// Why: `on` can only wait for requests listed in `APIS`, so that list must be complete. `on` must also accept every error that a client can
-// get for each request.
+// Why: `on` can only wait for requests listed in `APIS`, so that list must be complete. For each request, `on` must also accept every error
+// that Kafka can return.
 #[test]
 fn every_request_can_be_waited_for() {
     let outcome = run(&format!(

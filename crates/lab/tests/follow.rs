@@ -1,4 +1,4 @@
-//! Tests mirroring a run live while another program records it, as the page does with the cluster of `kafka-playground serve`.
+//! Tests live mirroring of a run that another program is recording. The page mirrors the cluster of `kafka-playground serve` in this way.
 
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;

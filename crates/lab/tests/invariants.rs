@@ -25,7 +25,7 @@ fn storms_break_no_invariant_and_the_cluster_recovers() {
     assert!(steps > 1_000_000 && promised > 100 * SEEDS as usize, "the storms did too little: {steps} steps, {promised} records");
 }
 
-// The scenario printed for a failing seed is useless unless it gives the same run.
+// A failing storm prints its scenario. That scenario is only useful if it reproduces the same run.
 #[test]
 fn a_storms_scenario_replays_it() {
     let mut storm = Storm::new(5).unwrap_or_else(|e| panic!("{e}"));

@@ -1,4 +1,4 @@
-//! Tests that a run reopens to the same world after it is printed, saved or shared as a URL, no matter when the user applied its commands.
+//! Tests that a printed, saved or shared run reopens to the same world, regardless of when the user applied its commands.
 
 use kafka_lab::lab::player::{DEFAULT_SCENARIO, Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
@@ -76,7 +76,7 @@ fn any_run_opens_from_its_text_to_the_same_world() {
     assert!(within_an_instant > 2, "only {within_an_instant} commands came between the steps of an instant");
 }
 
-// If the user rewinds into the setup and applies a command, the earlier setup commands are kept and the later ones are discarded.
+// A command applied after rewinding into the setup must keep the earlier setup commands and discard the later ones.
 #[test]
 fn a_branch_in_the_set_up_keeps_its_beginning() {
     let mut lab = open(DEFAULT_SCENARIO);
@@ -146,7 +146,7 @@ fn every_link_ever_made_opens() {
         let text = std::fs::read_to_string(&path).expect("a text");
         let [link, playhead, scenario] = Vec::from_iter(text.splitn(3, '\n'))[..] else { panic!("{}: three parts", path.display()) };
         let link = link.trim_start_matches('#');
-        assert_eq!(link::read(link).map(|link| link.scenario).as_deref(), Ok(scenario), "{}", path.display());
+        assert_eq!(link::decode(link).map(|link| link.scenario).as_deref(), Ok(scenario), "{}", path.display());
         let opened = link::open(link).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         assert_eq!(When { at: opened.player.lab.now(), steps: None }.to_string(), playhead, "{}", path.display());
         files += 1;
@@ -160,7 +160,7 @@ fn a_broken_link_reports_the_position_of_the_damage() {
     let link = link::encode_link(&run_of_clicks(20), "", "");
     let error = |link: &str| link::open(link).expect_err("it is broken").to_string();
     assert_eq!(error("7.5.abc"), "It has version \"7\", but this page reads version \"1\".");
-    assert_eq!(link::read(&format!("{link}).")), link::read(&link));
+    assert_eq!(link::decode(&format!("{link}).")), link::decode(&link));
     assert_eq!(error(&format!("{}!{}", &link[..50], &link[51..])), "It is damaged at character 51.");
     assert_eq!(error(&link[..8]), "It is cut off at character 8, in the setup.");
     let cut = error(&link[..link.len() - 30]);

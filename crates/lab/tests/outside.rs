@@ -57,7 +57,8 @@ fn a_produce_request_with_acks_0_gets_no_response() {
     assert_eq!(log.end_offset(), 1, "a request sent before the connection closed is still processed");
 }
 
-// Why: clients find another broker when a connection closes, and wait for their own timeout when it doesn't.
+// Why: a client looks for another broker as soon as a connection closes. If the connection stays open, the client waits for its own
+// timeout.
 #[test]
 fn a_killed_broker_closes_its_connections_and_one_without_power_falls_silent() {
     let mut server = TestServer::new();
@@ -237,8 +238,8 @@ fn share_groups_can_be_deleted_once_they_are_empty() {
     assert_eq!(delete(&mut server, None), ErrorCode::GroupIdNotFound);
 }
 
-// Why: once a static member has joined, franz-go sends only its member id and omits its instance id. The group must still know which member
-// a restarted instance replaces.
+// Why: franz-go omits a static member's instance id once the member has joined. The group must still know which member to replace when that
+// instance restarts.
 #[test]
 fn a_static_member_need_not_repeat_its_instance() {
     let mut server = TestServer::new();
@@ -464,8 +465,8 @@ fn the_results_of_a_clients_requests_are_tracked() {
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
 
-// Why: a client that has lost a connection may close its other connections before it retries. The timing is a race, and must not change the
-// cause that a test report gives.
+// Why: after losing one connection, a client may or may not close its other connections before it retries. A test report must give the same
+// cause either way.
 #[test]
 fn a_retry_is_recognized_even_if_the_client_disconnected_in_between() {
     let reasons = |closes_in_between: bool| {
@@ -531,8 +532,8 @@ fn damaged_requests_in_a_recording_are_errors() {
     assert!(Command::parse(&format!("{start} {}", URL_SAFE_NO_PAD.encode(deep))).is_err());
 }
 
-// Why: a consumer of several partitions with large backlogs must get records from all of them. A response may have room only for the first
-// requested partition, so clients rotate the order of the partitions in their requests.
+// Why: a consumer with large backlogs must get records from all of its partitions. The first requested partition can fill a whole response,
+// so clients rotate the partition order in their requests.
 #[test]
 fn no_partition_starves_when_a_response_is_full() {
     let mut server = TestServer::new();

@@ -1,16 +1,16 @@
-//! Tests promises, the guarantees that a run is checked against. Users fail their builds on them, so a promise must be reported as broken
-//! exactly when it is violated.
+//! Tests promises, the guarantees that a run is checked against. A broken promise fails the user's build, so there must be no false
+//! positives or false negatives.
 
 use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
 use kafka_lab::kafka::protocol::Request;
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::review::Review;
+use kafka_lab::lab::review::RunReview;
 use kafka_lab::sim::{MILLISECOND, SECOND};
 use kafka_lab::world::account::ReportedClient;
 use kafka_lab::world::promise::PromiseVerdict;
 
 /// Runs a scenario and evaluates its promises.
-fn review(scenario: &str) -> Review {
+fn review(scenario: &str) -> RunReview {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab.review()
 }
 
@@ -59,8 +59,8 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
 
 #[test]
 fn reordered_records_of_a_key_break_a_promise() {
-    // Why: a newly elected leader can reject the first of several in-flight requests, accept the second, and then accept the retry of the
-    // first.
+    // Why: in-flight requests can be reordered. A newly elected leader can reject request 1, accept request 2, and then accept the retry of
+    // request 1.
     let scenario = |in_flight: u32| {
         format!(
             "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p1 linger.ms=0 enable.idempotence=false max.in.flight.requests.per.connection={in_flight}
@@ -76,8 +76,8 @@ fn reordered_records_of_a_key_break_a_promise() {
 
 #[test]
 fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
-    // Why: if "paid" is stored but the earlier "created" is missing, nothing is reordered, yet the key's history is wrong. A record that
-    // timed out is not always missing, because it may have been stored anyway.
+    // Why: a missing record breaks a key's history even if nothing is reordered, for example if "paid" is stored without "created". A
+    // record that timed out may have been stored anyway, so it is not always missing.
     let scenario = |fault: &str, key: &str, apart: &str| {
         format!(
             "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
@@ -168,7 +168,7 @@ fn a_run_without_promises_gets_the_default_promises() {
     let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a");
     let promises: Vec<String> = review.verdicts.iter().map(|verdict| verdict.promise.to_string()).collect();
     assert_eq!(promises, ["promise nothing-lost", "promise stored-once", "promise key-order"]);
-    assert!(review.is_passed());
+    assert!(review.has_passed());
 }
 
 /// Builds a Produce request whose records have a timestamp `milliseconds` after the current time.
@@ -234,24 +234,24 @@ fn a_stock_clients_retry_after_later_records_breaks_key_order() {
         broken.first_timed_violation().map(|verdict| (verdict.promise.to_string(), verdict.records)),
         Some(("promise key-order".to_owned(), 1))
     );
-    assert!(kept.is_passed(), "they share no key: {kept:?}");
+    assert!(kept.has_passed(), "they share no key: {kept:?}");
 }
 
 #[test]
 fn equal_batches_in_the_same_millisecond_are_not_duplicates() {
-    // Why: under load, a client without idempotence sends many identical batches at once without any of them being a retry.
+    // Why: under load, a non-idempotent client can send many identical batches at once. They must not be mistaken for retries.
     let mut server = TestServer::new();
     server.connect(1, "load", 1);
     for call in 0..20 {
         server.request(1, call, produce_with_timestamp(&server, &["x"], 0));
     }
     server.run(SECOND);
-    assert!(server.open_recording().review().is_passed());
+    assert!(server.open_recording().review().has_passed());
 }
 
 #[test]
 fn a_stock_consumer_that_stops_fetching_is_detected() {
-    // Why: users test for a worker that hangs before its first record, and such a worker reports no error itself.
+    // Why: a worker that hangs before its first record reports no error, so the promise must detect the hang.
     let mut server = TestServer::new();
     server.apply_line("promise read-within 5s");
     server.connect(1, "worker", 1);
@@ -260,7 +260,7 @@ fn a_stock_consumer_that_stops_fetching_is_detected() {
     server.connect(2, "checkout", 1);
     server.request(2, 1, produce(-1, &["a"]));
     server.run(3 * SECOND);
-    assert!(server.open_recording().review().is_passed());
+    assert!(server.open_recording().review().has_passed());
     server.run(17 * SECOND);
     let review = server.open_recording().review();
     let worst = review.first_timed_violation().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");

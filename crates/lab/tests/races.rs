@@ -1,5 +1,5 @@
-//! Tests that every outcome of a race recorded on a real cluster can also occur in the simulation. Faults in quick succession end
-//! differently from run to run.
+//! Tests that the simulation can reproduce every race outcome recorded on real clusters. In a race, faults follow each other so quickly
+//! that the outcome varies from run to run.
 
 use kafka_lab::lab::runner;
 use kafka_lab::sim::rng::Rng;
@@ -29,7 +29,7 @@ fn final_state(text: &str) -> &str {
     text[text.rfind("describe topic").expect("a description at the end")..].trim()
 }
 
-/// Why: a simulator that never produces a real outcome teaches its users that the outcome is impossible.
+/// Why: if the simulator cannot produce an outcome that real clusters have, users will wrongly conclude that it is impossible.
 #[test]
 fn races_can_end_as_on_real_clusters() {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/kafka/races");

@@ -1,4 +1,4 @@
-//! Tests the Kafka rules of the simulation core that are not covered by the results recorded from Kafka's Java classes.
+//! Tests Kafka rules in the simulation core. The results recorded from Kafka's Java classes do not cover these rules.
 
 use kafka_lab::kafka::clients::consumer::assignor::{AssignmentByMember, Assignor, Subscriber, TopicRacks, sticky};
 use kafka_lab::kafka::clients::producer::partitioner::order_available_partitions;

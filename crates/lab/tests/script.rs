@@ -12,7 +12,7 @@ fn lines(text: &[&str]) -> Vec<String> {
     text.iter().map(|line| (*line).to_owned()).collect()
 }
 
-// Recorded output has a `*` where two runs of a real cluster differ.
+// In recorded output, a `*` stands for text that varies between runs of a real cluster.
 #[test]
 fn a_star_matches_any_text_within_a_line() {
     let matches = |expected: &str, actual: &str| answer_matches(&lines(&[expected]), &lines(&[actual]));
@@ -92,7 +92,8 @@ fn a_run_without_an_end_is_stopped() {
 
 #[test]
 fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
-    // Why: a user of the "new cluster" form can't know which numbers are compatible, and has no scenario text in which to correct them.
+    // Why: every input to the "new cluster" form must give a valid cluster. The user can't know which numbers are compatible, and has no
+    // scenario text to correct.
     let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
     let drafts = [
         ClusterDraft::default(),

@@ -82,7 +82,7 @@ fn commands_without_a_script_say_so() {
     assert!(blocks(&["wait 5s", "producer p1", "await p1", "read c1"]).is_empty());
 }
 
-// When you add a command to the language, add an example of it to `tried`.
+// When you add a command to the scenario language, add an example of the command to the `tried` list below.
 #[test]
 fn every_command_has_a_block() {
     let silent = ["world", "wait", "await", "read", "producer", "outside"];

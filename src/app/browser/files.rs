@@ -43,7 +43,7 @@ pub(crate) fn open(file: File, on: Callback<Act>) {
         let (name, text) = (file.name(), text.unwrap_or_default());
         let name = name.strip_suffix(".txt").unwrap_or(&name);
         if is_dump(&text) {
-            let files = vec![incident::File { path: file.name(), data: text.into_bytes() }];
+            let files = vec![incident::InputFile { path: file.name(), data: text.into_bytes() }];
             return on.emit(Act::Incident(IncidentAct::Read(name.into(), Rc::new(files))));
         }
         if is_lesson(&text) {

@@ -12,8 +12,8 @@ use wasm_bindgen::prelude::*;
 /// How far a crash replay runs past the saved playhead. This covers one frame: a frame lasts at most 100 ms, and playback is at most 100
 /// times as fast as real time.
 const REPLAY_EXTRA_DURATION: Micros = 10 * SECOND;
-/// The session storage key that marks a run as a possible cause of a crash. It is set when the run is opened, and removed once the run has
-/// been open for a while without a panic.
+/// The session storage key that marks a run as a possible cause of a crash. The key is set when the run is opened, and removed once the run
+/// has been open for a while without a panic.
 const SUSPECT_RUN_KEY: &str = "doubt";
 
 /// A copy of the run from before the current frame or action. The session itself can't be read after a panic, because the code that
@@ -37,7 +37,7 @@ pub(crate) fn remember_run(player: &Player) {
     LAST_RUN.with_borrow_mut(|last| {
         // Copy only the new commands: stock clients add hundreds per second.
         let known = last.commands.len().min(commands.len());
-        if !CommandPrefix::of(&last.commands[..known]).is_prefix_of(commands) {
+        if !CommandPrefix::from_commands(&last.commands[..known]).is_prefix_of(commands) {
             last.commands.clear();
         }
         last.commands.truncate(known);
@@ -53,7 +53,7 @@ pub(crate) fn remember_pending_line(line: &str) {
     LAST_RUN.with_borrow_mut(|last| last.pending_line = Some(line.to_owned()));
 }
 
-/// Marks the current run as a possible cause of a crash. It should not be reopened automatically until [`clear_suspect`] is called.
+/// Marks the current run as a possible cause of a crash. The run should not be reopened automatically until [`clear_suspect`] is called.
 pub(crate) fn mark_suspect() {
     let _ = storage::session_storage().map(|tab| tab.set_item(SUSPECT_RUN_KEY, "yes"));
 }

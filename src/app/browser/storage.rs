@@ -43,7 +43,7 @@ pub(crate) fn read_all<T: DeserializeOwned>(prefix: &str) -> Vec<T> {
 
 /// Reads a value that was stored as JSON.
 pub(crate) fn read<T: DeserializeOwned>(name: &str) -> Option<T> {
-    parse(&get(name)?)
+    from_json(&get(name)?)
 }
 
 /// Stores a value as JSON. Returns false if the browser refuses.
@@ -54,7 +54,7 @@ pub(crate) fn write<T: Serialize>(name: &str, value: &T) -> bool {
 /// Reads a value stored by [`write_for_tab`]. Prefers this tab's value and falls back to the last value from any tab.
 pub(crate) fn read_for_tab<T: DeserializeOwned>(name: &str) -> Option<T> {
     let own = session_storage().and_then(|storage| storage.get_item(name).ok()?);
-    own.and_then(|text| parse(&text)).or_else(|| read(name))
+    own.and_then(|text| from_json(&text)).or_else(|| read(name))
 }
 
 /// Stores a value in this tab's session storage, and in local storage as the default for new tabs.
@@ -71,7 +71,7 @@ pub(crate) fn session_storage() -> Option<Storage> {
     web_sys::window()?.session_storage().ok()?
 }
 
-pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Option<T> {
+pub(crate) fn from_json<T: DeserializeOwned>(text: &str) -> Option<T> {
     serde_wasm_bindgen::from_value(js_sys::JSON::parse(text).ok()?).ok()
 }
 

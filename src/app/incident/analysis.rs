@@ -5,7 +5,7 @@ use kafka_playground::incident::Incident;
 use kafka_playground::incident::events::{IncidentEvent, events};
 use kafka_playground::incident::replica::{ClusterHealth, health_history};
 use kafka_playground::incident::report::IncidentReport;
-use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
+use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis};
 use kafka_playground::text::Lang;
 use kafka_playground::text::incident::{self as text, IncidentSection};
 use std::cell::{OnceCell, RefCell};
@@ -69,7 +69,7 @@ impl Analysis {
     pub(super) fn with_axis(&self, is_even: bool) -> Analysis {
         let (axis, gaps) = if is_even {
             let (from, to) = self.incident.times;
-            (TimeAxis::new(vec![(us(from), 0), (us(to.max(from + 1)), WIDTH)]), Vec::new())
+            (TimeAxis::new(vec![(us(from), 0), (us(to.max(from + 1)), TIMELINE_WIDTH)]), Vec::new())
         } else {
             collapsed_axis(&self.incident, &self.events)
         };
@@ -116,7 +116,7 @@ impl Analysis {
 
     /// The report's text in `lang`, cached.
     pub(super) fn sections(&self, lang: Lang) -> Rc<Vec<IncidentSection>> {
-        self.sections[lang as usize].get_or_init(|| Rc::new(text::sections(lang, &self.incident, &self.report))).clone()
+        self.sections[lang as usize].get_or_init(|| Rc::new(text::report_sections(lang, &self.incident, &self.report))).clone()
     }
 
     /// The timeline for a track that is `track` CSS pixels wide, cached.
@@ -133,8 +133,8 @@ impl Analysis {
         known.checked_sub(1).and_then(|known| self.health_history.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
     }
 
-    /// The number of metadata changes up to the time at which the most partitions were leaderless. If none ever was, counts up to the first
-    /// other problem.
+    /// The number of metadata changes up to the incident's worst point, which is when the most partitions were leaderless. If no partition
+    /// lost its leader, the first problem of any other kind is used.
     pub(super) fn change_count_at_worst_point(&self) -> usize {
         let outages = &self.report.offline;
         let without_leader = |time: i64| -> usize {
@@ -156,7 +156,7 @@ fn collapsed_axis(incident: &Incident, events: &[IncidentEvent]) -> (TimeAxis, V
     let leads = events.first().is_some_and(|event| event.times.0 > from);
     let count = events.len() as u64;
     let silences = count + u64::from(leads);
-    let width = u64::from(WIDTH);
+    let width = u64::from(TIMELINE_WIDTH);
     let gap = u64::from(GAP_WIDTH).min(width * 2 / 7 / silences.max(1));
     let event = (width - gap * silences) / count.max(1);
     let (mut knots, mut gaps, mut x, mut last) = (vec![(us(from), 0)], Vec::new(), 0, from);
@@ -172,8 +172,8 @@ fn collapsed_axis(incident: &Incident, events: &[IncidentEvent]) -> (TimeAxis, V
         last = analysis.times.1;
     }
     if to > last && x < width {
-        gaps.push((x as u32, WIDTH, to - last));
+        gaps.push((x as u32, TIMELINE_WIDTH, to - last));
     }
-    knots.push((us(to).max(us(last) + 2), WIDTH));
+    knots.push((us(to).max(us(last) + 2), TIMELINE_WIDTH));
     (TimeAxis::new(knots), gaps)
 }

@@ -11,8 +11,8 @@ use crate::app::ui::{Ui, aria_bool, icon};
 use js_sys::Date;
 use kafka_playground::incident::events::{BrokerEvent, IncidentEvent};
 use kafka_playground::incident::why::explain_partition_state;
-use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::text::{Lang, Word, format_duration_ms, incident as text, local_time, time_of_day};
+use kafka_playground::scene::timeline::TIMELINE_WIDTH;
+use kafka_playground::text::{Lang, Word, format_duration_ms, format_local_time, format_time_of_day, incident as text};
 use std::rc::Rc;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
@@ -24,9 +24,9 @@ const MARK_WIDTH_PX: u32 = 30;
 pub(super) fn view(ui: &Ui, shown: &LoadedIncident, window: f64) -> Html {
     let LoadedIncident { analysis, after, head, is_playing, .. } = shown;
     let now = analysis.playhead_time_ms(*after, *head);
-    let clock: Rc<str> = time_of_day(now).into();
+    let clock: Rc<str> = format_time_of_day(now).into();
     // Also show local time, because the user's other logs often use it.
-    let here = local_time(now, -Date::new(&JsValue::from_f64(now as f64)).get_timezone_offset() as i64);
+    let here = format_local_time(now, -Date::new(&JsValue::from_f64(now as f64)).get_timezone_offset() as i64);
     let (name, play) = if *is_playing { ("pause", Word::Pause) } else { ("play", Word::Play) };
     let time = |name: &'static str, word: Word, time: TimeAct| ui.icon_button(name, word, Act::Time(time));
     let axis = |word: Word, is_on: bool, time: TimeAct| {
@@ -93,21 +93,21 @@ pub(super) fn legend(ui: &Ui) -> Html {
 
 /// Builds the timeline's labels and marks for a track that is `track` CSS pixels wide.
 pub(super) fn timeline_view(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView {
-    let pixels = |count: u32| count * WIDTH / track;
+    let pixels = |count: u32| count * TIMELINE_WIDTH / track;
     let words =
         |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { TWO_LETTERS_PX } else { TWO_LETTERS_PX * 2 }).sum::<u32>() / 2 + 6);
-    let mut view = TimelineView { width_px: track, simulated_until: WIDTH, ..TimelineView::default() };
+    let mut view = TimelineView { width_px: track, simulated_until: TIMELINE_WIDTH, ..TimelineView::default() };
     let starts: Vec<X> = analysis.events.iter().map(|event| analysis.x_at_time(event.times.0)).collect();
     let mut free = [0; 3];
     for (number, (event, &x)) in analysis.events.iter().zip(&starts).enumerate() {
-        let end = starts.get(number + 1).copied().unwrap_or(WIDTH);
-        let time: Rc<str> = time_of_day(event.times.0).into();
+        let end = starts.get(number + 1).copied().unwrap_or(TIMELINE_WIDTH);
+        let time: Rc<str> = format_time_of_day(event.times.0).into();
         if x >= free[0] {
             free[0] = x + words(&time);
             view.ticks.push((x, time));
         }
         let title = text::event_title(lang, event);
-        let gap = analysis.gaps.iter().find(|(from, ..)| *from >= x).map_or(WIDTH, |(from, ..)| *from);
+        let gap = analysis.gaps.iter().find(|(from, ..)| *from >= x).map_or(TIMELINE_WIDTH, |(from, ..)| *from);
         if x >= free[1] && x + words(&title) <= if analysis.is_linear { end } else { gap.min(end) } {
             free[1] = x + words(&title);
             view.marks.push(Mark { x: x + pixels(5), kind: MarkKind::Title, label: Some(title.into()) });
@@ -117,7 +117,7 @@ pub(super) fn timeline_view(lang: Lang, analysis: &Analysis, track: u32) -> Time
             if at + pixels(MARK_WIDTH_PX / 2) > end && at > x + pixels(10) {
                 break;
             }
-            view.marks.push(Mark { x: at.min(WIDTH), kind, label: (count > 1).then(|| count.to_string().into()) });
+            view.marks.push(Mark { x: at.min(TIMELINE_WIDTH), kind, label: (count > 1).then(|| count.to_string().into()) });
             at += pixels(if count > 1 { MARK_WIDTH_PX } else { MARK_WIDTH_PX * 2 / 3 });
             free[2] = at;
         }

@@ -4,8 +4,8 @@ use super::SAMPLES;
 use super::log_files::{fetch_sample, files_with_paths, read};
 use crate::app::act::{Act, IncidentAct, MainView};
 use crate::app::ui::{Ui, icon};
-use kafka_playground::incident::{File, MetadataLogReader};
-use kafka_playground::text::{Word, incident as text, time_of_day};
+use kafka_playground::incident::{InputFile, MetadataLogReader};
+use kafka_playground::text::{Word, format_time_of_day, incident as text};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{Event, HtmlInputElement, HtmlTextAreaElement, InputEvent};
@@ -80,7 +80,7 @@ fn file_input(ui: &Ui, word: Word, is_folder: bool) -> Html {
 fn on_paste(ui: &Ui) -> Callback<InputEvent> {
     ui.filter_callback(|event: InputEvent| {
         let text = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?.value();
-        let file = File { path: "dump.txt".to_owned(), data: text.into_bytes() };
+        let file = InputFile { path: "dump.txt".to_owned(), data: text.into_bytes() };
         (!file.data.is_empty()).then(|| Act::Incident(IncidentAct::Read("dump".into(), Rc::new(vec![file]))))
     })
 }
@@ -95,7 +95,7 @@ fn progress(ui: &Ui, name: &str, reader: &MetadataLogReader) -> Html {
                 <button type="button" class="button" onclick={ui.callback(Act::Incident(IncidentAct::Leave))}>{ ui.translate(Word::Cancel) }{ " " }<kbd>{ "Esc" }</kbd></button>
             </header>
             <progress value={read.to_string()} max={size.max(1).to_string()} />
-            <p class="num dim">{ text::progress_label(ui.lang, read, size, known.records) }{ " · " }{ time_of_day(known.times.1) }</p>
+            <p class="num dim">{ text::progress_label(ui.lang, read, size, known.records) }{ " · " }{ format_time_of_day(known.times.1) }</p>
         </section>
     }
 }

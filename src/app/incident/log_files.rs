@@ -3,7 +3,7 @@
 use crate::app::act::{Act, IncidentAct};
 use crate::app::browser::fetch;
 use js_sys::{Array, Promise, Reflect, Uint8Array};
-use kafka_playground::incident::File;
+use kafka_playground::incident::InputFile;
 use kafka_playground::incident::source::select_metadata_files;
 use std::rc::Rc;
 use wasm_bindgen::{JsCast, JsValue};
@@ -11,7 +11,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DataTransfer, FileList, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
 use yew::Callback;
 
-/// The most files to visit in a dropped folder. No metadata log has this many, but the user might drop a whole disk.
+/// The maximum number of files to visit in a dropped folder. No metadata log has this many, but the user might drop a whole disk.
 const MAX_FILES: usize = 100_000;
 
 type FileWithPath = (String, web_sys::File);
@@ -85,7 +85,7 @@ pub(crate) fn read(name: String, files: Vec<FileWithPath>, on: Callback<Act>) {
         let mut read = Vec::new();
         for ((path, file), is_of_log) in files.into_iter().zip(select_metadata_files(&paths)) {
             if is_of_log && let Ok(buffer) = JsFuture::from(file.array_buffer()).await {
-                read.push(File { path, data: Uint8Array::new(&buffer).to_vec() });
+                read.push(InputFile { path, data: Uint8Array::new(&buffer).to_vec() });
             }
         }
         on.emit(Act::Incident(IncidentAct::Read(name.into(), Rc::new(read))));
@@ -95,7 +95,7 @@ pub(crate) fn read(name: String, files: Vec<FileWithPath>, on: Callback<Act>) {
 /// Fetches a sample log from the site.
 pub(crate) fn fetch_sample(name: &'static str, on: Callback<Act>) {
     spawn_local(async move {
-        let read = |data| IncidentAct::Read(name.into(), Rc::new(vec![File { path: format!("{name}.log"), data }]));
+        let read = |data| IncidentAct::Read(name.into(), Rc::new(vec![InputFile { path: format!("{name}.log"), data }]));
         let data = fetch::bytes(&format!("samples/{name}.log")).await;
         on.emit(Act::Incident(data.map_or(IncidentAct::Unavailable, read)));
     });

@@ -10,15 +10,15 @@ mod scene;
 use crate::app::act::{Act, IncidentAct, MainView, RailPage, TimeAct};
 use crate::app::browser::{files, window_width};
 use crate::app::screen::Screen;
-use crate::app::session::runs::Source;
+use crate::app::session::runs::RunSource;
 use crate::app::ui::notice::Notice;
 use crate::app::ui::{Ui, focus_first};
 use analysis::Analysis;
 use kafka_playground::incident::report::IndexedPartition;
-use kafka_playground::incident::simulate::{self, Simulation};
-use kafka_playground::incident::{File, MetadataLogReader};
-use kafka_playground::scene::timeline::WIDTH;
-use kafka_playground::scene::view::Health;
+use kafka_playground::incident::simulate::{self, IncidentSimulation};
+use kafka_playground::incident::{InputFile, MetadataLogReader};
+use kafka_playground::scene::timeline::TIMELINE_WIDTH;
+use kafka_playground::scene::view::HealthCounts;
 use kafka_playground::text::{Lang, Word, incident as text};
 use std::rc::Rc;
 use yew::{Callback, Html, classes, html};
@@ -52,7 +52,7 @@ struct LoadedIncident {
     after: usize,
     head: u32,
     is_playing: bool,
-    /// Elapsed real time, scaled by `WIDTH`, that was too short to move the playhead. It carries over to the next frame.
+    /// Elapsed real time that was too short to move the playhead, in microseconds multiplied by `WIDTH`. It carries over to the next frame.
     remainder: i64,
     /// The report line that the user selected last, as section index and line index.
     line: Option<(usize, usize)>,
@@ -93,7 +93,7 @@ impl IncidentState {
         self.shown.as_ref().is_some_and(|shown| shown.panel != IncidentPanel::Report)
     }
 
-    pub(crate) fn act(&mut self, act: &IncidentAct, screen: &mut Screen) {
+    pub(crate) fn handle_action(&mut self, act: &IncidentAct, screen: &mut Screen) {
         let lang = screen.ui.lang;
         match act {
             IncidentAct::Read(name, files) => {
@@ -114,7 +114,7 @@ impl IncidentState {
         }
     }
 
-    fn read(&mut self, lang: Lang, name: &str, files: Vec<File>) {
+    fn read(&mut self, lang: Lang, name: &str, files: Vec<InputFile>) {
         *self = IncidentState::default();
         // Every metadata log's folder is named `__cluster_metadata…`, so that name doesn't identify the incident.
         let name = if name.starts_with("__cluster_metadata") { Word::YourIncident.of(lang) } else { name };
@@ -125,7 +125,7 @@ impl IncidentState {
     }
 
     /// Reads the next chunk of the log, or advances playback. Returns true if the page must render and request another frame.
-    pub(crate) fn frame(&mut self, lang: Lang, real: i64) -> bool {
+    pub(crate) fn advance_frame(&mut self, lang: Lang, real: i64) -> bool {
         if let Some((_, reader)) = &mut self.reading {
             if reader.advance(READ_BYTES_PER_FRAME) {
                 return true;
@@ -154,18 +154,18 @@ impl IncidentState {
     }
 
     /// Builds a simulation that continues from the playhead.
-    fn simulation_from_playhead(&self) -> Option<Simulation> {
+    fn simulation_from_playhead(&self) -> Option<IncidentSimulation> {
         let shown = self.shown.as_ref()?;
         let first = match shown.panel {
             IncidentPanel::Why((topic, _)) => Some(topic),
             IncidentPanel::Report => None,
         };
         let simulation = simulate::simulation_after_changes(&shown.analysis.incident, shown.after, first)?;
-        Some(Simulation { time: shown.analysis.playhead_time_ms(shown.after, shown.head), ..simulation })
+        Some(IncidentSimulation { time: shown.analysis.playhead_time_ms(shown.after, shown.head), ..simulation })
     }
 
     /// Builds a simulation that starts before the first failure.
-    fn simulation_before_failure(&self) -> Option<Simulation> {
+    fn simulation_before_failure(&self) -> Option<IncidentSimulation> {
         let analysis = &self.shown.as_ref()?.analysis;
         simulate::simulation_before_outage(&analysis.incident, &analysis.report)
     }
@@ -187,10 +187,10 @@ impl IncidentState {
     }
 
     /// The health counters for the top bar.
-    pub(crate) fn health(&self) -> Health {
-        let Some(shown) = &self.shown else { return Health::default() };
+    pub(crate) fn health(&self) -> HealthCounts {
+        let Some(shown) = &self.shown else { return HealthCounts::default() };
         let standing = shown.analysis.health_after(shown.after);
-        Health {
+        HealthCounts {
             under_replicated: standing.under_replicated,
             offline: standing.without_leader,
             under_min_isr: standing.under_min_isr,
@@ -222,10 +222,10 @@ impl IncidentState {
 }
 
 /// Starts a simulation of the incident's cluster, paused so that the user can read the notice first.
-fn start_simulation(simulation: Option<Simulation>, screen: &mut Screen) {
+fn start_simulation(simulation: Option<IncidentSimulation>, screen: &mut Screen) {
     let Some(simulation) = simulation else { return };
     // A scenario derived from a log should be valid. If it isn't, nothing changes.
-    if screen.start(&simulation.scenario, Source::Incident { time: simulation.time }).is_ok() {
+    if screen.start(&simulation.scenario, RunSource::Incident { time: simulation.time }).is_ok() {
         screen.run.session.borrow_mut().player.playing = false;
         screen.notice = Some(Notice::Simulated(simulation));
     }
@@ -314,7 +314,7 @@ impl LoadedIncident {
                 return;
             }
             TimeAct::Scrub(x) => {
-                self.head = x.min(WIDTH);
+                self.head = x.min(TIMELINE_WIDTH);
                 self.after = self.analysis.change_count_at_x(self.head);
                 return;
             }
@@ -345,11 +345,11 @@ impl LoadedIncident {
         }
         // Playback takes at most a minute, regardless of the number of events.
         let whole = (EVENT_PLAYBACK_MICROS * (self.analysis.events.len() as i64 + 1)).min(60_000_000);
-        self.remainder += real * i64::from(WIDTH);
-        self.head = (self.head + u32::try_from(self.remainder / whole).unwrap_or(0)).min(WIDTH);
+        self.remainder += real * i64::from(TIMELINE_WIDTH);
+        self.head = (self.head + u32::try_from(self.remainder / whole).unwrap_or(0)).min(TIMELINE_WIDTH);
         self.remainder %= whole;
         self.after = self.analysis.change_count_at_x(self.head);
-        self.is_playing = self.head < WIDTH;
+        self.is_playing = self.head < TIMELINE_WIDTH;
         true
     }
 }

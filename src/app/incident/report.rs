@@ -3,19 +3,19 @@
 use super::analysis::SharedAnalysis;
 use super::{IncidentPanel, LoadedIncident};
 use crate::app::act::{Act, IncidentAct};
-use crate::app::timeline::percent;
+use crate::app::timeline::format_percent;
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
 use crate::app::ui::{Ui, icon, is_checked, rich, terms};
 use kafka_playground::incident::report::IndexedPartition;
 use kafka_playground::incident::why::{ExplainedChange, explain_partition_state};
-use kafka_playground::text::incident::{self as text, Harm, IncidentLine, IncidentSection};
-use kafka_playground::text::{Term, Word, format_duration_ms, in_out, time_of_day};
+use kafka_playground::text::incident::{self as text, HarmCategory, IncidentLine, IncidentSection};
+use kafka_playground::text::{Term, Word, format_duration_ms, format_time_of_day, in_out};
 use yew::prelude::*;
 
 /// The glossary terms that the report uses.
 const TERMS: [Term; 3] = [Term::Isr, Term::Elr, Term::Fenced];
 
-/// The most lines shown per section.
+/// The maximum number of lines shown in each section of the report.
 const MAX_SECTION_LINES: usize = 40;
 const MAX_EVENTS: usize = 200;
 
@@ -74,7 +74,7 @@ fn Report(ReportProps { ui, analysis: SharedAnalysis(analysis), line, is_neutral
                 <summary>{ ui.translate(Word::WhatHappened) }{ " " }<span class="count num">{ analysis.events.len() }</span></summary>
                 <ol class="incident-events">
                     { for analysis.events.iter().take(MAX_EVENTS).enumerate().map(|(number, event)| html! {
-                        <li><button type="button" data-roam="true" onclick={ui.callback(Act::Incident(IncidentAct::Event(number)))}><time>{ time_of_day(event.times.0) }</time><span>{ text::describe_event(ui.lang, &analysis.incident, event).join(" · ") }</span></button></li>
+                        <li><button type="button" data-roam="true" onclick={ui.callback(Act::Incident(IncidentAct::Event(number)))}><time>{ format_time_of_day(event.times.0) }</time><span>{ text::describe_event(ui.lang, &analysis.incident, event).join(" · ") }</span></button></li>
                     }) }
                     if analysis.events.len() > MAX_EVENTS {
                         <li class="dim">{ in_out::and_more_label(ui.lang, analysis.events.len() - MAX_EVENTS) }</li>
@@ -89,8 +89,8 @@ fn Report(ReportProps { ui, analysis: SharedAnalysis(analysis), line, is_neutral
 
 fn section_view(ui: &Ui, followed: Option<(usize, usize)>, at: usize, section: &IncidentSection, extent: (i64, i64)) -> Html {
     let class = match section.harm {
-        Harm::Lost if section.count > 0 => "is-lost",
-        Harm::Offline if section.count > 0 => "is-offline",
+        HarmCategory::Lost if section.count > 0 => "is-lost",
+        HarmCategory::Offline if section.count > 0 => "is-offline",
         _ => "",
     };
     html! {
@@ -109,21 +109,21 @@ fn section_view(ui: &Ui, followed: Option<(usize, usize)>, at: usize, section: &
     }
 }
 
-fn row(ui: &Ui, harm: Harm, line: &IncidentLine, (from, to): (i64, i64)) -> Html {
+fn row(ui: &Ui, harm: HarmCategory, line: &IncidentLine, (from, to): (i64, i64)) -> Html {
     let place = |time: i64| ((time - from).clamp(0, to - from) * 10_000 / (to - from).max(1)) as u32;
     let bar = |(from, to): (i64, i64)| {
         let (x, end) = (place(from), place(to));
-        let (y, height) = if harm == Harm::BrokerAway { ("4", "3") } else { ("1", "9") };
+        let (y, height) = if harm == HarmCategory::BrokerAway { ("4", "3") } else { ("1", "9") };
         html! {
-            <svg class={classes!("incident-span", (harm == Harm::BrokerAway).then_some("is-away"))} width="100%" height="11" aria-hidden="true">
-                <path class="timeline-rule" d="M0 5.5h400" /><rect {y} {height} x={percent(x)} width={percent((end - x).max(100))} rx="1.5" />
+            <svg class={classes!("incident-span", (harm == HarmCategory::BrokerAway).then_some("is-away"))} width="100%" height="11" aria-hidden="true">
+                <path class="timeline-rule" d="M0 5.5h400" /><rect {y} {height} x={format_percent(x)} width={format_percent((end - x).max(100))} rx="1.5" />
             </svg>
         }
     };
     html! {
         <>
             <b class={(!line.partitions.is_empty()).then_some("mono")}>{ for line.who.split(' ').map(|name| html! { <><span class="nowrap">{ name }</span>{ " " }</> }) }</b>
-            <time>{ time_of_day(line.time) }</time>
+            <time>{ format_time_of_day(line.time) }</time>
             if let Some(span) = line.span {
                 { bar(span) }
                 <span class="num incident-length">{ format_duration_ms(span.1 - span.0, ui.lang) }</span>
@@ -145,7 +145,7 @@ fn reasons(ui: &Ui, shown: &LoadedIncident, id: IndexedPartition) -> Html {
                 <button type="button" onclick={ui.callback(Act::Incident(IncidentAct::MetadataChange(step.moment)))}>
                     <b class="chain-number">{ number + 1 }</b>
                     <span class="incident-cause">{ rich(&text::describe_cause(ui.lang, step)) }<span class="dim">{ " " }{ text::partition_state_label(ui.lang, &step.after) }</span></span>
-                    <time>{ time_of_day(step.time) }</time>
+                    <time>{ format_time_of_day(step.time) }</time>
                 </button>
             </li>
         }

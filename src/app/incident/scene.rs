@@ -4,13 +4,13 @@
 use super::analysis::{Analysis, SharedAnalysis};
 use super::{IncidentPanel, LoadedIncident};
 use crate::app::act::{Act, IncidentAct};
-use crate::app::timeline::percent;
+use crate::app::timeline::format_percent;
 use crate::app::ui::{Ui, rich};
-use kafka_playground::incident::replica::{IncidentReplicaRole, role, role_history};
+use kafka_playground::incident::replica::{IncidentReplicaRole, replica_role, role_history};
 use kafka_playground::incident::report::IndexedPartition;
 use kafka_playground::kafka::metadata::registration::NO_LEADER;
 use kafka_playground::kafka::record::is_internal;
-use kafka_playground::scene::timeline::WIDTH;
+use kafka_playground::scene::timeline::TIMELINE_WIDTH;
 use kafka_playground::text::{Word, format_duration_ms, in_out, incident as text};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -196,7 +196,7 @@ fn row(ui: &Ui, shown: &LoadedIncident, broker: i32, columns: &[IndexedPartition
                 <span class="dim">{ since.map(|since| format_duration_ms(since, ui.lang)) }</span>
             </th>
             { for columns.iter().map(|id| {
-                let is = state(analysis, *id, *after).and_then(|state| role(state, broker, analysis.incident.is_active(broker, *after)));
+                let is = state(analysis, *id, *after).and_then(|state| replica_role(state, broker, analysis.incident.is_active(broker, *after)));
                 html! {
                     <td>
                         if let Some(is) = is {
@@ -205,8 +205,8 @@ fn row(ui: &Ui, shown: &LoadedIncident, broker: i32, columns: &[IndexedPartition
                         if has_replica(analysis, *id, broker, *after) {<span class="incident-history">
                             <Bars analysis={SharedAnalysis(analysis.clone())} id={*id} {broker} />
                             <svg width="100%" height="34" aria-hidden="true">
-                                <rect class="incident-future" x={percent(*head)} width={percent(WIDTH - head)} height="34" />
-                                <line class="incident-now" x1={percent(*head)} x2={percent(*head)} y1="0" y2="34" />
+                                <rect class="incident-future" x={format_percent(*head)} width={format_percent(TIMELINE_WIDTH - head)} height="34" />
+                                <line class="incident-now" x1={format_percent(*head)} x2={format_percent(*head)} y1="0" y2="34" />
                             </svg>
                         </span>}
                     </td>
@@ -261,10 +261,10 @@ struct BarsProps {
 #[function_component]
 fn Bars(BarsProps { analysis: SharedAnalysis(analysis), id, broker }: &BarsProps) -> Html {
     let roles = role_history(&analysis.incident, *id, *broker);
-    let ends = roles.iter().skip(1).map(|(time, _)| analysis.x_at_time(*time)).chain([WIDTH]);
+    let ends = roles.iter().skip(1).map(|(time, _)| analysis.x_at_time(*time)).chain([TIMELINE_WIDTH]);
     let bar = |((time, role), end): (&(i64, Option<IncidentReplicaRole>), u32)| {
         let (x, role) = (analysis.x_at_time(*time), (*role)?);
-        let (x, width, class) = (percent(x), percent(end.saturating_sub(x)), class_of(role));
+        let (x, width, class) = (format_percent(x), format_percent(end.saturating_sub(x)), class_of(role));
         Some(match role {
             IncidentReplicaRole::Leader => html! { <rect {class} {x} {width} y="3.5" height="27" rx="1.5" /> },
             IncidentReplicaRole::Away => html! { <rect class="incident-away-line" {x} {width} y="16.2" height="1.6" /> },

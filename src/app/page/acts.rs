@@ -26,7 +26,7 @@ impl Page {
                     screen.open.auto_show_summary();
                 }
             }
-            Act::Link(a, b, fault) => link_faults::toggle(run, a, b, fault),
+            Act::Link(a, b, fault) => link_faults::toggle_link_fault(run, a, b, fault),
             Act::Configure { of, name, value } => configure(screen, &of, &name, &value),
             Act::Time(time) => {
                 // Using the playback controls dismisses the notice about the shared link.
@@ -56,7 +56,7 @@ impl Page {
                 screen.compare(None);
                 if let Some((page, run)) = from {
                     if screen.run.session.borrow().runs.contains(run) {
-                        runs::act(RunAct::Return(run), &mut panels.questions, screen);
+                        runs::handle_action(RunAct::Return(run), &mut panels.questions, screen);
                     }
                     screen.open.show_page(page);
                 } else if panels.questions.linkable_question().is_some() {
@@ -108,17 +108,17 @@ impl Page {
                 panels.what_if.apply_row(row, screen);
                 panels.summary.set_range(SummaryRange::Outage);
             }
-            Act::WhatIf(act) => panels.what_if.act(&act),
-            Act::Search(act) => panels.search.act(&act, screen),
-            Act::Odds(act) => panels.odds.act(&act, screen),
+            Act::WhatIf(act) => panels.what_if.handle_action(&act),
+            Act::Search(act) => panels.search.handle_action(&act, screen),
+            Act::Odds(act) => panels.odds.handle_action(&act, screen),
             Act::Summary(of) => panels.summary.set_range(of),
-            Act::Questions(act) => panels.questions.act(act, screen),
-            Act::Run(act) => runs::act(act, &mut panels.questions, screen),
-            Act::Keys(act) => panels.keys.act(act, screen),
+            Act::Questions(act) => panels.questions.handle_action(act, screen),
+            Act::Run(act) => runs::handle_action(act, &mut panels.questions, screen),
+            Act::Keys(act) => panels.keys.handle_action(act, screen),
             Act::Paste(text) => panels.in_out.paste(&text),
             Act::CorrectLine(line) => panels.in_out.apply_correction(line),
             Act::Load => panels.in_out.load(screen),
-            Act::Incident(act) => panels.incident.act(&act, screen),
+            Act::Incident(act) => panels.incident.handle_action(&act, screen),
         }
         screen.resume_after_panel();
     }

@@ -1,12 +1,12 @@
 //! The top bar: the title, the run's name, the health counters, and buttons for questions, "What if", tools, language, theme and help.
 
-use crate::app::act::Setting;
+use crate::app::act::PageSetting;
 use crate::app::act::{Act, MainView, RailPage, RunAct, ShareFormat};
 use crate::app::panels::counted::health_counters;
 use crate::app::panels::menu::language_button;
-use crate::app::session::runs::view::Copied;
+use crate::app::session::runs::view::CopiedText;
 use crate::app::ui::{Ui, aria_bool, front_page_url, icon};
-use kafka_playground::scene::view::Health;
+use kafka_playground::scene::view::HealthCounts;
 use kafka_playground::text::{self, Word};
 use yew::prelude::*;
 
@@ -19,16 +19,16 @@ pub(crate) struct BarProps {
     pub(crate) is_live: bool,
     /// Whether the title links to the front page.
     pub(crate) has_front_page: bool,
-    /// `None` while the cluster is healthy.
-    pub(crate) health: Option<Health>,
-    /// The open rail page, which marks its button as expanded.
+    /// The cluster's health counters, or `None` while the cluster is healthy.
+    pub(crate) health: Option<HealthCounts>,
+    /// The page that is open in the rail (side panel). The top bar marks that page's button as expanded.
     pub(crate) page: RailPage,
     /// The view that the stage shows.
     pub(crate) main: MainView,
     /// The number of answered questions and the total number of questions.
     pub(crate) answered: (usize, usize),
     /// The text that was just copied for sharing, if any.
-    pub(crate) copied: Option<Copied>,
+    pub(crate) copied: Option<CopiedText>,
     /// Whether the Questions button is highlighted as a hint for a new user.
     pub(crate) is_hinted: bool,
 }
@@ -76,7 +76,7 @@ pub(crate) fn TopBar(props: &BarProps) -> Html {
                 { icon("menu") }<span>{ ui.translate(Word::Menu) }</span>
             </button>
             { language_button(ui) }
-            <span class="bar-theme">{ ui.icon_button("theme", Word::Theme, Act::Set(Setting::Theme)) }</span>
+            <span class="bar-theme">{ ui.icon_button("theme", Word::Theme, Act::Set(PageSetting::Theme)) }</span>
             <button
                 type="button"
                 class="icon-button bar-help"
@@ -92,7 +92,7 @@ pub(crate) fn TopBar(props: &BarProps) -> Html {
 }
 
 /// Renders the button that copies a URL for the current playhead position, and a confirmation after copying.
-fn share(ui: &Ui, copied: Option<&Copied>) -> Html {
+fn share(ui: &Ui, copied: Option<&CopiedText>) -> Html {
     let copied = copied.filter(|copied| copied.what == ShareFormat::Link && copied.is_copied);
     html! {
         <button type="button" class="text-button bar-share" title={ui.translate(Word::ShareWhy)} onclick={ui.callback(Act::Run(RunAct::Share(ShareFormat::Link)))}>

@@ -1,13 +1,13 @@
 //! The page's URL and the browser history: a link opens a run, and Back returns to the previous view or run.
 
 use super::Page;
-use crate::app::act::{Act, MainView, RailPage, RunAct, Selected, Sheet, Tab};
+use crate::app::act::{Act, MainView, RailPage, RunAct, Selected, SheetSize, SheetTab};
 use crate::app::browser::{query_parameter, storage};
 use crate::app::panels::selection::names;
 use crate::app::panels::{questions, runs};
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
-use crate::app::ui::clock_at;
+use crate::app::ui::format_run_time;
 use crate::app::ui::notice::Notice;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::link::{self, OpenedLink};
@@ -27,12 +27,12 @@ pub(super) struct HistoryEntry {
     main: MainView,
     /// The name of the item whose inside view is open.
     inside: Option<String>,
-    /// The setting that differs in the side-by-side twin, in console syntax.
+    /// The setting that was changed in the twin run shown side by side, in console syntax.
     #[serde(default)]
     twin: Option<String>,
 }
 
-/// Serializes the view state for a shareable URL. Returns an empty string unless a panel about the run, a twin or a question is open.
+/// Serializes the view state for a shareable URL. The result is empty if there is no open run-related panel, twin or question.
 fn link_view(place: &ViewState, question: Option<&str>) -> String {
     let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
         && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
@@ -62,11 +62,12 @@ impl Page {
         };
         screen.run.session.borrow_mut().open_link(player, &title);
         screen.on_run_replaced();
-        let place = storage::parse::<ViewState>(&view);
-        // Skip the notice for a question, which has its own introduction, and for an embedded page, which the host page introduces.
+        let place = storage::from_json::<ViewState>(&view);
+        // Skip the shared-link notice for questions and embedded pages. A question has its own introduction, and an embedded page is
+        // introduced by its host page.
         let is_said = screen.settings.is_embedded || place.as_ref().is_some_and(|place| place.question.is_some());
         if !is_said || !ends_as_linked {
-            let at = clock_at(screen.run.session.borrow().player.lab.now());
+            let at = format_run_time(screen.run.session.borrow().player.lab.now());
             screen.notice = Some(Notice::Shared { title: title.into(), at, ends_as_linked });
         }
         match place {
@@ -74,7 +75,7 @@ impl Page {
             None if self.screen.run.review().is_some() => self.screen.open.show_page(RailPage::Summary),
             None => {}
         }
-        self.screen.open.sheet = Sheet::Peek;
+        self.screen.open.sheet = SheetSize::Peek;
         true
     }
 
@@ -96,7 +97,7 @@ impl Page {
     fn history_entry(&self) -> HistoryEntry {
         let Screen { run, open, .. } = &self.screen;
         let session = run.session.borrow();
-        let inside = run.inside.opened().and_then(|thing| names::name(thing, session.player.lab.world()));
+        let inside = run.inside.opened().and_then(|thing| names::stable_name(thing, session.player.lab.world()));
         HistoryEntry { run: session.runs.current_id(), main: open.main, inside, twin: run.side_by_side.change().map(Change::to_string) }
     }
 
@@ -113,7 +114,7 @@ impl Page {
 
     /// Restores the history entry that the browser navigated to.
     pub(super) fn on_history_popped(&mut self) {
-        let step = history().and_then(|history| storage::parse::<HistoryEntry>(&history.state().ok()?.as_string()?));
+        let step = history().and_then(|history| storage::from_json::<HistoryEntry>(&history.state().ok()?.as_string()?));
         let Some(step) = step else { return };
         let (is_present, is_kept) = {
             let runs = &self.screen.run.session.borrow().runs;
@@ -126,7 +127,7 @@ impl Page {
             self.screen.open.show_page(page);
         }
         if !is_present {
-            runs::act(RunAct::Return(step.run), &mut self.panels.questions, &mut self.screen);
+            runs::handle_action(RunAct::Return(step.run), &mut self.panels.questions, &mut self.screen);
         }
         let inside = step.inside.as_ref().and_then(|name| self.find(name));
         self.compare(step.twin.as_deref());
@@ -135,19 +136,19 @@ impl Page {
         self.history_entry = self.history_entry();
     }
 
-    /// Shows the run side by side with a twin that has `change`. Shows the run alone if the change doesn't apply to it.
+    /// Shows the run side by side with a twin that has `change` applied. If the change can't be applied, shows only the run.
     fn compare(&mut self, change: Option<&str>) {
         let run = &mut self.screen.run;
         let change = change.and_then(|change| Change::parse(change, run.session.borrow().player.lab.commands()).ok());
         if change.is_some() {
             // The comparison's figures are on this tab.
-            self.screen.open.tab = Tab::Selected;
+            self.screen.open.tab = SheetTab::Selected;
         }
         run.compare(change);
     }
 
     fn find(&self, name: &str) -> Option<Selected> {
-        names::find(name, self.screen.run.session.borrow().player.lab.world())
+        names::find_by_name(name, self.screen.run.session.borrow().player.lab.world())
     }
 
     /// Restores the view state from before a reload.
@@ -165,7 +166,7 @@ impl Page {
         screen.run.selected = selected;
         (screen.open.main, screen.open.page) = (place.main, if is_gone { RailPage::None } else { place.page });
         if screen.open.page != RailPage::None {
-            screen.open.tab = Tab::Selected;
+            screen.open.tab = SheetTab::Selected;
         }
         self.compare(place.twin.as_deref());
         let screen = &mut self.screen;
@@ -182,8 +183,8 @@ impl Page {
         let (Screen { run, open, settings, .. }, questions) = (&self.screen, &self.panels.questions);
         let page = match open.page {
             RailPage::Counted(_) | RailPage::Menu => RailPage::None,
-            // Save the question list as the open page. A finished question isn't asked again, and an unfinished one is reopened from the
-            // `question` field.
+            // After a reload, open the question list instead of the question's panel. A finished question isn't asked again. An unfinished
+            // question is reopened from the `question` field.
             RailPage::Question => RailPage::Questions,
             // A selection in the twin can't be restored, because names are resolved in the main run.
             RailPage::Selection if run.side_by_side.selected_twin().is_some() => RailPage::Alternatives,
@@ -191,7 +192,7 @@ impl Page {
         };
         let mut session = run.session.borrow_mut();
         let selected = run.selected.as_ref().filter(|_| page == RailPage::Selection);
-        let selected = selected.and_then(|selected| names::name(selected, session.player.lab.world()));
+        let selected = selected.and_then(|selected| names::stable_name(selected, session.player.lab.world()));
         let twin = run.side_by_side.change().map(Change::to_string);
         let place = ViewState { main: open.main, page, selected, twin, question: questions.undecided_question().map(str::to_owned) };
         if place != self.place {

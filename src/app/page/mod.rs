@@ -32,7 +32,7 @@ use yew::prelude::*;
 
 /// The minimum real time between panel refreshes during playback.
 const PANEL_REFRESH_INTERVAL_MICROS: i64 = 100_000;
-/// The wait before the next panel refresh, as a multiple of the last refresh's duration. This leaves slow machines most frames for
+/// The wait before the next panel refresh, as a multiple of the last refresh's duration. On a slow machine, this keeps most frames free for
 /// animation.
 const PANEL_REFRESH_BACKOFF_FACTOR: i64 = 4;
 
@@ -177,7 +177,7 @@ impl Component for Page {
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        self.screen.run.rendered();
+        self.screen.run.on_rendered();
         self.paint();
     }
 
@@ -249,7 +249,7 @@ impl Page {
         let Page { screen, panels, .. } = self;
         if screen.open.main == MainView::Incident {
             // The simulation is suspended while an incident is shown.
-            let moves = panels.incident.frame(screen.ui.lang, real);
+            let moves = panels.incident.advance_frame(screen.ui.lang, real);
             self.ask_for_frame(moves);
             return moves;
         }
@@ -257,7 +257,7 @@ impl Page {
             let player = &screen.run.session.borrow().player;
             player.playing || player.lab.is_remote()
         };
-        self.is_stale |= screen.run.frame(real) | panels.frame(screen);
+        self.is_stale |= screen.run.advance_frame(real) | panels.advance_frame(screen);
         if self.since_refresh == 0 {
             self.refresh_duration = real;
         }

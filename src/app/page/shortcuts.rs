@@ -1,7 +1,7 @@
 //! Keyboard shortcuts. A single key is a shortcut only if the focused element doesn't use that key itself.
 
 use crate::app::act::LinkFault;
-use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, SearchAct, Selected, Tab, TimeAct};
+use crate::app::act::{Act, IncidentAct, OddsAct, QuestionAct, RailPage, SearchAct, Selected, SheetTab, TimeAct};
 use crate::app::panels::selection::broker::SLOW_DISK_DELAY;
 use crate::app::screen::Screen;
 use crate::app::stage::shortcut_producer;
@@ -159,7 +159,7 @@ fn global_shortcut(key: &str, selected: Option<&Selected>, view: &ClusterView) -
         "/" => {
             // Focus asynchronously: the console may be collapsed until the next render.
             spawn_local(async { focus_first("#console") });
-            Act::Tab(Tab::Console)
+            Act::Tab(SheetTab::Console)
         }
         _ => return None,
     })

@@ -1,30 +1,30 @@
-//! The lists that open from the top bar's health counters. Each shows the counted partitions or records, which the user can select.
+//! The lists that open when the user clicks a health counter in the top bar. Each list shows the partitions or records behind that count.
 
 use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, aria_bool, icon, rich_with_tooltips};
-use kafka_playground::scene::view::{ClusterView, Counter, Health};
-use kafka_playground::text::{Rich, Word, ids};
+use kafka_playground::scene::view::{ClusterView, HealthCounter, HealthCounts};
+use kafka_playground::text::{Rich, Word, format_ids};
 use kafka_playground::world::fate::RecordLedger;
 use yew::prelude::*;
 
 const MAX_ENTRIES: usize = 200;
 
 /// Returns each health counter with its value, its label and its explanation.
-fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
+fn counters(health: HealthCounts) -> [(HealthCounter, usize, Word, Word); 4] {
     [
-        (Counter::UnderReplicated, health.under_replicated, Word::UnderReplicated, Word::UnderReplicatedWhy),
-        (Counter::Offline, health.offline, Word::Offline, Word::OfflineWhy),
-        (Counter::UnderMinIsr, health.under_min_isr, Word::UnderMinIsr, Word::UnderMinIsrWhy),
-        (Counter::LostAfterAck, health.lost_after_ack, Word::LostAfterAck, Word::LostAfterAckWhy),
+        (HealthCounter::UnderReplicated, health.under_replicated, Word::UnderReplicated, Word::UnderReplicatedWhy),
+        (HealthCounter::Offline, health.offline, Word::Offline, Word::OfflineWhy),
+        (HealthCounter::UnderMinIsr, health.under_min_isr, Word::UnderMinIsr, Word::UnderMinIsrWhy),
+        (HealthCounter::LostAfterAck, health.lost_after_ack, Word::LostAfterAck, Word::LostAfterAckWhy),
     ]
 }
 
 /// Renders the counters as buttons that open their lists. If `health` is `None`, renders "all healthy" instead.
-pub(crate) fn health_counters(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
+pub(crate) fn health_counters(ui: &Ui, health: Option<HealthCounts>, page: RailPage) -> Html {
     let Some(health) = health else {
         return html! { <p class="health is-good">{ icon("check") }{ ui.translate(Word::AllHealthy) }</p> };
     };
-    let number = |(counter, count, name, _): (Counter, usize, Word, Word)| {
+    let number = |(counter, count, name, _): (HealthCounter, usize, Word, Word)| {
         let list = RailPage::Counted(counter);
         let is_open = page == list;
         let onclick = ui.callback(Act::Open(if is_open { RailPage::None } else { list }));
@@ -40,7 +40,7 @@ pub(crate) fn health_counters(ui: &Ui, health: Option<Health>, page: RailPage) -
 }
 
 /// Renders the partitions or records that a counter counts.
-pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
+pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
@@ -51,10 +51,10 @@ pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, led
         }
     };
     let partitions = cluster.partitions().filter(|partition| counter.includes(partition)).map(|partition| {
-        let isr = format!("ISR {} / {}", ids(&partition.isr), ids(&partition.replicas));
+        let isr = format!("ISR {} / {}", format_ids(&partition.isr), format_ids(&partition.replicas));
         entry(Selected::Partition(partition.partition.clone()), partition.partition.to_string(), isr)
     });
-    let records = ledger.lost_after_ack().filter(|_| counter == Counter::LostAfterAck).map(|(partition, position)| {
+    let records = ledger.lost_after_ack().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
         let epoch = format!("{} {}", ui.translate(Word::LeaderEpoch), position.epoch);
         entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
     });
@@ -73,7 +73,7 @@ pub(crate) fn counter_list(ui: &Ui, counter: Counter, cluster: &ClusterView, led
                     <li class="dim num">{ format!("+ {}", count - MAX_ENTRIES) }</li>
                 }
             </ul>
-            if counter == Counter::LostAfterAck && count > 0 && !cluster.has_outside_clients() {
+            if counter == HealthCounter::LostAfterAck && count > 0 && !cluster.has_outside_clients() {
                 { super::alternatives::open_button(ui) }
             }
         </section>

@@ -5,7 +5,7 @@ use crate::app::screen::Screen;
 use crate::app::stage::why::{render_statement, subject_class};
 use crate::app::ui::arrow_keys::move_focus_by_arrow_key;
 use crate::app::ui::still::{matches_or_contains, use_frozen};
-use crate::app::ui::{Ui, clock_at, selected_value, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, selected_value, set_if_changed};
 use kafka_playground::kafka::fact::{Fact, FactKind};
 use kafka_playground::lab::comparison::Side;
 use kafka_playground::lab::player::Player;
@@ -21,7 +21,7 @@ use yew::prelude::*;
 
 /// How many facts are shown until the user asks for earlier ones.
 const INITIAL_ROWS: usize = 120;
-/// The most rows shown during playback, when the list moves too fast to scroll through.
+/// The maximum number of rows shown during playback, when the list moves too fast to scroll through.
 const MAX_ROWS_WHILE_PLAYING: usize = 40;
 /// Minimum real time between list updates during playback. Faster updates would be unreadable, and this is the slowest panel to render.
 const REFRESH_INTERVAL_MICROS: i64 = 300_000;
@@ -112,7 +112,14 @@ fn facts(lang: Lang, player: &Player, (filter, room): (FactFilter, usize), shown
 pub(crate) fn fact_row(lang: Lang, world: &World, number: u64, entry: &Rc<TraceEntry>) -> Rc<FactRow> {
     let name = |node: NodeId| world.name(node).to_string();
     let told = describe_fact(lang, &entry.fact, &name(entry.node), entry.at, &name);
-    Rc::new(FactRow { number, fact: entry.clone(), clock: clock_at(entry.at), voice: told.voice, who: told.who.into(), said: told.said })
+    Rc::new(FactRow {
+        number,
+        fact: entry.clone(),
+        clock: format_run_time(entry.at),
+        voice: told.voice,
+        who: told.who.into(),
+        said: told.said,
+    })
 }
 
 fn passes(filter: FactFilter, fact: &Fact) -> bool {

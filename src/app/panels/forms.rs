@@ -8,7 +8,7 @@ use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
-use kafka_playground::world::command::{Command, Placement, Rate, Send, SubscriptionSpec};
+use kafka_playground::world::command::{Command, Placement, Rate, SendSpec, SubscriptionSpec};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -32,7 +32,7 @@ pub(crate) struct FormsView {
 }
 
 /// Builds the `FormsView` from the current cluster.
-pub(crate) fn forms_view(world: &World, view: &ClusterView) -> FormsView {
+pub(crate) fn build_forms_view(world: &World, view: &ClusterView) -> FormsView {
     let free = |prefix: &str, is_taken: &dyn Fn(&str) -> bool| -> Rc<str> {
         (1..).map(|number| format!("{prefix}{number}")).find(|name| !is_taken(name)).unwrap_or_default().into()
     };
@@ -82,7 +82,7 @@ fn send_once(props: &SendFormProps) -> Html {
     let known = producer.clone();
     let onsubmit = ui.submit_callback(move |fields| {
         let count = fields.number("count").unwrap_or(1).clamp(1, 1_000) as u32;
-        let send = Send { count: (count > 1).then_some(count), ..record(fields)? };
+        let send = SendSpec { count: (count > 1).then_some(count), ..record(fields)? };
         Some(Act::Do(Command::Send { producer: sender(&known, fields)?, send }))
     });
     let most = view.topics.iter().map(|topic| topic.partitions).max().unwrap_or(0);
@@ -140,9 +140,9 @@ fn sender(known: &Option<Rc<str>>, fields: &FormFields) -> Option<Rc<str>> {
     known.clone().or_else(|| fields.non_empty("producer"))
 }
 
-/// Builds a `Send` for one record from the form's fields.
-fn record(fields: &FormFields) -> Option<Send> {
-    Some(Send {
+/// Builds a `SendSpec` for one record from the form's fields.
+fn record(fields: &FormFields) -> Option<SendSpec> {
+    Some(SendSpec {
         topic: fields.non_empty("topic")?,
         partition: fields.number("partition"),
         key: fields.non_empty("key"),

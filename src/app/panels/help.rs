@@ -1,7 +1,7 @@
 //! The help panel: keyboard shortcuts and a Kafka glossary. It opens in the rail, so the scene stays visible.
 
 use super::menu::setting_checkbox;
-use crate::app::act::{Act, RailPage, Setting};
+use crate::app::act::{Act, PageSetting, RailPage};
 use crate::app::ui::settings::Settings;
 use crate::app::ui::{Ui, front_page_url};
 use kafka_playground::text::{Term, Word};
@@ -69,8 +69,8 @@ pub(crate) fn help(ui: &Ui, settings: &Settings, has_front_page: bool) -> Html {
             </dl>
             <p><a href={format!("differences.html#{}", ui.lang.tag())}>{ ui.translate(Word::Differences) }</a></p>
             <h3>{ ui.translate(Word::Settings) }</h3>
-            { setting_checkbox(ui, Word::Background, settings.has_background, Setting::Background) }
-            { setting_checkbox(ui, Word::SingleKeys, settings.has_single_keys, Setting::SingleKeys) }
+            { setting_checkbox(ui, Word::Background, settings.has_background, PageSetting::Background) }
+            { setting_checkbox(ui, Word::SingleKeys, settings.has_single_keys, PageSetting::SingleKeys) }
         </section>
     }
 }

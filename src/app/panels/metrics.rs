@@ -68,7 +68,7 @@ impl MetricsState {
         }
         let chosen: &[Metric] = if self.has_charts { &self.chosen } else { &[] };
         let (charts, shown) = &mut run.overlay.charts;
-        let mut read = charts::read(&self.metrics, chosen, &run.timeline.axes.axis, lab.now());
+        let mut read = charts::build_charts(&self.metrics, chosen, &run.timeline.axes.axis, lab.now());
         read.charts.splice(..0, run.overlay.odds.take());
         set_if_changed(charts, read);
         *shown = self.has_charts.then_some(chosen.len());

@@ -29,7 +29,7 @@ use crate::app::session::runs::view::Runs;
 use counted::counter_list;
 use forms::Add;
 use help::help;
-use kafka_playground::scene::view::{Counter, Health};
+use kafka_playground::scene::view::{HealthCounter, HealthCounts};
 use kafka_playground::text::Word;
 use menu::menu;
 use new_cluster::NewCluster;
@@ -57,7 +57,7 @@ pub(crate) struct Panels {
 
 impl Panels {
     /// Advances background work that is spread over several frames. Returns true if there is something new to render.
-    pub(crate) fn frame(&mut self, screen: &mut Screen) -> bool {
+    pub(crate) fn advance_frame(&mut self, screen: &mut Screen) -> bool {
         self.what_if.advance(screen)
             | self.alternatives.advance(screen)
             | self.questions.update_from_run(screen)
@@ -108,7 +108,7 @@ impl Panels {
             RailPage::Metrics => self.metrics.view(ui),
             RailPage::Counted(counter) => {
                 let list = counter_list(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
-                html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry_button(ui)) }</> }
+                html! { <>{ list }{ (counter == HealthCounter::LostAfterAck).then(|| self.search.entry_button(ui)) }</> }
             }
             RailPage::Menu => menu(screen, self.health(screen)),
             RailPage::None if open.main == MainView::Keys => self.keys.detail(ui),
@@ -135,7 +135,7 @@ impl Panels {
     }
 
     /// The health counters of the cluster on the stage. `None` for a simulated cluster that is healthy.
-    pub(crate) fn health(&self, screen: &Screen) -> Option<Health> {
+    pub(crate) fn health(&self, screen: &Screen) -> Option<HealthCounts> {
         if screen.open.main == MainView::Incident {
             return Some(self.incident.health());
         }

@@ -3,7 +3,7 @@
 
 use super::forms::SendForm;
 use super::{Panels, name};
-use crate::app::act::{Act, Sheet, Tab};
+use crate::app::act::{Act, SheetSize, SheetTab};
 use crate::app::screen::Screen;
 use crate::app::stage::producer_card::Outcomes;
 use crate::app::ui::open::OpenPanels;
@@ -23,19 +23,19 @@ impl Panels {
         let OpenPanels { page, tab, sheet, .. } = *open;
         let [upper, whole] = &open.scroll_containers;
         let tab_class = match tab {
-            Tab::Facts => "is-on-facts",
-            Tab::Selected => "is-on-selected",
-            Tab::Send => "is-on-send",
-            Tab::Console => "is-on-console",
+            SheetTab::Facts => "is-on-facts",
+            SheetTab::Selected => "is-on-selected",
+            SheetTab::Send => "is-on-send",
+            SheetTab::Console => "is-on-console",
         };
         let extent = match sheet {
-            Sheet::Peek => "is-shut",
-            Sheet::Half => "is-open",
-            Sheet::Full => "is-open is-full",
+            SheetSize::Peek => "is-shut",
+            SheetSize::Half => "is-open",
+            SheetSize::Full => "is-open is-full",
         };
-        let choice = |which: Tab, word: Word| {
+        let choice = |which: SheetTab, word: Word| {
             // Tapping the active tab again enlarges the sheet, so dragging is never required.
-            let act = if tab == which && sheet != Sheet::Peek { Act::Sheet(sheet.larger()) } else { Act::Tab(which) };
+            let act = if tab == which && sheet != SheetSize::Peek { Act::Sheet(sheet.larger()) } else { Act::Tab(which) };
             html! { <button type="button" role="tab" aria-selected={aria_bool(tab == which)} onclick={ui.callback(act)}>{ ui.translate(word) }</button> }
         };
         // Stay expanded while the console shows why a command was rejected.
@@ -44,10 +44,10 @@ impl Panels {
             <aside class={classes!("rail", tab_class, extent, folded, open.has_events.then_some("has-events"))} aria-label={ui.translate(Word::Details)}>
                 { handle(ui, sheet) }
                 <div class="rail-tabs" role="tablist" aria-label={ui.translate(Word::Details)}>
-                    { choice(Tab::Facts, Word::Facts) }
-                    { choice(Tab::Selected, name(page)) }
-                    { choice(Tab::Send, Word::Send) }
-                    { choice(Tab::Console, Word::Console) }
+                    { choice(SheetTab::Facts, Word::Facts) }
+                    { choice(SheetTab::Selected, name(page)) }
+                    { choice(SheetTab::Send, Word::Send) }
+                    { choice(SheetTab::Console, Word::Console) }
                 </div>
                 <div ref={whole} class="rail-content">
                     <div ref={upper} class="rail-upper">{ self.view(screen) }</div>
@@ -67,8 +67,8 @@ impl Panels {
 }
 
 /// Renders the sheet's handle. A tap opens the sheet or shrinks it by one step; a swipe resizes it in either direction.
-fn handle(ui: &Ui, sheet: Sheet) -> Html {
-    let tapped = if sheet == Sheet::Peek { sheet.larger() } else { sheet.smaller() };
+fn handle(ui: &Ui, sheet: SheetSize) -> Html {
+    let tapped = if sheet == SheetSize::Peek { sheet.larger() } else { sheet.smaller() };
     // A key press arrives as a click event without a pointer position.
     let onclick = ui.filter_callback(move |event: MouseEvent| {
         (event.detail() == 0 || vertical_offset(&event)?.abs() <= MIN_SWIPE_PX).then_some(Act::Sheet(tapped))
@@ -82,13 +82,13 @@ fn handle(ui: &Ui, sheet: Sheet) -> Html {
             let _ = handle.set_pointer_capture(event.pointer_id());
         }
     };
-    let label = if sheet == Sheet::Peek { Word::SheetLarger } else { Word::SheetSmaller };
+    let label = if sheet == SheetSize::Peek { Word::SheetLarger } else { Word::SheetSmaller };
     html! {
         <button
             type="button"
             class="rail-handle"
             aria-label={ui.translate(label)}
-            aria-expanded={aria_bool(sheet != Sheet::Peek)}
+            aria-expanded={aria_bool(sheet != SheetSize::Peek)}
             {onclick}
             {onpointerdown}
             {onpointerup}

@@ -5,9 +5,9 @@ use crate::app::act::{Act, RailPage, RunAct, ShareFormat};
 use crate::app::browser::files;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
-use crate::app::session::runs::Source;
-use crate::app::session::runs::view::Copied;
-use crate::app::ui::{Ui, clock_at};
+use crate::app::session::runs::RunSource;
+use crate::app::session::runs::view::CopiedText;
+use crate::app::ui::{Ui, format_run_time};
 use js_sys::Date;
 use kafka_playground::lab::link;
 use kafka_playground::text::{self, Lang, Word, promise};
@@ -16,7 +16,7 @@ use kafka_playground::world::script::Script;
 use std::rc::Rc;
 
 /// Handles an action on a run. Opening another run closes the open question.
-pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen: &mut Screen) {
+pub(crate) fn handle_action(act: RunAct, questions: &mut questions::QuestionsState, screen: &mut Screen) {
     let shared = screen.run.session.clone();
     let mut session = shared.borrow_mut();
     match act {
@@ -36,7 +36,7 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
             on_opened(opened, screen);
         }
         RunAct::New(scenario) => {
-            let opened = session.load(&scenario, Source::Cluster);
+            let opened = session.load(&scenario, RunSource::Cluster);
             drop(session);
             if opened.is_ok() {
                 screen.open.show_page(RailPage::None);
@@ -45,14 +45,14 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
         }
         RunAct::File(name, text) => {
             let title = Script::parse(&text).map(|script| script.title().to_owned()).unwrap_or_default();
-            let opened = session.load(&text, Source::File(if title.is_empty() { name.to_string() } else { title }));
+            let opened = session.load(&text, RunSource::File(if title.is_empty() { name.to_string() } else { title }));
             drop(session);
             on_opened(opened, screen);
             screen.open_report();
         }
         RunAct::Share(what) => {
             let text = text_to_share(&session, what, screen.ui.lang);
-            let at = clock_at(session.player.lab.now());
+            let at = format_run_time(session.player.lab.now());
             copy(what, text, at, &mut session, &screen.ui);
         }
         RunAct::Copied(is_copied) => {
@@ -72,14 +72,14 @@ pub(crate) fn act(act: RunAct, questions: &mut questions::QuestionsState, screen
     }
 }
 
-/// Copies the URL of a run that isn't displayed. `at` is the formatted playhead time at which the URL opens the run.
+/// Copies the URL of a run that isn't displayed. `at` is the URL's playhead time, formatted for display.
 pub(super) fn copy_link(link: &str, at: Rc<str>, screen: &Screen) {
     copy(ShareFormat::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
 }
 
 fn copy(what: ShareFormat, text: String, at: Rc<str>, session: &mut Session, ui: &Ui) {
     files::copy(&text, ui.on.reform(|is_copied| Act::Run(RunAct::Copied(is_copied))));
-    session.runs.shared = Some(Copied { what, text: text.into(), at, is_copied: false });
+    session.runs.shared = Some(CopiedText { what, text: text.into(), at, is_copied: false });
 }
 
 /// This page's URL with `link` as its fragment.

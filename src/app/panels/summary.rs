@@ -5,10 +5,10 @@ mod report;
 use crate::app::act::{Act, RailPage, SummaryRange as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
-use crate::app::ui::{Ui, aria_bool, clock_at, rich, set_if_changed};
+use crate::app::ui::{Ui, aria_bool, format_run_time, rich, set_if_changed};
 use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
 use kafka_playground::text::{ReportLine, Word, client_lines, loss_line, since_label, wait_explanations};
-use kafka_playground::world::account::{AccountReport, ReportedClient};
+use kafka_playground::world::account::{ClientImpactReport, ReportedClient};
 use report::ReportView;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -25,7 +25,7 @@ pub(crate) struct SummaryView {
     of: Of,
     /// The start time of the latest outage, and the commands that caused it.
     outage: Option<(AttrValue, AttrValue)>,
-    report: AccountReport,
+    report: ClientImpactReport,
     /// The results of the run's promises, if there are any to report.
     promised: Option<ReportView>,
 }
@@ -43,8 +43,9 @@ impl SummaryState {
         }
         let review = screen.run.review();
         let (timeline, name) = (&screen.run.timeline, screen.run.name());
-        screen.run.overlay.rhythm =
-            review.as_ref().map(|review| Rc::new(rhythm::read(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.width_px())));
+        screen.run.overlay.rhythm = review
+            .as_ref()
+            .map(|review| Rc::new(rhythm::build_activity_lanes(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.width_px())));
         let lab = &screen.run.session.borrow().player.lab;
         // A live run discards its oldest commands, which invalidates stored command indexes.
         let outage =
@@ -52,7 +53,7 @@ impl SummaryState {
         let first = outage.filter(|_| self.of == Of::Outage).unwrap_or(0);
         let Some(report) = self.summary.updated_report(lab, first) else { return };
         let began = outage.and_then(|index| lab.commands().get(index));
-        let began = began.map(|recorded| (clock_at(recorded.when.at).into(), describe_faults_at(lab, outage.unwrap_or(0)).into()));
+        let began = began.map(|recorded| (format_run_time(recorded.when.at).into(), describe_faults_at(lab, outage.unwrap_or(0)).into()));
         let promised = review.map(|review| report::build_view(screen.ui.lang, &review, lab.world(), &name));
         set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
     }
@@ -88,7 +89,7 @@ impl SummaryState {
 }
 
 /// Renders the effects on each client, listed by client name.
-pub(crate) fn client_impacts(ui: &Ui, report: &AccountReport) -> Html {
+pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport) -> Html {
     let line = |ReportLine { text: said, is_trouble }: ReportLine| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
     let kind = |client: &ReportedClient| match client {
         ReportedClient::Producer(_) => Word::Producer,

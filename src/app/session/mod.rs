@@ -12,11 +12,11 @@ use kafka_playground::world::apply::CommandId;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::error::{LineError, ScenarioError};
 use live::{RemoteCluster, ServerConnection, ServerEvent};
-use runs::{RunId, Source};
+use runs::{RunId, RunSource};
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// The most simulation steps per call when catching up with the server's run. The limit keeps the page responsive.
+/// The maximum number of simulation steps per call when catching up with the server's run. The limit keeps the page responsive.
 const MAX_CATCH_UP_STEPS: usize = 20_000;
 
 /// The playback speed of simulated time.
@@ -102,8 +102,8 @@ impl Session {
     /// # Errors
     /// Fails if the command can't be written as a scenario line, or if the world rejects it.
     pub(crate) fn apply(&mut self, command: &Command) -> Result<PendingOutput, LineError> {
-        // Check that the command can be parsed back, because runs are saved and shared as text. A form can build a command that can't, for
-        // example one with a space in a client's name.
+        // Runs are saved and shared as text, so check that the command's text can be parsed back. A form can build an unparsable command,
+        // for example with a space in a client's name.
         let line = command.to_string();
         Command::parse(&line).map_err(LineError::Unreadable)?;
         if let Some(live) = self.live.as_ref().filter(|_| self.player.is_live()) {
@@ -121,7 +121,7 @@ impl Session {
         self.player.playing |= may_play && !matches!(command, Command::Describe(_));
         if let Some(before) = before {
             self.record_branch(before, shared);
-            // Drop the pending outputs of the abandoned commands after the playhead, because the new command reuses one of their ids.
+            // The commands after the playhead were abandoned. Drop their pending outputs, because the new command reuses one of their ids.
             self.pending_outputs.retain(|(other, _)| *other < id);
         }
         let (tell, answer) = oneshot::channel();
@@ -138,7 +138,7 @@ impl Session {
             ParsedInput::Scene(player) => {
                 let mut player = *player;
                 player.playing = self.may_play();
-                self.open(player, Source::Cluster);
+                self.open(player, RunSource::Cluster);
                 AppliedLine::Scene
             }
         })
@@ -160,7 +160,7 @@ impl Session {
         let before = self.player.lab.clone();
         if self.player.undo().is_some() {
             let lab = &self.player.lab;
-            self.runs.undo(&before, Source::Branch { at: lab.now(), shared: lab.applied_count() });
+            self.runs.undo(&before, RunSource::Branch { at: lab.now(), shared: lab.applied_count() });
             self.cancel_later_outputs();
         }
     }
@@ -189,7 +189,7 @@ impl Session {
     fn record_branch(&mut self, before: Player, shared: usize) {
         let at = self.player.lab.now();
         let is_live = before.lab.is_remote();
-        self.runs.start_new_run(&before.lab, if is_live { Source::Simulation { at, shared } } else { Source::Branch { at, shared } });
+        self.runs.start_new_run(&before.lab, if is_live { RunSource::Simulation { at, shared } } else { RunSource::Branch { at, shared } });
         self.set_aside(before);
     }
 
@@ -200,7 +200,7 @@ impl Session {
         self.pending_outputs.clear();
     }
 
-    /// Keeps `player` in the background while another run is displayed, if it plays the server's live run.
+    /// If `player` plays the server's live run, keeps it in the background while another run is displayed.
     fn set_aside(&mut self, player: Player) {
         if let Some(live) = &mut self.live {
             live.set_aside(player);
@@ -245,8 +245,8 @@ impl Session {
         self.live.as_ref().filter(|_| self.player.lab.is_remote()).map(RemoteCluster::ports).unwrap_or_default()
     }
 
-    /// Loads the server's whole run, which the server sends on every new connection and after a restart. Returns true if that run is now
-    /// displayed.
+    /// Loads the server's whole run, and returns true if that run is now displayed. The server sends the whole run on every new connection
+    /// and after a restart.
     fn begin_live(&mut self, scenario: &str) -> bool {
         let mut player = match Player::from_remote_run(scenario) {
             Ok(player) => player,
@@ -262,7 +262,7 @@ impl Session {
             return self.player.lab.is_remote();
         }
         if let Some(address) = self.live.as_ref().map(RemoteCluster::address) {
-            self.open(player, Source::Live { address });
+            self.open(player, RunSource::Live { address });
         }
         true
     }
@@ -276,7 +276,7 @@ impl Session {
 
     /// Starts a new run from the default scenario.
     pub(crate) fn start_over(&mut self) {
-        self.open(opening(), Source::Opening);
+        self.open(opening(), RunSource::Opening);
         self.speed = Speed::Director;
     }
 
@@ -284,7 +284,7 @@ impl Session {
     ///
     /// # Errors
     /// Returns the line number and error if the scenario can't be played. The session is then unchanged.
-    pub(crate) fn load(&mut self, scene: &str, source: Source) -> Result<(), ScenarioError> {
+    pub(crate) fn load(&mut self, scene: &str, source: RunSource) -> Result<(), ScenarioError> {
         let mut player = Player::open(scene)?;
         player.playing = self.may_play();
         self.open(player, source);
@@ -298,7 +298,7 @@ impl Session {
     }
 
     /// Switches to a new run. The user can return to the current one.
-    pub(crate) fn open(&mut self, player: Player, source: Source) {
+    pub(crate) fn open(&mut self, player: Player, source: RunSource) {
         self.runs.start_new_run(&self.player.lab, source);
         self.replace_player(player);
     }

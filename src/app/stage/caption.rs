@@ -1,10 +1,10 @@
 //! Renders the area below the scene: the current caption, buttons for earlier captions, and the legend of message shapes. `scene::caption`
 //! chooses the caption, and `text::caption` produces its text.
 
-use crate::app::act::Setting;
+use crate::app::act::PageSetting;
 use crate::app::act::{Act, Selected, TimeAct};
 use crate::app::stage::narration::CaptionHistory;
-use crate::app::ui::{Ui, aria_bool, clock_at, icon, rich_with_tooltips};
+use crate::app::ui::{Ui, aria_bool, format_run_time, icon, rich_with_tooltips};
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::text::{Rich, Word};
 use std::rc::Rc;
@@ -46,7 +46,7 @@ pub(crate) fn CaptionBar(props: &CaptionBarProps) -> Html {
                 { page("stepb", Word::EarlierSentence, (back < count).then_some(back + 1)) }
                 <p ref={place} class="caption" data-caption="true">
                     if back > 0 {
-                        <button type="button" class="link-button num" title={ui.translate(Word::GoThere)} onclick={ui.callback(Act::Time(TimeAct::At(at)))}>{ &*clock_at(at) }</button>
+                        <button type="button" class="link-button num" title={ui.translate(Word::GoThere)} onclick={ui.callback(Act::Time(TimeAct::At(at)))}>{ &*format_run_time(at) }</button>
                         { " " }
                     }
                     { rich_with_tooltips(headline) }{ " " }<span class="caption-why">{ rich_with_tooltips(because) }</span>{ why.as_ref().map(ask) }
@@ -62,7 +62,7 @@ fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
     let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ legend_icon(shape) }{ ui.translate(word) }</li> };
     // These legend entries are buttons that toggle background traffic.
     let switch = |word: Word, shape: Html| {
-        let onclick = ui.callback(Act::Set(Setting::Background(!has_background)));
+        let onclick = ui.callback(Act::Set(PageSetting::Background(!has_background)));
         html! {
             <li>
                 <button type="button" class="legend-entry" aria-pressed={aria_bool(has_background)} {onclick}>

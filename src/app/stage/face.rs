@@ -2,12 +2,12 @@
 
 use super::hit::HitTarget;
 use super::input::{FocusTarget, tab_index};
-use super::pieces::{cross, hexagon, number_ranges, rect};
+use super::pieces::{cross, format_number_ranges, hexagon, rect};
 use super::replica::role_or_isr_status;
 use super::rows::BrokerGrid;
 use crate::app::ui::aria_bool;
 use kafka_playground::scene::layout::{LayoutMode, Rect, Zoom};
-use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView};
 use kafka_playground::text::{
@@ -16,7 +16,7 @@ use kafka_playground::text::{
 };
 use yew::prelude::*;
 
-/// The default interval between broker heartbeats, in fortieths of the session timeout.
+/// The default interval between broker heartbeats, in units of 1/40 of the session timeout.
 const HEARTBEAT_GAP_FORTIETHS: u8 = 10;
 
 impl BrokerGrid<'_> {
@@ -47,7 +47,7 @@ impl BrokerGrid<'_> {
         }
         // The text may slightly exceed the header's width: the estimate assumes a wide font, and the first column has some spare room.
         let room = if layout.mode == LayoutMode::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
-        let duty = if width(&duty, FontFace::Sans, 10.5) <= room { duty } else { describe(&short_list) };
+        let duty = if estimate_text_width(&duty, FontFace::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
         html! {
             <>
@@ -63,7 +63,7 @@ impl BrokerGrid<'_> {
                         Zoom::Glyphs | Zoom::Pixels => {
                             let class = if broker.state == BrokerStatus::Down { "text-11 num fault-text" } else { "text-11 num dim" };
                             let (x, y) = (at.x + 14.0, svg_number(at.y + anatomy.name));
-                            let after = x + width(&format!("{} ", broker.id), FontFace::Sans, 11.0);
+                            let after = x + estimate_text_width(&format!("{} ", broker.id), FontFace::Sans, 11.0);
                             html! {
                                 <>
                                     <text {class} x={svg_number(x)} y={y.clone()}>{ broker.id }</text>
@@ -111,7 +111,7 @@ impl BrokerGrid<'_> {
     fn rack_label(&self, broker: &BrokerView, room: f64) -> String {
         let Some(rack) = broker.rack.as_deref() else { return String::new() };
         let full = format!("{} {rack}", self.ui.translate(Word::Rack));
-        if width(&full, FontFace::Sans, 12.0) <= room { full } else { truncate_to_width(rack, FontFace::Sans, 12.0, room) }
+        if estimate_text_width(&full, FontFace::Sans, 12.0) <= room { full } else { truncate_to_width(rack, FontFace::Sans, 12.0, room) }
     }
 
     /// Renders the broker's header for phones, as one line of text above the replicas.
@@ -122,8 +122,11 @@ impl BrokerGrid<'_> {
             state => (state_class(state), self.ui.translate(broker_state_label(state)).to_owned()),
         };
         // If the broker has a rack, show the rack instead of the port, because it is more informative.
-        let room =
-            anatomy.power.x - 16.0 - anatomy.text_x - width("broker-0000 ", FontFace::Strong, 12.0) - width(&last, FontFace::Sans, 11.0);
+        let room = anatomy.power.x
+            - 16.0
+            - anatomy.text_x
+            - estimate_text_width("broker-0000 ", FontFace::Strong, 12.0)
+            - estimate_text_width(&last, FontFace::Sans, 11.0);
         let more = if broker.rack.is_some() { format!(" {}", self.rack_label(broker, room)) } else { port(broker) };
         html! {
             <>
@@ -149,7 +152,7 @@ impl BrokerGrid<'_> {
         let role = replica.map_or(Word::None, |replica| role_or_isr_status(replica));
         let differs = self.differences.and_then(|differs| differs.replicas.get(&(broker.id, replica?.partition.clone())));
         let (x, y) = (at.x + anatomy.text_x, svg_number(at.y + anatomy.name));
-        let after = x + width(&format!("broker-{} ", broker.id), FontFace::Strong, 12.0) + 3.0;
+        let after = x + estimate_text_width(&format!("broker-{} ", broker.id), FontFace::Strong, 12.0) + 3.0;
         let class = classes!("text-11", "dim", differs.filter(|differs| differs.role).map(|_| "is-different"));
         html! {
             <>
@@ -231,7 +234,7 @@ impl BrokerGrid<'_> {
             let share = count_of_total(lang, count, self.view.partitions().count());
             return [share.clone(), share];
         }
-        let numbers = number_ranges(broker.leads.iter().map(|partition| partition.partition), 3);
+        let numbers = format_number_ranges(broker.leads.iter().map(|partition| partition.partition), 3);
         [partition_numbers_label(lang, &numbers, count), numbers]
     }
 }

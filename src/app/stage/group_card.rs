@@ -2,7 +2,7 @@
 
 use super::hit::HitTarget;
 use super::outside_card::{card_header, library_label};
-use super::pieces::{client_kind, number_ranges, partition_name};
+use super::pieces::{client_kind, format_number_ranges, partition_name};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, XHTML, aria_bool, icon, label};
 use kafka_playground::scene::layout::CardSize;
@@ -172,5 +172,9 @@ fn lag(ui: &Ui, records: i64) -> Html {
 
 /// Formats partition numbers with consecutive numbers as ranges: `0, 1` or `0–3`.
 fn partition_numbers(list: &[PositionView]) -> String {
-    if list.is_empty() { "∅".to_owned() } else { number_ranges(list.iter().map(|position| position.partition.partition), usize::MAX) }
+    if list.is_empty() {
+        "∅".to_owned()
+    } else {
+        format_number_ranges(list.iter().map(|position| position.partition.partition), usize::MAX)
+    }
 }

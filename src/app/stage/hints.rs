@@ -6,12 +6,12 @@ use crate::app::stage::why::ChainLine;
 use crate::app::ui::{XHTML, badge};
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{Bubble, Endpoint, Layout, LayoutMode, Rect, Zoom};
-use kafka_playground::scene::measure::{FontFace, width};
+use kafka_playground::scene::layout::{Endpoint, HintBubble, Layout, LayoutMode, Rect, Zoom};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, DisplayedRole};
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::{Word, leader_hint, survived_record_label};
+use kafka_playground::text::{Word, leader_hint, surviving_record_label};
 use kafka_playground::world::command::Command;
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeMap;
@@ -87,8 +87,8 @@ pub(super) fn placeholder_card(at: Rect, word: &'static str) -> Html {
     }
 }
 
-/// Returns the row of the broker that will receive the first producer's next record. The hint suggests killing that broker, because this
-/// affects the record.
+/// Returns the row of the broker that will receive the first producer's next record. The hint suggests killing that broker, so that the
+/// failure affects the record.
 fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
     let producer = props.view.producers.first()?;
     let next = props.cards.get(&producer.node).cloned().unwrap_or_default();
@@ -114,13 +114,13 @@ fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
 
 /// The width of a speech bubble that contains `words`.
 fn bubble_width(words: &str) -> f64 {
-    width(words, FontFace::Strong, 12.0) + 2.0 * BUBBLE_INSET
+    estimate_text_width(words, FontFace::Strong, 12.0) + 2.0 * BUBBLE_INSET
 }
 
 const BUBBLE_INSET: f64 = 10.0;
 
 /// Renders a speech bubble. Hints aren't numbered, because numbers on the scene denote the steps of "Why?".
-fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
+fn bubble((at, tip): HintBubble, words: impl Into<AttrValue>) -> Html {
     let edge = svg_number(if tip.y < at.y { at.y + 0.8 } else { at.bottom() - 0.8 });
     let beak =
         format!("M{} {edge}L{} {}L{} {edge}", svg_number(tip.x - 6.0), svg_number(tip.x), svg_number(tip.y), svg_number(tip.x + 6.0));
@@ -164,8 +164,8 @@ pub(super) fn survivor_callout(props: &StageProps, node_index: &NodeIndex) -> Op
         return None;
     }
     let (row, column) = (node_index.row(shown.leader?)?, node_index.column(partition)?);
-    let text = survived_record_label(ui.lang, &format!("{partition}@{offset}"));
-    let width = 32.0 + width(&text, FontFace::Sans, 11.0);
+    let text = surviving_record_label(ui.lang, &format!("{partition}@{offset}"));
+    let width = 32.0 + estimate_text_width(&text, FontFace::Sans, 11.0);
     let x = layout.offset_x(column, base, *offset);
     let (top, from, to) = beside_row(layout, row)?;
     let lane = layout.columns.get(column).map_or(layout.rack.x, |column| column.cells_left + 6.0);

@@ -6,11 +6,11 @@ use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria_bool};
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Endpoint, Layout, LayoutMode, Zoom};
-use kafka_playground::scene::measure::{FontFace, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::path::{Path, Point, svg_number};
 use kafka_playground::scene::view::{ClusterView, LinkView};
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Word, span};
+use kafka_playground::text::{Word, format_duration_us};
 use yew::prelude::*;
 
 /// The kinds of nodes that a line connects.
@@ -58,7 +58,8 @@ pub(super) struct LinkLine<'a> {
 }
 
 impl<'a> LinkLine<'a> {
-    /// Builds the line for a network link, starting at `from`. The start is a parameter because an external application can have two cards.
+    /// Builds the line for a network link. `from` chooses the card at which the line starts, because an external application can have two
+    /// cards.
     fn of(link: &'a LinkView, from: Endpoint, layout: &Layout, node_index: &NodeIndex) -> Option<LinkLine<'a>> {
         let has_room = layout.zoom <= Zoom::Bars;
         let (ends, path, is_reversed, stands) = match (from, node_index.endpoint(link.to)?) {
@@ -186,9 +187,9 @@ fn stroke(ui: &Ui, line: &LinkLine, layout: &Layout) -> Html {
     let (link, at) = (line.link, line.handle);
     let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW_LINK_DELAY);
     let loss = [link.forward.loss, link.backward.loss].into_iter().find(|(lost, _)| *lost > 0);
-    let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
+    let label = latency.map(|us| format_duration_us(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
     // On a phone the lines run along the scene's edge, where a label fits only if it is turned.
-    let placement = |label: &str| match width(label, FontFace::Sans, 10.0) / 2.0 > at.x.min(layout.size.0 - at.x) {
+    let placement = |label: &str| match estimate_text_width(label, FontFace::Sans, 10.0) / 2.0 > at.x.min(layout.size.0 - at.x) {
         true => format!("translate({} {}) rotate(-90)", svg_number((at.x + 3.0).min(layout.size.0 - 2.0).max(9.0)), svg_number(at.y)),
         false => format!("translate({} {})", svg_number(at.x), svg_number(at.y - 9.0)),
     };

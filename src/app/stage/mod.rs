@@ -54,7 +54,7 @@ use web_sys::{Element, ResizeObserver};
 use why::ChainLine;
 use yew::prelude::*;
 
-/// The record that each producer's card sends next. Contains only the producers for which the user has changed that record.
+/// The next record to send, by producer. A producer has an entry only if the user has changed the record on its card.
 pub(crate) type NextRecords = BTreeMap<NodeId, NextRecord>;
 
 #[derive(Clone, PartialEq, Properties)]
@@ -84,7 +84,7 @@ pub(crate) struct StageProps {
     pub(crate) rings: Vec<CandidateRing>,
     #[prop_or_default]
     pub(crate) hint: Hint,
-    /// The side-by-side run that this stage shows, or `None` if only one run is shown.
+    /// In a side-by-side comparison, the run that this stage shows. `None` if only one run is shown.
     #[prop_or_default]
     pub(crate) side: Option<Rc<SideView>>,
     /// The canvas over the stage, on which `Painter` draws the moving parts.
@@ -305,7 +305,8 @@ fn outside_cards(props: &StageProps) -> Html {
     }
 }
 
-/// The vertical offset (from the top of the broker grid) and the height of the placeholder cards that are shown until applications connect.
+/// The position and size of the placeholder cards, as (distance below the top of the broker grid, height). The cards are shown until
+/// applications connect.
 const PLACEHOLDER_OFFSET_AND_HEIGHT: (f64, f64) = (36.0, 172.0);
 
 fn producers(props: &StageProps) -> Html {

@@ -35,7 +35,7 @@ pub(crate) struct Narration {
     pub(crate) because: Rc<Rich>,
     /// The target of the "Why?" button beside the caption.
     pub(crate) why: Option<WhyTarget>,
-    /// The acknowledged record that survived a failover, while the caption mentions it.
+    /// The acknowledged record that survived a failover. `None` unless the current caption is about such a record.
     pub(crate) survivor: Option<(TopicPartition, OffsetAndEpoch)>,
     pub(crate) earlier: CaptionHistory,
     /// The caption element.
@@ -87,8 +87,8 @@ impl Narration {
         self.set_caption(headline, because);
     }
 
-    /// Returns the earlier caption that the user paged back to, if any. During playback, returns `None` once the user has had time to read
-    /// it.
+    /// Returns the earlier caption that the user paged back to, if any. During playback, that caption expires once the user has had time to
+    /// read it.
     fn earlier_caption(&mut self, lang: Lang, player: &Player) -> Option<Caption> {
         let happened: Vec<&PastCaption> = self.narrator.past().filter(|past| has_happened(&player.lab, past)).collect();
         let (count, back) = (happened.len(), self.earlier.back);
@@ -108,8 +108,8 @@ impl Narration {
         set_if_changed(&mut self.because, because);
     }
 
-    /// Sets or clears a question's own caption. `words` is the text and the last instant at which it applies. Playback then waits for the
-    /// user to read this text instead of the normal caption.
+    /// Sets or clears a question's custom caption. `words` holds the text and the time until which it is shown. Playback allows reading
+    /// time for this text instead of for the normal caption.
     pub(crate) fn set_question_caption(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
         if self.earlier.back == 0 {
             self.narrator.set_override(

@@ -1,6 +1,6 @@
 //! Paints a display list on the canvas over the stage.
 
-use kafka_playground::scene::compose::{DisplayList, Draw};
+use kafka_playground::scene::compose::{DisplayList, DrawCommand};
 use kafka_playground::scene::layout::Layout;
 use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::theme::Ink;
@@ -151,15 +151,15 @@ impl Painter {
         self.label(list);
     }
 
-    fn draw(&self, draw: &Draw) {
+    fn draw(&self, draw: &DrawCommand) {
         let c = &self.context;
         match draw {
-            Draw::Rect { x, y, w, h, ink, alpha } => {
+            DrawCommand::Rect { x, y, w, h, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 c.set_fill_style_str(self.colour(*ink));
                 c.fill_rect(*x, *y, *w, *h);
             }
-            Draw::Frame { x, y, w, h, radius, fill, edge, line, alpha } => {
+            DrawCommand::Frame { x, y, w, h, radius, fill, edge, line, alpha } => {
                 c.set_global_alpha(*alpha);
                 c.begin_path();
                 let _ = c.round_rect_with_f64(*x, *y, *w, *h, *radius);
@@ -167,8 +167,8 @@ impl Painter {
                 c.fill();
                 self.stroke(*edge, *line);
             }
-            Draw::Digits { x, y, number, ink } => self.digits(*x, *y, *number, *ink),
-            Draw::CheckOrCross { x, y, good } => {
+            DrawCommand::Digits { x, y, number, ink } => self.digits(*x, *y, *number, *ink),
+            DrawCommand::CheckOrCross { x, y, good } => {
                 c.set_global_alpha(1.0);
                 let (points, ink): (&[&[(f64, f64)]], Ink) = if *good {
                     (&[&[(-3.2, 0.2), (-0.8, 2.8), (3.4, -2.4)]], Ink::Ink)
@@ -183,7 +183,7 @@ impl Painter {
                 }
                 self.round_stroke(ink, 1.8);
             }
-            Draw::Clock { x, y } => {
+            DrawCommand::Clock { x, y } => {
                 c.set_global_alpha(1.0);
                 c.begin_path();
                 let _ = c.arc(*x, *y, 6.0, 0.0, TAU);
@@ -193,7 +193,7 @@ impl Painter {
                 self.line(&[Point::new(*x, y - 3.5), Point::new(*x, *y), Point::new(x + 2.6, *y)]);
                 self.round_stroke(Ink::Ink, 1.4);
             }
-            Draw::Chevron { x, y, dx, dy, ink, alpha } => {
+            DrawCommand::Chevron { x, y, dx, dy, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 let point = |along: f64, across: f64| (x + dx * along - dy * across, y + dy * along + dx * across);
                 let (a, tip, b) = (point(-2.5, -5.0), point(2.5, 0.0), point(-2.5, 5.0));
@@ -203,7 +203,7 @@ impl Painter {
                 c.line_to(b.0, b.1);
                 self.round_stroke(*ink, 1.8);
             }
-            Draw::Diamond { x, y, radius, ink, alpha } => {
+            DrawCommand::Diamond { x, y, radius, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 c.begin_path();
                 c.move_to(*x, y - radius);
@@ -214,7 +214,7 @@ impl Painter {
                 c.set_fill_style_str(self.colour(*ink));
                 c.fill();
             }
-            Draw::Ring { x, y, radius, ink, alpha } => {
+            DrawCommand::Ring { x, y, radius, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 c.begin_path();
                 let _ = c.arc(*x, *y, *radius, 0.0, TAU);
@@ -222,7 +222,7 @@ impl Painter {
                 c.fill();
                 self.stroke(*ink, 1.5);
             }
-            Draw::Hexagon { x, y, radius, ink, alpha } => {
+            DrawCommand::Hexagon { x, y, radius, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 let (w, h) = (radius * 0.866, radius / 2.0);
                 c.begin_path();
@@ -235,7 +235,7 @@ impl Painter {
                 c.fill();
                 self.stroke(*ink, 1.6);
             }
-            Draw::Trail { from, to, width, ink } => {
+            DrawCommand::Trail { from, to, width, ink } => {
                 c.set_global_alpha(1.0);
                 let gradient = c.create_linear_gradient(from.x, from.y, to.x, to.y);
                 let colour = self.colour(*ink);
@@ -247,14 +247,14 @@ impl Painter {
                 self.line(&[*from, *to]);
                 c.stroke();
             }
-            Draw::Dotted { from, to, ink } => {
+            DrawCommand::Dotted { from, to, ink } => {
                 c.set_global_alpha(1.0);
                 self.dash(&[1.5, 4.0]);
                 self.line(&[*from, *to]);
                 self.round_stroke(*ink, 1.4);
                 self.dash(&[]);
             }
-            Draw::Arrow { points, ink, alpha } => {
+            DrawCommand::Arrow { points, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 self.line(points);
                 self.stroke(*ink, 1.8);
@@ -266,13 +266,13 @@ impl Painter {
                     self.round_stroke(*ink, 1.8);
                 }
             }
-            Draw::Pulse { x, y, radius, ink, alpha } => {
+            DrawCommand::Pulse { x, y, radius, ink, alpha } => {
                 c.set_global_alpha(*alpha);
                 c.begin_path();
                 let _ = c.arc(*x, *y, *radius, 0.0, TAU);
                 self.stroke(*ink, 1.5);
             }
-            Draw::Band { points, width, ink, count } => {
+            DrawCommand::Band { points, width, ink, count } => {
                 c.set_global_alpha(0.45);
                 self.line(points);
                 self.stroke(*ink, *width);

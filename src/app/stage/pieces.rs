@@ -10,7 +10,7 @@ pub(super) fn rect(class: impl Into<Classes>, at: Rect, radius: &'static str) ->
     html! { <rect {class} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)} rx={radius} /> }
 }
 
-/// Renders the client's kind in front of its name, unless the name is too long to leave room.
+/// Renders the client's kind as a prefix for its name. Omits the kind if the name is too long.
 pub(super) fn client_kind(kind: &'static str, name: &str) -> Html {
     html! { if name.len() <= 5 { <span class="client-kind">{ kind }{ " " }</span> } }
 }
@@ -35,9 +35,9 @@ pub(crate) fn hexagon(x: f64, y: f64, size: f64, class: &'static str) -> Html {
     html! { <path {class} d={format!("M{}z", corners.join(" "))} /> }
 }
 
-/// Formats ascending numbers, joining consecutive ones into ranges, as in `0, 2–5`. Prints at most `most` numbers and replaces the rest
-/// with `…`.
-pub(crate) fn number_ranges(numbers: impl Iterator<Item = i32>, most: usize) -> String {
+/// Formats ascending numbers, joining consecutive ones into ranges, as in `0, 2–5`. `most` limits how many numbers are printed. Further
+/// numbers are replaced with `…`.
+pub(crate) fn format_number_ranges(numbers: impl Iterator<Item = i32>, most: usize) -> String {
     let numbers: Vec<i32> = numbers.collect();
     let runs = numbers.chunk_by(|a, b| a + 1 == *b).flat_map(|run| match run {
         [first, _, .., last] => vec![(", ", first), ("–", last)],

@@ -37,7 +37,7 @@ impl NextRecord {
 /// How many of the latest facts are searched for each producer's last key.
 const MAX_FACTS_SEARCHED: usize = 2_000;
 
-/// The key and topic of the last record that each producer has sent, if its key chose the partition. The cards show these during a question.
+/// Returns the key and topic of each producer's latest record that was partitioned by key. The producer cards show these during a question.
 pub(crate) fn last_keys(lab: &Lab) -> super::NextRecords {
     let mut keys = super::NextRecords::default();
     for entry in lab.facts().newest_first().take(MAX_FACTS_SEARCHED) {
@@ -53,7 +53,7 @@ pub(super) struct ProducerCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<ProducerView>,
     pub(super) next: NextRecord,
-    /// Whether `next` is only the default, which neither the user nor a question has chosen.
+    /// Whether `next` is still the default record, rather than a record chosen by the user or a question.
     pub(super) is_default: bool,
     /// The topics that the producer can send to, each with its partition count.
     pub(super) topics: Rc<[(Rc<str>, u32)]>,
@@ -116,7 +116,7 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
     }
 }
 
-/// Renders a note on how records are partitioned when the key doesn't determine the partition, with a switch between Kafka's two
+/// Renders a note that explains how the partition is chosen when the key is not used. The note includes a switch between Kafka's two
 /// partitioners.
 pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
     let choice = |word: Word, is_round_robin: bool| {
@@ -210,8 +210,8 @@ fn choose_topic(ProducerCardProps { ui, view, next, .. }: &ProducerCardProps) ->
     ui.filter_callback(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(selected_value(&event)?.into()) })))
 }
 
-/// Renders the outcomes of the latest records in at most `room` lines. If a transaction is open, one line says so, because its records may
-/// still be aborted.
+/// Renders the outcomes of the latest records in at most `room` lines. One line warns of an open transaction, if there is one, because its
+/// records may still be aborted.
 fn last_sends(ui: &Ui, view: &ProducerView, room: usize) -> Html {
     let is_open = view.transaction == Some(TransactionStatus::InTransaction);
     let room = room - usize::from(is_open);

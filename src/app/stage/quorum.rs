@@ -77,7 +77,7 @@ fn name_alone(controller: &ControllerView, at: Rect) -> Html {
 
 fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> Html {
     let class = if controller.up { "text-11 dim" } else { "text-11 fault-text" };
-    // The part after the state is a metadata offset or epoch, which is shown only as a detail.
+    // The status text may end in a metadata offset or epoch. That suffix is shown only when details are turned on.
     let status = status(ui, controller, voters);
     let (state, number) = status.split_at(status.find(" · ").unwrap_or(status.len()));
     html! {

@@ -6,7 +6,7 @@ use super::pieces::{cross, rect, transaction_marker_symbol};
 use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::{RecordDifference, ReplicaDifference};
 use kafka_playground::scene::layout::{Rect, RowGeometry, Zoom};
-use kafka_playground::scene::measure::{FontFace, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{CellMark, CellView, DisplayedRole, ReplicaListing, ReplicaView};
 use kafka_playground::text::{Term, Word, replica_aria_label, replica_lag_label, replica_listing_label};
@@ -51,7 +51,7 @@ pub(super) struct ReplicaProps {
     /// Whether the replica's partition is selected, in which case followers show their offsets too.
     pub(super) is_selected: bool,
     pub(super) is_tab_stop: bool,
-    /// How the replica differs in the side-by-side run.
+    /// The differences between this replica and the same replica in the side-by-side run.
     pub(super) differs: Option<Rc<ReplicaDifference>>,
 }
 
@@ -164,13 +164,13 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, is_selected:
     }
 }
 
-/// Renders a label that says how far the replica is behind the leader. The label goes after the log's end at `x`, and is omitted if it
-/// doesn't fit.
+/// Renders a label that says how far the replica is behind the leader. The label follows the end of the log, which is at `x`. A label that
+/// doesn't fit is omitted.
 fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry, x: f64) -> Html {
     let ReplicaGeometry { anatomy, slot, top, .. } = geometry;
     let x = if view.is_frozen() { x + 4.0 } else { x + slot + 2.0 };
     let words = replica_lag_label(ui.lang, view.behind);
-    if x + width(&words, FontFace::Sans, 10.5) > geometry.right() {
+    if x + estimate_text_width(&words, FontFace::Sans, 10.5) > geometry.right() {
         return Html::default();
     }
     html! { <text class="text-10 dim num" x={svg_number(x)} y={svg_number(top + anatomy.digits)}>{ words }</text> }
@@ -185,7 +185,8 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &ReplicaGeometry) -> Html {
     let is_heir = matches!(view.listing, ReplicaListing::InElr | ReplicaListing::LastKnown);
     // A narrow lane has room for only one of the two labels.
     let has_both = |role: Word, standing: &str| {
-        x + 17.0 + width(ui.translate(role), FontFace::Sans, 11.0) + width(standing, FontFace::Strong, 10.5) <= right
+        x + 17.0 + estimate_text_width(ui.translate(role), FontFace::Sans, 11.0) + estimate_text_width(standing, FontFace::Strong, 10.5)
+            <= right
     };
     let is_phone = geometry.anatomy.marks == 0.0;
     let was = if view.role == DisplayedRole::WasLeader { Word::WasLeader } else { Word::WasFollower };
@@ -297,7 +298,7 @@ fn offset_labels(view: &ReplicaView, geometry: &ReplicaGeometry, line: f64) -> H
     let y = svg_number(geometry.top + geometry.anatomy.marks);
     let first = view.cells.first().map(|first| first.offset).filter(|first| *first >= 100).map(|first| first.to_string());
     let (watermark, log_end) = (format!("HW {}", view.high_watermark), format!("LEO {}", view.end_offset));
-    let measure = |words: &str| width(words, FontFace::Strong, 10.5);
+    let measure = |words: &str| estimate_text_width(words, FontFace::Strong, 10.5);
     let (left, right, own) = (geometry.cells, geometry.right() - 1.0, measure(&watermark));
     let has_log_end = view.end_offset != view.high_watermark && own + GAP + measure(&log_end) <= right - left;
     let limit = if has_log_end { right - measure(&log_end) - GAP } else { right };

@@ -9,10 +9,10 @@ use crate::app::act::Selected;
 use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::SceneDifference;
 use kafka_playground::scene::layout::{Column, Layout, LayoutMode, Rect, TopicHead, Zoom};
-use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_partition_name, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView, DisplayedRole, PartitionView, TopicColumnsView};
-use kafka_playground::text::{Term, Word, describe_replicas, list, topic_size_label};
+use kafka_playground::text::{Term, Word, describe_replicas, format_list, topic_size_label};
 use yew::prelude::*;
 
 /// Renders a topic's heading above its columns: its name, then as many details as fit.
@@ -23,10 +23,10 @@ pub(super) fn render_topic_heading(ui: &Ui, head: &TopicHead, topic: &TopicColum
     let kind = format!("{} ", ui.translate(Word::Topic));
     let shape = format!(" · {}", topic_size_label(ui.lang, topic.partitions.len() as i64, i64::from(topic.replication_factor)));
     let min_isr = format!(" · min.insync.replicas={}", topic.min_insync_replicas);
-    let mut left = room - width(&topic.name, FontFace::Mono, SIZE);
+    let mut left = room - estimate_text_width(&topic.name, FontFace::Mono, SIZE);
     let is_whole = left >= 0.0;
     let mut has_room = |words: &str, face: FontFace| {
-        left -= width(words, face, SIZE);
+        left -= estimate_text_width(words, face, SIZE);
         left >= 0.0
     };
     let (has_kind, has_shape, has_min_isr) =
@@ -72,7 +72,8 @@ pub(super) struct BrokerGrid<'a> {
     pub(super) selected: &'a Option<Selected>,
     /// The grid's only cell that the Tab key can reach.
     pub(super) tab_stop: GridCell,
-    /// The indexes of the layout's first row and first column. They can be nonzero for the lens, which magnifies a part of a large grid.
+    /// The position of the layout's first row and first column in the whole grid. Nonzero only in the lens, which magnifies a part of a
+    /// large grid.
     pub(super) first_row_and_column: (usize, usize),
     /// The differences from the side-by-side run, if there is one.
     pub(super) differences: Option<&'a SceneDifference>,
@@ -221,7 +222,7 @@ impl BrokerGrid<'_> {
             };
             let (grid_cell, is_selected) = ((row, number), chosen == Some(&partition.partition));
             let is_tab_stop = grid_cell == self.tab_stop;
-            // The key is relative to the layout, so that the focused element is reused when the lens moves.
+            // The Yew key is relative to the layout, so that the focused element is reused when the magnifying lens moves.
             let key = number - self.first_row_and_column.1;
             let differs = self.differences.and_then(|differs| differs.replicas.get(&(broker.id, partition.partition.clone())));
             Some(html! { <Replica {key} {ui} {view} {geometry} {grid_cell} {is_selected} {is_tab_stop} differs={differs.cloned()} /> })
@@ -309,8 +310,8 @@ impl BrokerGrid<'_> {
 fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
     let (x, room) = (svg_number(head.x + inset), head.w - 2.0 * inset);
-    let fits = |words: &str| width(words, FontFace::Sans, 11.0) <= room;
-    let (kind, ids) = (format!("{} ", ui.translate(Word::OnBrokers)), list(partition.replicas.iter().map(i32::to_string)));
+    let fits = |words: &str| estimate_text_width(words, FontFace::Sans, 11.0) <= room;
+    let (kind, ids) = (format!("{} ", ui.translate(Word::OnBrokers)), format_list(partition.replicas.iter().map(i32::to_string)));
     let is_bad = partition.leader.is_none() || partition.is_under_replicated();
     let state = match partition.leader {
         None => html! { <tspan class="fault-text">{ ui.translate(Word::NoLeader) }</tspan> },

@@ -8,7 +8,7 @@ use kafka_playground::scene::layout::{Layout, LayoutInput, LayoutMode, SceneCoun
 use kafka_playground::scene::memory::SceneHistory;
 use kafka_playground::scene::path::Point;
 use kafka_playground::scene::pulse::{leader_change_arrow, pulses};
-use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use std::cell::RefCell;
@@ -88,7 +88,7 @@ impl Scene {
     pub(crate) fn refresh(&mut self, lab: &Lab, fold: LayoutMode, options: ViewOptions) {
         self.memory.catch_up(lab.facts());
         let slots = self.layout.slots;
-        let view = view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
+        let view = build_cluster_view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
         if *self.view != view {
             self.view = Rc::new(view);
             self.node_index = NodeIndex::from_view(&self.view);

@@ -2,10 +2,10 @@
 
 use crate::app::ui::Ui;
 use kafka_playground::scene::layout::{Layout, LayoutMode, Zoom};
-use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::ClusterView;
-use kafka_playground::text::{Impact, Word};
+use kafka_playground::text::{PartitionImpact, Word};
 use yew::prelude::*;
 
 /// The brokers that would fail, and the impact on each partition.
@@ -13,7 +13,7 @@ use yew::prelude::*;
 pub(crate) struct WhatIfOverlay {
     pub(crate) brokers: Vec<i32>,
     /// The impact on each partition, in the order of the scene's columns.
-    pub(crate) impacts: Vec<Impact>,
+    pub(crate) impacts: Vec<PartitionImpact>,
 }
 
 pub(crate) fn what_if_overlay(ui: &Ui, view: &ClusterView, layout: &Layout, supposed: &WhatIfOverlay) -> Html {
@@ -24,7 +24,7 @@ pub(crate) fn what_if_overlay(ui: &Ui, view: &ClusterView, layout: &Layout, supp
     let y = svg_number(layout.rack.bottom() + 13.0);
     let fates = layout.columns.iter().zip(&supposed.impacts).map(|(column, impact)| {
         let (lane, room) = (column.lane, column.lane.w - 4.0);
-        let label = if width(&impact.label, FontFace::Strong, 11.0) <= room { &impact.label } else { &impact.short };
+        let label = if estimate_text_width(&impact.label, FontFace::Strong, 11.0) <= room { &impact.label } else { &impact.short };
         html! {
             <text class={classes!("text-11", impact.is_trouble.then_some("bad"))} x={svg_number(lane.x + 4.0)} y={y.clone()}>
                 { truncate_to_width(label, FontFace::Strong, 11.0, room) }

@@ -14,7 +14,8 @@ use yew::prelude::*;
 pub(crate) struct AnswerTargets {
     /// The answer options that are items on the scene, each with its option index.
     pub(crate) options: Vec<(usize, SceneObject)>,
-    /// The partition that the question is about. For a broker option, only its replica of this partition is framed.
+    /// The partition that the question is about. If an option is a broker, the frame surrounds only that broker's replica of this
+    /// partition.
     pub(crate) partition: Option<TopicPartition>,
 }
 
@@ -39,7 +40,8 @@ pub(crate) fn render_answer_targets(ui: &Ui, view: &ClusterView, layout: &Layout
     html! { <g aria-hidden="true">{ for targets.options.iter().filter_map(frame) }</g> }
 }
 
-/// An item's bounding box on the scene. For a broker, `about` narrows it to that partition's replica.
+/// An item's bounding box on the scene. If the item is a broker and `about` names a partition, the box covers only the broker's replica of
+/// that partition.
 pub(super) fn bounds(
     view: &ClusterView,
     layout: &Layout,

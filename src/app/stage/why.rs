@@ -1,12 +1,12 @@
 //! The answer to "Why?": a numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
 
 use crate::app::act::{Act, Selected, TimeAct};
-use crate::app::ui::{Ui, clock_at, rich};
+use crate::app::ui::{Ui, format_run_time, rich};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, combined_cause_chain};
 use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Lang, Rich, Sentence, SubjectRole, Word, describe_cause_step, describe_command};
+use kafka_playground::text::{FactSentence, Lang, Rich, SubjectRole, Word, describe_cause_step, describe_command};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::TraceEntry;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ pub(crate) struct ChainLine {
     /// The node where the step happened.
     pub(crate) node: Option<NodeId>,
     pub(crate) moment: CauseStep,
-    sentence: Sentence,
+    sentence: FactSentence,
 }
 
 impl ChainLine {
@@ -27,7 +27,8 @@ impl ChainLine {
         ChainLine { sentence: describe_cause_step(lang, world, step), node: step.node(world), at: step.at, moment: step.clone() }
     }
 
-    /// Builds the row for a step that was scripted by a question or by the scene's setup. Scripted commands aren't attributed to the user.
+    /// Builds the row for a step that comes from a question's script or the scenario's setup. The row does not attribute the step to the
+    /// user.
     pub(crate) fn scripted(lang: Lang, world: &World, step: &CauseStep) -> ChainLine {
         let line = ChainLine::new(lang, world, step);
         match &step.what {
@@ -49,8 +50,8 @@ pub(crate) struct CauseChain {
     pub(crate) is_question_run: bool,
     selected: Option<Selected>,
     question: Option<WhyTarget>,
-    /// The item that a just-decided quiz question was about, and the deciding fact, with which the chain ends. The fact is stored only if
-    /// the item is a partition. Other items get no chain, because the question explains them better.
+    /// The subject of the quiz question that was just decided, and the deciding fact, which ends the chain. The fact is `None` unless the
+    /// subject is a partition: for other subjects, the question's own explanation replaces the chain.
     outcome: Option<(Selected, Option<Rc<TraceEntry>>)>,
     lang: Lang,
     /// How far the run's facts have been read.
@@ -134,7 +135,7 @@ pub(crate) fn render_row_with_action(ui: &Ui, (index, line): (usize, &ChainLine)
             <button type="button" onclick={ui.callback(act)}>
                 <span class="chain-number num">{ index + 1 }</span>
                 <span class="chain-said">{ render_statement(ui, &line.sentence.who, &line.sentence.said) }</span>
-                <time>{ &*clock_at(line.at) }</time>
+                <time>{ &*format_run_time(line.at) }</time>
             </button>
         </li>
     }
@@ -145,7 +146,7 @@ pub(crate) fn render_statement(ui: &Ui, who: &str, sentence: &Rich) -> Html {
     html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(sentence) }</> }
 }
 
-/// The CSS class for a sentence, by the kind of its subject.
+/// The CSS class for a sentence whose subject has the given role.
 pub(crate) fn subject_class(voice: SubjectRole) -> &'static str {
     match voice {
         SubjectRole::Producer => "voice-producer",

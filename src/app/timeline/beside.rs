@@ -1,8 +1,8 @@
 //! Two timeline lanes that compare the record outcomes of a run and its twin. Only the differences are coloured.
 
-use super::lanes::{mark_symbol, percent};
+use super::lanes::{format_percent, mark_symbol};
 use super::read::{MarkKind, X, mark_kind};
-use kafka_playground::scene::measure::{FontFace, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::timeline::{PlacedMark, TimelineLayout, TimelineMark};
 use kafka_playground::sim::Micros;
@@ -40,7 +40,7 @@ pub(super) fn read(own: &TimelineLayout, other: &TimelineLayout, first: Option<(
 pub(super) fn render_lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
     let beat = |beat: &RecordMark| {
         let class = if beat.differs { "timeline-beat is-different" } else { "timeline-beat" };
-        html! { <svg x={percent(beat.x)} overflow="visible"><g {class}>{ mark_symbol(beat.kind) }</g></svg> }
+        html! { <svg x={format_percent(beat.x)} overflow="visible"><g {class}>{ mark_symbol(beat.kind) }</g></svg> }
     };
     let [own, other] = lanes;
     html! {
@@ -49,10 +49,10 @@ pub(super) fn render_lanes(TwinLanes { lanes, first }: &TwinLanes) -> Html {
             <svg y="-19" overflow="visible">{ for own.iter().map(beat) }</svg>
             { for other.iter().map(beat) }
             if let Some((x, words)) = first {
-                <svg x={percent(*x)} overflow="visible">
+                <svg x={format_percent(*x)} overflow="visible">
                     <path class="timeline-difference" d="M0 16v72" />
                     <g class="timeline-label timeline-difference-words">
-                        <rect y="18" width={svg_number(width(words, FontFace::Strong, 11.0) + 10.0)} height="15" />
+                        <rect y="18" width={svg_number(estimate_text_width(words, FontFace::Strong, 11.0) + 10.0)} height="15" />
                         <text x="5" y="29">{ &**words }</text>
                     </g>
                 </svg>

@@ -1,10 +1,10 @@
 //! The metric charts above the timeline, which share its time axis. A gauge is drawn as a step chart and a meter as a bar chart. Tall
 //! charts also print their values.
 
-use super::lanes::percent;
+use super::lanes::format_percent;
 use super::read::X;
 use kafka_playground::scene::metrics::{Metric, Metrics};
-use kafka_playground::scene::timeline::{TimeAxis, WIDTH};
+use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis};
 use kafka_playground::sim::Micros;
 use yew::prelude::*;
 
@@ -33,13 +33,13 @@ pub(crate) struct ChartsView {
 
 impl ChartsView {
     /// The total height, in multiples of a small chart's height.
-    pub(crate) fn rows(&self) -> usize {
+    pub(crate) fn height_in_rows(&self) -> usize {
         self.charts.iter().map(|chart| chart.rows).sum()
     }
 }
 
 /// Builds one chart for each metric in `chosen`.
-pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis, now: Micros) -> ChartsView {
+pub(crate) fn build_charts(metrics: &Metrics, chosen: &[Metric], axis: &TimeAxis, now: Micros) -> ChartsView {
     let chart = |metric: &Metric| {
         let mut points: Vec<(X, i64)> = Vec::new();
         for (at, value) in metrics.points(*metric) {
@@ -94,22 +94,22 @@ impl ChartView {
 
 /// The height of a small chart.
 const ROW_HEIGHT_PX: i64 = 33;
-/// The space left free above a chart's highest value, for each row of the chart's height. A tall chart prints two lines of text there.
+/// The free space above a chart's highest value, per row of chart height. A tall chart prints two lines of text in this space.
 const HEADROOM_PX: i64 = 17;
-/// The minimum width that a segment of a step chart needs to be labelled with its value.
+/// The minimum width of a labelled segment in a step chart, in timeline axis units. Narrower segments don't show their value.
 const MIN_LABELLED_STEP_WIDTH: X = 400;
 
-/// Renders the charts. Each shows its value at position `looks_at`, or at the playhead if that is `None`. The part after the playhead is
-/// dimmed, except in tall charts, because their data comes from other runs.
+/// Renders the charts, each with its value at position `looks_at` (or at the playhead if `None`). The part after the playhead is dimmed.
+/// Tall charts are never dimmed, because their data comes from other runs.
 pub(crate) fn render_charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) -> Html {
-    let line = |class: &'static str, x: X| html! { <line {class} x1={percent(x)} x2={percent(x)} y1="0" y2="100%" /> };
+    let line = |class: &'static str, x: X| html! { <line {class} x1={format_percent(x)} x2={format_percent(x)} y1="0" y2="100%" /> };
     let clear = ROW_HEIGHT_PX * view.charts.iter().filter(|chart| chart.rows > 1).map(|chart| chart.rows as i64).sum::<i64>();
     html! {
         <>
             { for view.charts.iter().map(|one| chart(one, lived, looks_at)) }
-            <svg class="charts-heads" width="100%" height={(ROW_HEIGHT_PX * view.rows() as i64).to_string()} aria-hidden="true">
+            <svg class="charts-heads" width="100%" height={(ROW_HEIGHT_PX * view.height_in_rows() as i64).to_string()} aria-hidden="true">
                 if lived > head {
-                    <rect class="timeline-future" x={percent(head)} y={clear.to_string()} width={percent(lived - head)} height="100%" />
+                    <rect class="timeline-future" x={format_percent(head)} y={clear.to_string()} width={format_percent(lived - head)} height="100%" />
                 }
                 { line("playhead-line", head) }
                 { looks_at.map(|x| line("charts-cursor", x)) }
@@ -123,9 +123,9 @@ fn chart(chart: &ChartView, lived: X, looks_at: Option<X>) -> Html {
     let is_bad = value > 0 && chart.indicates_problem;
     let ground = (chart.height() - 1).to_string();
     let mark = |(x, words): &(X, AttrValue)| {
-        let (side, anchor) = if *x < WIDTH / 2 { ("6", "start") } else { ("-6", "end") };
+        let (side, anchor) = if *x < TIMELINE_WIDTH / 2 { ("6", "start") } else { ("-6", "end") };
         html! {
-            <svg class="chart-mark" x={percent(*x)} overflow="visible">
+            <svg class="chart-mark" x={format_percent(*x)} overflow="visible">
                 <line y1="16" y2={chart.height().to_string()} />
                 <text x={side} y="27" text-anchor={anchor}>{ words }</text>
             </svg>
@@ -154,7 +154,7 @@ fn bars(chart: &ChartView) -> Html {
     let bar = |(x, count): &(X, i64)| {
         let (y, height) = chart.bar_extent(*count);
         html! {
-            <svg x={percent(*x)} overflow="visible">
+            <svg x={format_percent(*x)} overflow="visible">
                 <rect class={classes!("chart-meter", chart.colour())} x="-1.5" y={y.to_string()} width="3" height={height.to_string()} />
             </svg>
         }
@@ -167,9 +167,9 @@ fn steps(chart: &ChartView, lived: X) -> Html {
     let step = |(at, (x, value)): (usize, &(X, i64))| {
         let end = chart.points.get(at + 1).map_or(lived, |(next, _)| *next);
         let (y, height) = chart.bar_extent(*value);
-        let wide = percent(end.saturating_sub(*x));
+        let wide = format_percent(end.saturating_sub(*x));
         html! {
-            <rect class={classes!("chart-gauge", chart.colour())} x={percent(*x)} y={y.to_string()} width={wide} height={height.to_string()} />
+            <rect class={classes!("chart-gauge", chart.colour())} x={format_percent(*x)} y={y.to_string()} width={wide} height={height.to_string()} />
         }
     };
     chart.points.iter().enumerate().filter(|(_, (_, value))| *value > 0).map(step).collect()
@@ -185,11 +185,11 @@ fn area(chart: &ChartView, lived: X) -> Html {
         let wide = end.saturating_sub(*x);
         let y = (chart.bar_extent(*value).0 - 4).to_string();
         (wide >= MIN_LABELLED_STEP_WIDTH)
-            .then(|| html! { <text class="chart-value" x={percent(x + wide / 2)} {y} text-anchor="middle">{ value }</text> })
+            .then(|| html! { <text class="chart-value" x={format_percent(x + wide / 2)} {y} text-anchor="middle">{ value }</text> })
     };
     html! {
         <>
-            <svg class="chart-area" width="100%" height={height.to_string()} viewBox={format!("0 0 {WIDTH} {height}")} preserveAspectRatio="none">
+            <svg class="chart-area" width="100%" height={height.to_string()} viewBox={format!("0 0 {TIMELINE_WIDTH} {height}")} preserveAspectRatio="none">
                 <path d={format!("{line}V{ground}Z")} />
                 <path class="chart-line" vector-effect="non-scaling-stroke" d={line} />
             </svg>

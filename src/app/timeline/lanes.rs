@@ -5,15 +5,15 @@ use super::beside::{self, TwinLanes};
 use super::read::{Interval, Mark, MarkKind, TimelineView, ValueBar, X};
 use super::rhythm::{self, ActivityLanes};
 use crate::app::ui::badge;
-use kafka_playground::scene::timeline::WIDTH;
+use kafka_playground::scene::timeline::TIMELINE_WIDTH;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The distance from the end of the run to the vertical line that shows where "skip ahead" will jump to.
+/// The distance from the end of the run to the "skip ahead" line, in timeline axis units. That vertical line marks the target of the jump.
 const SKIP_LINE_OFFSET: X = 600;
 
 /// Formats an axis position as a CSS percentage of the width.
-pub(crate) fn percent(x: X) -> String {
+pub(crate) fn format_percent(x: X) -> String {
     format!("{}.{:02}%", x / 100, x % 100)
 }
 
@@ -47,13 +47,13 @@ pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
                 { for view.broker_downtimes.iter().enumerate().map(|(row, downs)| broker(row, rows, downs, view.simulated_until)) }
             }
             if let Some(words) = &view.next_event_label {
-                <svg x={percent(view.simulated_until)} overflow="visible">
+                <svg x={format_percent(view.simulated_until)} overflow="visible">
                     <rect class="timeline-next" x="34" y="39.5" width="52" height="9" rx="2" />
                     <text class="timeline-note" x="14" y="29">{ &**words }</text>
                 </svg>
             }
             if view.shows_skip_target {
-                <line class="timeline-skip" x1={percent(view.simulated_until + SKIP_LINE_OFFSET)} x2={percent(view.simulated_until + SKIP_LINE_OFFSET)} y1="16" y2="88" />
+                <line class="timeline-skip" x1={format_percent(view.simulated_until + SKIP_LINE_OFFSET)} x2={format_percent(view.simulated_until + SKIP_LINE_OFFSET)} y1="16" y2="88" />
             }
             { for view.levels.iter().map(level) }
             { for view.marks.iter().filter(is_shown).map(mark) }
@@ -65,8 +65,8 @@ pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
 fn gap(gap: &Interval) -> Html {
     html! {
         <>
-            <rect class="timeline-gap" x={percent(gap.from)} y="16" width={percent(gap.to - gap.from)} height="72" />
-            <text class="timeline-gap-length" x={percent((gap.from + gap.to) / 2)} y="29" text-anchor="middle">{ &*gap.label }</text>
+            <rect class="timeline-gap" x={format_percent(gap.from)} y="16" width={format_percent(gap.to - gap.from)} height="72" />
+            <text class="timeline-gap-length" x={format_percent((gap.from + gap.to) / 2)} y="29" text-anchor="middle">{ &*gap.label }</text>
         </>
     }
 }
@@ -75,15 +75,15 @@ fn level(level: &ValueBar) -> Html {
     let height = 4 + level.share * 9 / 100;
     html! {
         <>
-            <rect class="timeline-leaderless" x={percent(level.from)} y={(87 - height).to_string()} width={percent(level.to - level.from)} height={height.to_string()} />
-            <svg x={percent(level.from)} overflow="visible"><text class="timeline-label is-leaderless" x="5" y="85">{ &*level.label }</text></svg>
+            <rect class="timeline-leaderless" x={format_percent(level.from)} y={(87 - height).to_string()} width={format_percent(level.to - level.from)} height={height.to_string()} />
+            <svg x={format_percent(level.from)} overflow="visible"><text class="timeline-label is-leaderless" x="5" y="85">{ &*level.label }</text></svg>
         </>
     }
 }
 
 fn tick((x, words): &(X, Rc<str>)) -> Html {
     html! {
-        <svg x={percent(*x)} overflow="visible">
+        <svg x={format_percent(*x)} overflow="visible">
             <path class="timeline-tick" d="M.5 3v12" />
             <text x="5" y="11">{ &**words }</text>
         </svg>
@@ -93,8 +93,8 @@ fn tick((x, words): &(X, Rc<str>)) -> Html {
 fn group(group: &Interval) -> Html {
     html! {
         <>
-            <rect class="timeline-group" x={percent(group.from)} y="39.5" width={percent(group.to - group.from)} height="9" rx="4.5" />
-            <svg x={percent(group.to)} overflow="visible"><text class="timeline-note" x="10" y="48">{ &*group.label }</text></svg>
+            <rect class="timeline-group" x={format_percent(group.from)} y="39.5" width={format_percent(group.to - group.from)} height="9" rx="4.5" />
+            <svg x={format_percent(group.to)} overflow="visible"><text class="timeline-note" x="10" y="48">{ &*group.label }</text></svg>
         </>
     }
 }
@@ -104,14 +104,14 @@ fn group(group: &Interval) -> Html {
 fn broker(row: usize, rows: usize, downs: &[(X, X)], lived: X) -> Html {
     let y = if rows <= 1 { 61 } else { 56 + row * 10 / (rows - 1) }.to_string();
     let line = |class: &'static str, from: String, to: X| {
-        html! { <line {class} x1={from} x2={percent(to)} y1={y.clone()} y2={y.clone()} /> }
+        html! { <line {class} x1={from} x2={format_percent(to)} y1={y.clone()} y2={y.clone()} /> }
     };
     html! {
         <>
             if rows <= 5 || row == 0 || row + 1 == rows {
                 { line("timeline-broker", "0".to_owned(), lived) }
             }
-            { for downs.iter().map(|(from, to)| line("timeline-broker is-down", percent(*from), *to)) }
+            { for downs.iter().map(|(from, to)| line("timeline-broker is-down", format_percent(*from), *to)) }
         </>
     }
 }
@@ -125,22 +125,22 @@ fn mark(mark: &Mark) -> Html {
         };
         html! { <text class="timeline-label" {x} {y}>{ &**words }</text> }
     };
-    html! { <svg x={percent(mark.x)} overflow="visible">{ mark_symbol(mark.kind) }{ mark.label.as_ref().map(label) }</svg> }
+    html! { <svg x={format_percent(mark.x)} overflow="visible">{ mark_symbol(mark.kind) }{ mark.label.as_ref().map(label) }</svg> }
 }
 
-/// Draws the step numbers of a causal chain at their instants, with user commands in their own lane. Overlapping numbers are shifted to the
-/// right.
+/// Draws each step number of a causal chain at the step's time. Steps that are user commands go in a separate lane. Overlapping numbers are
+/// shifted to the right.
 pub(super) fn render_step_numbers(why: &[(X, bool)], track: u32) -> Html {
     const NUMBER_SPACING_PX: f64 = 17.0;
     // The first free x coordinate in each lane, in CSS pixels.
     let mut taken = [0.0; 2];
     let number = |(index, (x, is_yours)): (usize, &(X, bool))| {
-        let at = f64::from(*x) * f64::from(track) / f64::from(WIDTH);
+        let at = f64::from(*x) * f64::from(track) / f64::from(TIMELINE_WIDTH);
         let taken = &mut taken[usize::from(*is_yours)];
         let moved = (*taken - at).max(0.0);
         *taken = at + moved + NUMBER_SPACING_PX;
         html! {
-            <svg x={percent(*x)} overflow="visible">
+            <svg x={format_percent(*x)} overflow="visible">
                 { badge(index + 1, 15.0 + moved, if *is_yours { 24.0 } else { 44.0 }, index + 1 == why.len()) }
             </svg>
         }

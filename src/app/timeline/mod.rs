@@ -11,7 +11,7 @@ pub(crate) mod view;
 use crate::app::act::TimeAct;
 use crate::app::session::{Session, Speed};
 use crate::app::stage::why::ChainLine;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use beside::TwinLanes;
 use charts::ChartsView;
 use kafka_playground::lab::Lab;
@@ -25,7 +25,7 @@ use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang, Word};
 use kafka_playground::world::command::Command;
-pub(crate) use lanes::{mark_symbol, percent};
+pub(crate) use lanes::{format_percent, mark_symbol};
 use read::{TimelineView, X};
 use rhythm::ActivityLanes;
 use std::rc::Rc;
@@ -34,15 +34,15 @@ use transport::Transport;
 use view::Timeline;
 use yew::{Html, html};
 
-/// Skipping ahead stops this long before the next event.
+/// "Skip ahead" moves the playhead to this long before the next event.
 const SKIP_LEAD_DURATION: Micros = MILLISECOND;
 /// The shortest idle period for which the skip button is offered. A shorter period would end before the user could read the button.
 const MIN_SKIP_DURATION: Micros = 4 * SECOND;
 
-/// The page shows "catching up" when it lags the server's cluster by more than this.
+/// The page shows "catching up" when its playhead is more than this far behind the live server's cluster.
 const MAX_LIVE_LAG_DURATION: Micros = SECOND;
 
-/// Limits how much of a run is shown while a question asks what happens next: everything after `at` is hidden.
+/// Hides the part of a run after the time `at`, so that a quiz question does not reveal its answer.
 #[derive(Clone, Copy)]
 pub(crate) struct Horizon {
     facts: usize,
@@ -66,7 +66,7 @@ pub(crate) struct TimelineState {
     view: Rc<TimelineView>,
     /// The event history of the twin run.
     twin: TimelineBuilder,
-    /// The two lanes that compare the run with its twin.
+    /// The two timeline lanes that compare the run with its twin run.
     beside: Option<Rc<TwinLanes>>,
     /// The time of the next difference between the run and its twin.
     difference: Option<Micros>,
@@ -75,7 +75,7 @@ pub(crate) struct TimelineState {
     pub(crate) horizon: Option<Horizon>,
     /// The time ranges shown by the space-time view. That view shares the timeline's axis and playhead.
     pub(crate) close_up: Option<CloseUp>,
-    /// Whether the run belongs to a quiz question. If so, its commands are not attributed to the user.
+    /// Whether the run belongs to a quiz question. If so, the run's commands are not shown as the user's own.
     pub(crate) is_question_run: bool,
 }
 
@@ -209,7 +209,7 @@ impl TimelineState {
         let chain: Rc<Vec<(X, bool)>> = Rc::new(chain.iter().map(|line| (self.axes.axis.x_at(line.at), line.is_user_action())).collect());
         let player = &session.player;
         let lab = &player.lab;
-        let clock = clock_at(lab.now());
+        let clock = format_run_time(lab.now());
         let fixed = match session.speed {
             Speed::Director => None,
             Speed::Fixed(rate) => Some(rate),
@@ -222,9 +222,9 @@ impl TimelineState {
             reason => text::pace_reason_label(reason),
         };
         let is_live = lab.is_remote().then_some(player.is_live());
-        let live = (is_live == Some(false)).then(|| clock_at(lab.end_at()));
+        let live = (is_live == Some(false)).then(|| format_run_time(lab.end_at()));
         // The style sheet derives the dock's height from this class.
-        let height = Some(charts.rows()).filter(|count| *count > 0).map(|count| format!("charts-{count}"));
+        let height = Some(charts.height_in_rows()).filter(|count| *count > 0).map(|count| format!("charts-{count}"));
         // Keep the timeline expanded while charts, a comparison or the space-time view are shown, because they refer to its lanes.
         let needs_lanes = height.is_some() || rhythm.is_some() || self.beside.is_some() || self.close_up.is_some();
         let folded = (!unfolded.timeline && !needs_lanes).then_some("is-folded");
@@ -269,7 +269,7 @@ pub(crate) fn is_waiting_for_clients(player: &Player) -> bool {
     player.is_live() && player.lab.user_actions(player.setup_len()).next().is_none() && !player.lab.world().has_outside_clients()
 }
 
-/// The command that the user issued at the current instant, if playback is paused and the command has had no effect yet.
+/// Returns the command that the user has just issued while playback is paused. That command has had no effect yet.
 pub(crate) fn pending_command(player: &Player) -> Option<&Command> {
     let lab = &player.lab;
     let (_, last) = lab.user_actions(lab.setup_len()).next_back()?;

@@ -1,8 +1,8 @@
-//! Builds the timeline's view model from a run: marks, intervals, and those labels that fit.
+//! Builds the timeline's view model from a run: its marks, intervals and labels. Labels that don't fit are left out.
 
-use kafka_playground::scene::timeline::{self, PlacedMark, TimelineLayout, WIDTH};
+use kafka_playground::scene::timeline::{self, PlacedMark, TIMELINE_WIDTH, TimelineLayout};
 use kafka_playground::sim::EPOCH;
-use kafka_playground::text::{Lang, Word, clock_short, span, upcoming_fencing_label};
+use kafka_playground::text::{Lang, Word, format_clock_short, format_duration_us, upcoming_fencing_label};
 use std::rc::Rc;
 
 /// A position on the timeline, in ten-thousandths of its width.
@@ -42,11 +42,11 @@ pub(crate) struct Mark {
 pub(crate) struct Interval {
     pub(crate) from: X,
     pub(crate) to: X,
-    /// The text shown on the interval. It is empty if it would not fit.
+    /// The text shown on the interval. Empty if the interval is too narrow for its text.
     pub(crate) label: Rc<str>,
 }
 
-/// A value that holds over a time range, drawn as a bar. The `share` field is the value as a percentage of the maximum.
+/// A bar that shows a constant value over a time range. `share` is the value as a percentage of the maximum value.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ValueBar {
     pub(crate) from: X,
@@ -70,7 +70,7 @@ pub(crate) struct TimelineView {
     pub(crate) rebalances: Vec<Interval>,
     /// For each broker, the axis ranges during which it was down.
     pub(crate) broker_downtimes: Vec<Vec<(X, X)>>,
-    /// The number of leaderless partitions over time, shown in the lowest lane. A simulated run shows its records there instead.
+    /// The number of leaderless partitions over time, shown in the lowest lane. In a simulated run, that lane shows records instead.
     pub(crate) levels: Vec<ValueBar>,
     /// The position up to which the run has been simulated.
     pub(crate) simulated_until: X,
@@ -108,7 +108,7 @@ struct Track(u32);
 impl Track {
     /// Converts CSS pixels to axis units.
     fn pixels(&self, pixels: u32) -> X {
-        pixels * WIDTH / self.0
+        pixels * TIMELINE_WIDTH / self.0
     }
 
     /// Estimates the width of `words` in axis units. `letter` is the width of one letter and `beside` is the padding, both in CSS pixels.
@@ -119,7 +119,7 @@ impl Track {
     }
 }
 
-/// Returns the timeline's marks, and the axis range that each user command occupies with its flag and label.
+/// Returns the timeline's marks. Also returns, for each user command, the axis range that its flag and label cover.
 fn marks(timeline: &TimelineLayout, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     let (mut marks, mut flags) = (Vec::<Mark>::new(), Vec::new());
     // `free_from` is the first free position in the cluster lane. `first` is the index of the first mark at the time `instant`.
@@ -135,7 +135,7 @@ fn marks(timeline: &TimelineLayout, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
             label = is_free.then(|| words.into());
             flags.push((x, if is_free { end } else { x + track.pixels(12) }));
         } else if is_cluster_mark(placed) {
-            // Marks of the same instant are merged if they are of the same kind, and placed side by side otherwise.
+            // Merge simultaneous marks of the same kind. Place simultaneous marks of different kinds side by side.
             if instant != placed.at {
                 (instant, first) = (placed.at, marks.len());
             }
@@ -174,7 +174,7 @@ fn first_two_words(line: &str) -> &str {
 fn gaps(lang: Lang, timeline: &TimelineLayout, track: &Track, flags: &[(X, X)]) -> Vec<Interval> {
     let gap = |gap: &timeline::TimelineSpan| {
         let (from, to) = gap.x;
-        let words = span(lang, gap.at.1 - gap.at.0);
+        let words = format_duration_us(lang, gap.at.1 - gap.at.0);
         let (middle, half) = ((from + to) / 2, track.text_width(&words, 6, 8) / 2);
         let is_free = 2 * half <= to - from + track.pixels(8)
             && flags.iter().all(|(start, end)| *end < middle.saturating_sub(half) || *start > middle + half);
@@ -199,7 +199,7 @@ fn ticks(timeline: &TimelineLayout, track: &Track) -> Vec<(X, Rc<str>)> {
     let mut ticks = Vec::new();
     let mut free_from = 0;
     for (x, at) in &timeline.ticks {
-        let words: Rc<str> = clock_short(at - EPOCH).into();
+        let words: Rc<str> = format_clock_short(at - EPOCH).into();
         if *x >= free_from {
             free_from = x + track.text_width(&words, 6, 12);
             ticks.push((*x, words));

@@ -1,6 +1,6 @@
-//! The playback controls: play and step buttons, the clock, the speed and the reason for it, undo, and toggles for parts of the page.
+//! The playback controls: play, step and undo buttons, the clock, the playback speed with its reason, and toggles for parts of the page.
 
-use crate::app::act::{Act, Setting, TimeAct};
+use crate::app::act::{Act, PageSetting, TimeAct};
 use crate::app::ui::{Ui, aria_bool, icon, selected_value};
 use kafka_playground::lab::player::{PlaybackRate, REAL_TIME};
 use kafka_playground::sim::Micros;
@@ -34,9 +34,9 @@ pub(crate) struct TransportProps {
     pub(crate) why: Word,
     /// Whether the user has issued a command that will only take effect when playback resumes.
     pub(crate) has_asked: bool,
-    /// Whether to offer skipping ahead. True if there is only background traffic until the next known event.
+    /// Whether to show the "skip ahead" button. True if only background traffic occurs before the next known event.
     pub(crate) skips: bool,
-    /// The time of the next difference from the twin run.
+    /// The time at which this run next differs from its twin run.
     pub(crate) difference: Option<Micros>,
     pub(crate) can_undo: bool,
     /// Whether the playhead is before the end of the run.
@@ -153,9 +153,9 @@ fn tools(props: &TransportProps) -> Html {
             if charts.is_some() {
                 { toggle("transport-metrics", Word::Metrics, Word::Metrics, true, Act::Metrics) }
             }
-            { toggle("transport-details", Word::Details, Word::DetailsWhy, details, Act::Set(Setting::Details(!details))) }
-            { toggle("transport-facts", Word::Facts, Word::EventsWhy, events, Act::Set(Setting::Events(!events))) }
-            { toggle("transport-lanes", Word::Timeline, Word::TimelineWhy, timeline, Act::Set(Setting::Timeline(!timeline))) }
+            { toggle("transport-details", Word::Details, Word::DetailsWhy, details, Act::Set(PageSetting::Details(!details))) }
+            { toggle("transport-facts", Word::Facts, Word::EventsWhy, events, Act::Set(PageSetting::Events(!events))) }
+            { toggle("transport-lanes", Word::Timeline, Word::TimelineWhy, timeline, Act::Set(PageSetting::Timeline(!timeline))) }
         </div>
     }
 }

@@ -1,14 +1,14 @@
-//! The timeline component. It shows the run's events on a time axis that compresses idle periods, and a playhead that responds to dragging,
-//! clicks and keys.
+//! The timeline component: it shows the run's events on a time axis that compresses idle periods. The user moves the playhead by dragging,
+//! clicking or pressing keys.
 
 use super::beside::{LANE_NAMES, TwinLanes};
 use super::charts::{ChartsView, render_charts};
-use super::lanes::{Lanes, percent, render_step_numbers};
+use super::lanes::{Lanes, format_percent, render_step_numbers};
 use super::read::{TimelineView, X};
 use super::rhythm::ActivityLanes;
 use crate::app::act::{Act, TimeAct};
-use crate::app::ui::{Ui, clock_at};
-use kafka_playground::scene::timeline::WIDTH;
+use crate::app::ui::{Ui, format_run_time};
+use kafka_playground::scene::timeline::TIMELINE_WIDTH;
 use kafka_playground::text::Word;
 use std::rc::Rc;
 use web_sys::Element;
@@ -29,7 +29,7 @@ pub(crate) struct TimelineProps {
     /// The record lanes of a run and its twin, if the two are being compared. They replace the brokers lane and the records lane.
     #[prop_or_default]
     pub(crate) beside: Option<Rc<TwinLanes>>,
-    /// The position of each step of the causal chain that answers "Why?", and whether the step was a user command.
+    /// The steps of the causal chain that answers "Why?". Each is an axis position and a flag that is true for a user command.
     pub(crate) why: Rc<Vec<(X, bool)>>,
     /// The position of the playhead.
     pub(crate) head: X,
@@ -54,7 +54,7 @@ pub(crate) enum TimelineMsg {
 pub(crate) struct Timeline {
     track: NodeRef,
     is_dragging: bool,
-    /// The position at which the charts show their values. `None` means the playhead.
+    /// The axis position whose values the charts display, or `None` to use the playhead's position.
     chart_cursor: Option<X>,
 }
 
@@ -127,7 +127,7 @@ impl Timeline {
     fn x(&self, event: &PointerEvent) -> Option<X> {
         let bounds = self.track.cast::<Element>()?.get_bounding_client_rect();
         let share = (f64::from(event.client_x()) - bounds.left()) / bounds.width().max(1.0);
-        Some((share.clamp(0.0, 1.0) * f64::from(WIDTH)) as X)
+        Some((share.clamp(0.0, 1.0) * f64::from(TIMELINE_WIDTH)) as X)
     }
 
     fn scrub(&self, ctx: &Context<Self>, event: &PointerEvent) {
@@ -146,7 +146,7 @@ impl Timeline {
         let TimelineProps { ui, view, charts: shown, head, .. } = ctx.props();
         let (link, looks_at, lived) = (ctx.link(), self.chart_cursor, view.simulated_until);
         let x = looks_at.unwrap_or(*head);
-        let time = clock_at(shown.axis.time_at(x));
+        let time = format_run_time(shown.axis.time_at(x));
         let onkeydown = link.batch_callback(move |event: KeyboardEvent| {
             let next = match event.key().as_str() {
                 "ArrowLeft" => Some(x.saturating_sub(50)),
@@ -164,7 +164,7 @@ impl Timeline {
         let flag = |x: X| {
             html! {
                 <svg class="charts-time" width="100%" height="16">
-                    <svg x={percent(x)} overflow="visible">
+                    <svg x={format_percent(x)} overflow="visible">
                         <rect x="-30" width="60" height="16" rx="4" />
                         <text y="12" text-anchor="middle">{ &*time }</text>
                     </svg>
@@ -198,14 +198,14 @@ fn playhead(props: &TimelineProps) -> Html {
     html! {
         <svg class="timeline-heads" width="100%" height="100%">
             if view.simulated_until > *head {
-                <rect class="timeline-future" x={percent(*head)} y="16" width={percent(view.simulated_until - head)} height="72" />
+                <rect class="timeline-future" x={format_percent(*head)} y="16" width={format_percent(view.simulated_until - head)} height="72" />
             }
             if let Some(live) = live {
                 { live_mark(ui, view, live) }
             }
             <svg
                 class="playhead"
-                x={percent(*head)}
+                x={format_percent(*head)}
                 y="0"
                 overflow="visible"
                 tabindex="0"
@@ -229,10 +229,10 @@ fn playhead(props: &TimelineProps) -> Html {
 fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
     let words = format!("{} {clock}", ui.translate(Word::LiveAt));
     let width = 24 + 7 * words.chars().count() as u32;
-    let has_room = (WIDTH - view.simulated_until) * view.width_px / WIDTH > width;
+    let has_room = (TIMELINE_WIDTH - view.simulated_until) * view.width_px / TIMELINE_WIDTH > width;
     let x = if has_room { 4 } else { -4 - width as i32 };
     html! {
-        <svg class="timeline-live" x={percent(view.simulated_until)} overflow="visible">
+        <svg class="timeline-live" x={format_percent(view.simulated_until)} overflow="visible">
             <path d="M0 8V92" />
             <rect x={x.to_string()} y="18" width={width.to_string()} height="18" rx="4" />
             <circle cx={(x + 10).to_string()} cy="27" r="3" />

@@ -4,8 +4,8 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-/// Moves the focus to the nearest element with `data-roam` in the direction of the arrow key. Only one such element needs to be in the tab
-/// order.
+/// Moves the focus to the nearest `data-roam` element in the direction of the arrow key. Only one `data-roam` element needs to be in the
+/// tab order.
 pub(crate) fn move_focus_by_arrow_key(event: KeyboardEvent) {
     let Some(here) = event.target_dyn_into::<Element>().and_then(|target| target.closest("[data-roam]").ok().flatten()) else { return };
     let way = match event.key().as_str() {
@@ -39,8 +39,8 @@ fn nearest(all: &Element, here: &Element, (right, down): (f64, f64)) -> Option<E
     reachable.min_by(|(one, _), (other, _)| one.total_cmp(other)).map(|(_, shape)| shape)
 }
 
-/// Returns whether the key activates the focused shape, and if so prevents the key's default action. The W key ("Why?") also activates it,
-/// because selecting an item shows its explanation.
+/// Returns whether the key activates the focused shape. If it does, the key's default action is prevented. The W key ("Why?") counts as an
+/// activation key, because selecting a shape shows its explanation.
 pub(crate) fn is_activation_key(event: &KeyboardEvent) -> bool {
     let presses = matches!(event.key().as_str(), "Enter" | " " | "w" | "W");
     if presses {

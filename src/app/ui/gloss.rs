@@ -91,7 +91,7 @@ impl Component for TermTooltip {
     }
 }
 
-/// Finds the Kafka term that the element or its closest ancestor is marked with. Returns the term and the marked element's bounds.
+/// Finds the Kafka term on `element` or on its nearest ancestor that has one. Returns the term and the bounds of the element that has it.
 fn term_at(element: &Element) -> Option<(Term, DomRect)> {
     let word = element.closest("[data-term]").ok().flatten()?;
     let term = Term::ALL.get(word.get_attribute("data-term")?.parse::<usize>().ok()?)?;

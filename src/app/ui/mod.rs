@@ -10,7 +10,7 @@ pub(crate) mod still;
 use crate::app::act::{Act, RailPage, Selected};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{EPOCH, Micros};
-use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, clock};
+use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, format_clock};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{FormData, HtmlElement, HtmlFormElement, HtmlInputElement, HtmlSelectElement};
@@ -48,8 +48,7 @@ impl Ui {
         Callback::from(move |_| on.emit(act.clone()))
     }
 
-    /// A click handler that selects `thing`. If `thing` is already selected, activating the button by keyboard opens its inside view
-    /// instead.
+    /// A click handler that selects `thing`. If `thing` is already selected, a keyboard click opens the detail view of `thing` instead.
     pub(crate) fn select_callback(&self, thing: Selected, is_selected: bool) -> Callback<MouseEvent> {
         // Keyboard activation produces a click event with `detail` 0.
         self.filter_callback(move |event: MouseEvent| {
@@ -150,7 +149,7 @@ fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
     sentence.0.iter().map(piece).collect()
 }
 
-/// The SVG badge for a step number of the causal chain that answers "Why?". The last step is the event being explained.
+/// Renders the numbered SVG badge for one step of a "Why?" causal chain. The last step is the event being explained.
 pub(crate) fn badge(number: usize, x: f64, y: f64, is_last: bool) -> Html {
     html! {
         <g class={classes!("badge", is_last.then_some("is-last"))} data-step={number.to_string()}>
@@ -166,7 +165,7 @@ fn with_term_tooltips(text: &str) -> Html {
     Term::split_marked(text).into_iter().map(piece).collect()
 }
 
-/// The value of the `data-term` attribute, by which the `gloss` module finds the term to explain.
+/// Returns the `data-term` attribute value for `term`. The `gloss` module uses that attribute to choose the tooltip.
 pub(crate) fn term_name(term: Term) -> String {
     (term as usize).to_string()
 }
@@ -291,18 +290,18 @@ pub(crate) fn focus_first(selector: &str) {
 }
 
 /// Formats an instant as the time since the start of the run.
-pub(crate) fn clock_at(at: Micros) -> Rc<str> {
-    clock(at - EPOCH).into()
+pub(crate) fn format_run_time(at: Micros) -> Rc<str> {
+    format_clock(at - EPOCH).into()
 }
 
-/// Replaces a shared value only if the new one differs, so that components with unchanged values are not re-rendered.
+/// Stores `value` in `kept` only if the two differ. Keeping the old `Rc` avoids re-rendering the components that use it.
 pub(crate) fn set_if_changed<T: PartialEq>(kept: &mut Rc<T>, value: T) {
     if **kept != value {
         *kept = Rc::new(value);
     }
 }
 
-/// Renders a list of Kafka terms with tooltips. It is for panels whose text is inside buttons, where tooltips are not possible.
+/// Renders a list of Kafka terms with tooltips. Use it in panels whose text is inside buttons, because buttons can't contain tooltips.
 pub(crate) fn terms(ui: &Ui, terms: &[Term]) -> Html {
     html! { <p class="terms dim">{ ui.translate(Word::Terms) }{ for terms.iter().map(|of| html! { <>{ " " }{ term(*of, of.name(ui.lang)) }</> }) }</p> }
 }

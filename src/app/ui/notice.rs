@@ -2,7 +2,7 @@
 
 use crate::app::act::{Act, TimeAct};
 use crate::app::ui::{Ui, icon, rich};
-use kafka_playground::incident::simulate::Simulation;
+use kafka_playground::incident::simulate::IncidentSimulation;
 use kafka_playground::lab::link::LinkError;
 use kafka_playground::text::{Rich, Word, describe_link_error, incident, shared_run_notice};
 use std::rc::Rc;
@@ -15,7 +15,7 @@ pub(crate) enum Notice {
     /// A run was opened from a shared URL and is paused. `at` is the formatted time of the playhead.
     Shared { title: Rc<str>, at: Rc<str>, ends_as_linked: bool },
     /// The run is a simulation that continues from an incident.
-    Simulated(Simulation),
+    Simulated(IncidentSimulation),
 }
 
 #[derive(PartialEq, Properties)]

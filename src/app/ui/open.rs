@@ -1,7 +1,7 @@
 //! Tracks which parts of the page are open: the main view and the current page of the side panel (the "rail"). On small screens the rail is
 //! a drawer or a bottom sheet, and this module also tracks how far it is expanded.
 
-use crate::app::act::{MainView, RailPage, Sheet, Tab};
+use crate::app::act::{MainView, RailPage, SheetSize, SheetTab};
 use crate::app::browser::{storage, window_width};
 use web_sys::Element;
 use yew::NodeRef;
@@ -9,16 +9,16 @@ use yew::NodeRef;
 pub(crate) struct OpenPanels {
     pub(crate) main: MainView,
     pub(crate) page: RailPage,
-    pub(crate) tab: Tab,
-    pub(crate) sheet: Sheet,
+    pub(crate) tab: SheetTab,
+    pub(crate) sheet: SheetSize,
     /// Whether the event list and the console are expanded. Saved in browser storage.
     pub(crate) has_events: bool,
     /// Whether the send form has ever been opened. Once opened, the form stays mounted so that it keeps its input.
     pub(crate) has_send_form: bool,
     /// Whether the user has closed the summary. If so, the summary no longer opens automatically.
     pub(crate) has_closed_summary: bool,
-    /// The side panel's two scroll containers. Beside the scene only the panel's upper part scrolls. As a bottom sheet, the whole panel
-    /// scrolls.
+    /// The side panel's two scroll containers: its upper part, and the whole panel. The upper part scrolls when the panel is beside the
+    /// scene. The whole panel scrolls when it is a bottom sheet.
     pub(crate) scroll_containers: [NodeRef; 2],
 }
 
@@ -29,8 +29,8 @@ impl OpenPanels {
         OpenPanels {
             main: MainView::Cluster,
             page: RailPage::None,
-            tab: if has_events { Tab::Facts } else { Tab::Selected },
-            sheet: Sheet::Peek,
+            tab: if has_events { SheetTab::Facts } else { SheetTab::Selected },
+            sheet: SheetSize::Peek,
             has_events,
             has_send_form: false,
             has_closed_summary: false,
@@ -42,56 +42,56 @@ impl OpenPanels {
     pub(crate) fn show_page(&mut self, page: RailPage) {
         // The "What if" table needs the full height of the bottom sheet. Leaving that page shrinks the sheet to half height again.
         match (self.page, page) {
-            (_, RailPage::WhatIf) => self.sheet = Sheet::Full,
-            (RailPage::WhatIf, _) => self.sheet = self.sheet.min(Sheet::Half),
+            (_, RailPage::WhatIf) => self.sheet = SheetSize::Full,
+            (RailPage::WhatIf, _) => self.sheet = self.sheet.min(SheetSize::Half),
             _ => {}
         }
         self.page = page;
         if page == RailPage::None {
-            self.sheet = Sheet::Peek;
-            self.tab = if self.has_events { Tab::Facts } else { Tab::Selected };
+            self.sheet = SheetSize::Peek;
+            self.tab = if self.has_events { SheetTab::Facts } else { SheetTab::Selected };
         } else {
-            self.tab = Tab::Selected;
-            self.sheet = self.sheet.max(Sheet::Half);
+            self.tab = SheetTab::Selected;
+            self.sheet = self.sheet.max(SheetSize::Half);
         }
     }
 
-    /// Whether the side panel has nothing to show, so that the scene can use its space. A quiz question appears below the scene, and needs
-    /// the side panel only for further details.
+    /// Whether the side panel is collapsed because it has nothing to show. A quiz question is shown below the scene, so it opens the side
+    /// panel only for further details.
     pub(crate) fn is_rail_collapsed(&self) -> bool {
         let has_note = matches!(self.main, MainView::Keys | MainView::InOut);
-        matches!(self.page, RailPage::None | RailPage::Question) && self.sheet == Sheet::Peek && !self.has_events && !has_note
+        matches!(self.page, RailPage::None | RailPage::Question) && self.sheet == SheetSize::Peek && !self.has_events && !has_note
     }
 
     /// Whether the event list is expanded and not hidden in a closed drawer.
     pub(crate) fn is_event_list_visible(&self) -> bool {
-        self.has_events && (self.sheet != Sheet::Peek || !(900.0..1200.0).contains(&window_width()))
+        self.has_events && (self.sheet != SheetSize::Peek || !(900.0..1200.0).contains(&window_width()))
     }
 
     /// Expands or collapses the event list and the console.
     pub(crate) fn set_events_expanded(&mut self, is_on: bool) {
         if is_on {
-            return self.show_tab(Tab::Facts);
+            return self.show_tab(SheetTab::Facts);
         }
         self.has_events = storage::set_flag("events", false);
         self.show_page(self.page);
     }
 
     /// Shows a tab of the bottom sheet.
-    pub(crate) fn show_tab(&mut self, tab: Tab) {
-        if tab == Tab::Selected && self.page == RailPage::None {
+    pub(crate) fn show_tab(&mut self, tab: SheetTab) {
+        if tab == SheetTab::Selected && self.page == RailPage::None {
             self.page = RailPage::Reading;
         }
-        if matches!(tab, Tab::Facts | Tab::Console) {
+        if matches!(tab, SheetTab::Facts | SheetTab::Console) {
             self.has_events = storage::set_flag("events", true);
         }
         self.tab = tab;
-        self.has_send_form |= tab == Tab::Send;
-        self.sheet = self.sheet.max(Sheet::Half);
+        self.has_send_form |= tab == SheetTab::Send;
+        self.sheet = self.sheet.max(SheetSize::Half);
     }
 
-    /// If the side panel is already open, switches it to the summary of how an ongoing failure affects the clients. A bottom sheet switches
-    /// its tab but is not expanded, because it would hide the scene.
+    /// Switches the side panel to the client impact summary, if the panel is already open. A bottom sheet is not expanded for this, because
+    /// it would hide the scene.
     pub(crate) fn auto_show_summary(&mut self) {
         if matches!(self.page, RailPage::Reading | RailPage::None) && !self.is_rail_collapsed() && !self.has_closed_summary {
             self.page = RailPage::Summary;

@@ -1,6 +1,6 @@
 //! The user's display settings, which are saved in browser storage.
 
-use crate::app::act::Setting;
+use crate::app::act::PageSetting;
 use crate::app::browser::{matches_media, query_parameter, storage};
 use kafka_playground::text::Lang;
 
@@ -30,7 +30,7 @@ impl Settings {
         Settings {
             lang: Lang::from_tag(&language),
             is_dark: storage::get("theme").map(|theme| theme == "dark"),
-            // The embedding page's text may refer to any detail, so show everything.
+            // Show everything when embedded, because the surrounding page's text may refer to any detail.
             has_details: is_embedded || storage::read_flag("details", false),
             has_timeline: is_embedded || storage::read_flag("timeline", false),
             has_background: true,
@@ -40,23 +40,23 @@ impl Settings {
         }
     }
 
-    pub(crate) fn set(&mut self, setting: Setting) {
+    pub(crate) fn set(&mut self, setting: PageSetting) {
         match setting {
-            Setting::Language(lang) => {
+            PageSetting::Language(lang) => {
                 self.lang = lang;
                 _ = storage::set("lang", lang.tag());
             }
-            Setting::Theme => {
+            PageSetting::Theme => {
                 let is_dark = !self.is_dark.unwrap_or_else(|| matches_media("(prefers-color-scheme: dark)"));
                 self.is_dark = Some(is_dark);
                 _ = storage::set("theme", theme(is_dark));
             }
-            Setting::Background(is_shown) => self.has_background = is_shown,
-            Setting::SingleKeys(is_on) => self.has_single_keys = storage::set_flag("keys", is_on),
-            Setting::Details(is_on) => self.has_details = storage::set_flag("details", is_on),
-            Setting::Timeline(is_on) => self.has_timeline = storage::set_flag("timeline", is_on),
+            PageSetting::Background(is_shown) => self.has_background = is_shown,
+            PageSetting::SingleKeys(is_on) => self.has_single_keys = storage::set_flag("keys", is_on),
+            PageSetting::Details(is_on) => self.has_details = storage::set_flag("details", is_on),
+            PageSetting::Timeline(is_on) => self.has_timeline = storage::set_flag("timeline", is_on),
             // `OpenPanels` stores this setting, because the rail's tabs also change it.
-            Setting::Events(_) => {}
+            PageSetting::Events(_) => {}
         }
         self.apply_theme();
     }

@@ -4,8 +4,8 @@ use crate::app::browser::listener::Listener;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// Returns the value to render in the element `place`. Normally this is `newest`. While `is_used` returns true for the element, the
-/// previous value is returned instead, unless `is_outdated` rejects it.
+/// Returns `newest`, except while the user is interacting with the element `place` (as reported by `is_used`). During the interaction, the
+/// previously returned value is kept. A kept value is replaced as soon as `is_outdated` returns true for it.
 #[hook]
 pub(crate) fn use_frozen<T: Clone + 'static>(
     place: &NodeRef,

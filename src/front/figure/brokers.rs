@@ -7,10 +7,10 @@ use kafka_playground::scene::view::{BrokerStatus, BrokerView, CellView, Partitio
 use kafka_playground::story::FigureDetail;
 use kafka_playground::story::picture::FigureView;
 use kafka_playground::text::story::{self, StoryLabel};
-use kafka_playground::text::{Lang, list};
+use kafka_playground::text::{Lang, format_list};
 use yew::prelude::*;
 
-/// The time that a full ring represents in the controller's session countdown. It equals the default `broker.session.timeout.ms`.
+/// The duration, in seconds, of a full countdown ring for a broker's session. It equals the default `broker.session.timeout.ms`.
 const RING_SECONDS: i64 = 9;
 
 pub(super) fn partition_lanes(layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
@@ -29,7 +29,7 @@ pub(super) fn partition_lanes(layout: &FigureLayout, picture: &FigureView, lang:
     html! {
         <g aria-hidden="true">
             if !layout.is_narrow {
-                { text("pale centered", middle, 6.0, 15.0, noun_with_name(StoryLabel::Topic.of(lang), &topic.name)) }
+                { text("pale centered", middle, 6.0, 15.0, noun_with_name(StoryLabel::Topic.text(lang), &topic.name)) }
                 { path("bracket", format!("M{} 14v-8H{}m{} 0H{}v8", svg_number(left), svg_number(middle - gap), svg_number(2.0 * gap), svg_number(right))) }
             }
             { for (0..layout.partitions as i32).map(lane) }
@@ -43,7 +43,7 @@ pub(super) fn noun_with_name(noun: &str, name: &str) -> Html {
 }
 
 pub(super) fn broker_name(picture: &FigureView, id: i32, lang: Lang) -> String {
-    if picture.cluster.brokers.len() == 1 { StoryLabel::Broker.of(lang).to_owned() } else { story::broker_label(lang, id) }
+    if picture.cluster.brokers.len() == 1 { StoryLabel::Broker.text(lang).to_owned() } else { story::broker_label(lang, id) }
 }
 
 pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &BrokerView, lang: Lang) -> Html {
@@ -57,15 +57,15 @@ pub(super) fn broker(layout: &FigureLayout, picture: &FigureView, broker: &Broke
     };
     let (name_x, name_y) = (row.x + layout.pick(28.0, 12.0), row.y + layout.pick(41.0, 16.0));
     let state_text = state.map(|(class, label)| match (layout.is_narrow, layout.has_switches) {
-        (false, true) => text(class, name_x + 57.0, name_y + 36.0, 14.0, label.of(lang)),
-        (false, false) => text(class, name_x, name_y + 28.0, 15.0, label.of(lang)),
+        (false, true) => text(class, name_x + 57.0, name_y + 36.0, 14.0, label.text(lang)),
+        (false, false) => text(class, name_x, name_y + 28.0, 15.0, label.text(lang)),
         (true, has_switch) => {
-            html! { <g class="to-left">{ text(class, row.right() - if has_switch { 56.0 } else { 12.0 }, name_y, 13.0, label.of(lang)) }</g> }
+            html! { <g class="to-left">{ text(class, row.right() - if has_switch { 56.0 } else { 12.0 }, name_y, 13.0, label.text(lang)) }</g> }
         }
     });
     let logs: Vec<_> = picture.cluster.partitions().filter_map(|partition| Some((partition, partition.replica_on(broker.id)?))).collect();
     let described = logs.iter().map(|(partition, log)| describe(layout, partition, log, role(layout, broker, partition), lang));
-    let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.of(lang)));
+    let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.text(lang)));
     let description = std::iter::once(heading).chain(described).collect::<Vec<_>>().join(". ");
     let lit = picture.lane.filter(|_| layout.has_lanes() && !is_off).map(|lane| {
         let (lane, top) = (layout.lane(lane), layout.pick(row.y - 1.0, wire));
@@ -98,17 +98,17 @@ fn role(layout: &FigureLayout, broker: &BrokerView, partition: &PartitionView) -
 /// Describes a replica for screen readers.
 fn describe(layout: &FigureLayout, partition: &PartitionView, log: &ReplicaView, role: Option<StoryLabel>, lang: Lang) -> String {
     let cell = |cell: &CellView| {
-        let key = cell.key.as_deref().unwrap_or(StoryLabel::NoKey.of(lang));
+        let key = cell.key.as_deref().unwrap_or(StoryLabel::NoKey.text(lang));
         match (cell.mark.is_some(), cell.pending) {
-            (true, _) => format!("{key} ({})", StoryLabel::Lost.of(lang)),
-            (_, true) => format!("{key} ({})", StoryLabel::Uncommitted.of(lang)),
+            (true, _) => format!("{key} ({})", StoryLabel::Lost.text(lang)),
+            (_, true) => format!("{key} ({})", StoryLabel::Uncommitted.text(lang)),
             _ => key.to_owned(),
         }
     };
-    let records = if log.cells.is_empty() { StoryLabel::Empty.of(lang).to_owned() } else { list(log.cells.iter().map(cell)) };
+    let records = if log.cells.is_empty() { StoryLabel::Empty.text(lang).to_owned() } else { format_list(log.cells.iter().map(cell)) };
     let name = layout.has_lanes().then(|| story::partition_label(lang, partition.partition.partition));
-    let names: Vec<&str> = name.as_deref().into_iter().chain(role.map(|role| role.of(lang))).collect();
-    if names.is_empty() { records } else { format!("{}: {records}", list(names)) }
+    let names: Vec<&str> = name.as_deref().into_iter().chain(role.map(|role| role.text(lang))).collect();
+    if names.is_empty() { records } else { format!("{}: {records}", format_list(names)) }
 }
 
 fn replica(
@@ -141,7 +141,7 @@ fn replica(
                     { text("pale centered", place.center().x, area.bottom() + layout.pick(14.0, 11.0), layout.pick(14.0, 12.0), cell.offset) }
                 }
                 if cell.mark.is_some() && place.right() + 44.0 < area.right() {
-                    { text("state is-off", place.right() + 10.0, place.center().y, layout.pick(15.0, 12.0), StoryLabel::Lost.of(lang)) }
+                    { text("state is-off", place.right() + 10.0, place.center().y, layout.pick(15.0, 12.0), StoryLabel::Lost.text(lang)) }
                 }
             </>
         }
@@ -157,7 +157,7 @@ fn replica(
         html! {
             <g class="bookmark">
                 <path d={format!("M{}l6 8h-12z", Point::new(x, top))} />
-                { text("centered", x.max(area.x + 28.0), top + layout.pick(19.0, 17.0), layout.pick(14.0, 12.0), StoryLabel::Bookmark.of(lang)) }
+                { text("centered", x.max(area.x + 28.0), top + layout.pick(19.0, 17.0), layout.pick(14.0, 12.0), StoryLabel::Bookmark.text(lang)) }
             </g>
         }
     });
@@ -167,7 +167,7 @@ fn replica(
             { rect("frame", area, if leads { 3.0 } else { layout.pick(14.0, 10.0) }) }
             if let Some(role) = role {
                 if leads { { rect("band", band, 3.0) } }
-                { text("role", area.x + layout.pick(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.pick(14.0, 12.0), role.of(lang)) }
+                { text("role", area.x + layout.pick(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.pick(14.0, 12.0), role.text(lang)) }
             }
             { for free.map(|place| rect("free", layout.slot_rect(broker.id, number, place, 1), radius)) }
             { for cells }
@@ -243,11 +243,11 @@ pub(super) fn controller(layout: &FigureLayout, picture: &FigureView, lang: Lang
         html! { <>if is_beating { { circle("pulse", at, 9.0) } }{ circle(if is_off { "beat is-off" } else { "beat" }, at, 4.0) }</> }
     });
     html! {
-        <g class="controller" role="img" aria-label={waits.unwrap_or_else(|| StoryLabel::Controller.of(lang).to_owned())}>
+        <g class="controller" role="img" aria-label={waits.unwrap_or_else(|| StoryLabel::Controller.text(lang).to_owned())}>
             { for line }
             { rect("card", card, layout.pick(12.0, 10.0)) }
             { countdown.unwrap_or_else(|| hexagon(center, radius - 6.0)) }
-            { text("label", center.x + radius + 9.0, center.y, layout.pick(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), StoryLabel::Controller.of(lang)) }
+            { text("label", center.x + radius + 9.0, center.y, layout.pick(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), StoryLabel::Controller.text(lang)) }
             if !layout.is_narrow || layout.shows_detail(FigureDetail::Heartbeats) { { for dots } }
             { election(layout, picture) }
         </g>

@@ -7,7 +7,7 @@ use kafka_playground::scene::path::Point;
 use kafka_playground::scene::view::{BrokerStatus, ConsumerView};
 use kafka_playground::story::picture::{FigureView, LastRecordStatus, RecordKey};
 use kafka_playground::text::story::{self, StoryLabel};
-use kafka_playground::text::{Lang, list};
+use kafka_playground::text::{Lang, format_list};
 use yew::prelude::*;
 
 pub(super) fn connection_lines(layout: &FigureLayout, picture: &FigureView) -> Html {
@@ -39,14 +39,14 @@ pub(super) fn producer(layout: &FigureLayout, picture: &FigureView, lang: Lang) 
             LastRecordStatus::Stored => StoryLabel::Stored,
             LastRecordStatus::Failed => StoryLabel::Failed,
         };
-        let words = key.as_deref().into_iter().chain([label.of(lang)]).collect::<Vec<_>>().join(" ");
+        let words = key.as_deref().into_iter().chain([label.text(lang)]).collect::<Vec<_>>().join(" ");
         let (chip, mark) = (
             Rect::new(note.x, note.y - layout.pick(12.0, 10.0), layout.pick(54.0, 44.0), layout.pick(24.0, 20.0)),
             Point::new(note.x + 8.0, note.y),
         );
         let drawn = match status {
             LastRecordStatus::Waiting => {
-                html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.of(lang)) }</> }
+                html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.text(lang)) }</> }
             }
             LastRecordStatus::Stored => html! { <>{ check_mark(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
             LastRecordStatus::Failed => html! { <>{ cross(mark, 4.5) }{ text("state is-off", note.x + 22.0, note.y, size, &words) }</> },
@@ -54,15 +54,15 @@ pub(super) fn producer(layout: &FigureLayout, picture: &FigureView, lang: Lang) 
         (words, drawn)
     });
     let topic = picture.cluster.topics.first().filter(|_| layout.is_narrow && has_keys && status.is_none());
-    let description = std::iter::once(StoryLabel::Producer.of(lang))
+    let description = std::iter::once(StoryLabel::Producer.text(lang))
         .chain(status.as_ref().map(|(words, _)| words.as_str()))
         .collect::<Vec<_>>()
         .join(": ");
     html! {
         <g class="producer" role="img" aria-label={description}>
             { rect("card", card, layout.pick(12.0, 10.0)) }
-            { text("label", name.x, name.y, layout.pick(18.0, 13.5), StoryLabel::Producer.of(lang)) }
-            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, noun_with_name(StoryLabel::Topic.of(lang), &topic.name)) }</g> }
+            { text("label", name.x, name.y, layout.pick(18.0, 13.5), StoryLabel::Producer.text(lang)) }
+            if let Some(topic) = topic { <g class="to-left">{ text("pale", 256.0, 15.0, 12.0, noun_with_name(StoryLabel::Topic.text(lang), &topic.name)) }</g> }
             { for status.map(|(_, drawn)| drawn) }
             if !layout.is_narrow { { circle("port", Point::new(card.right(), card.center().y), 3.3) } }
         </g>
@@ -74,7 +74,7 @@ pub(super) fn consumers(layout: &FigureLayout, picture: &FigureView, lang: Lang)
         html! {
             <g class="group">
                 { rect("frame", *area, 14.0) }
-                { text("label", area.x + layout.pick(12.0, 8.0), area.y + layout.pick(22.0, 15.0), layout.pick(16.0, 12.5), noun_with_name(StoryLabel::Group.of(lang), &group.name)) }
+                { text("label", area.x + layout.pick(12.0, 8.0), area.y + layout.pick(22.0, 15.0), layout.pick(16.0, 12.5), noun_with_name(StoryLabel::Group.text(lang), &group.name)) }
             </g>
         }
     });
@@ -107,11 +107,11 @@ fn consumer(layout: &FigureLayout, card: Rect, consumer: &ConsumerView, group: O
         let (column, row) = (index as f64 % columns, (index as f64 / columns).floor());
         Rect::new(records_area.x + column * (width + gap), records_area.y + row * (height + gap), width, height)
     };
-    let keys = list(shown.iter().map(|key| key.as_deref().unwrap_or(StoryLabel::NoKey.of(lang))));
-    let name = StoryLabel::Consumer.of(lang);
-    let parts = [Some(name.to_owned()), group.map(|group| format!("{} {group}", StoryLabel::Group.of(lang))), partitions.clone()];
+    let keys = format_list(shown.iter().map(|key| key.as_deref().unwrap_or(StoryLabel::NoKey.text(lang))));
+    let name = StoryLabel::Consumer.text(lang);
+    let parts = [Some(name.to_owned()), group.map(|group| format!("{} {group}", StoryLabel::Group.text(lang))), partitions.clone()];
     let description =
-        list(parts.into_iter().flatten().chain((!shown.is_empty()).then(|| format!("{}: {keys}", StoryLabel::HasRead.of(lang)))));
+        format_list(parts.into_iter().flatten().chain((!shown.is_empty()).then(|| format!("{}: {keys}", StoryLabel::HasRead.text(lang)))));
     let name_y = if is_flat { card.center().y } else { card.y + layout.pick(if group.is_some() { 20.0 } else { 28.0 }, 15.0) };
     html! {
         <g class="consumer" role="img" aria-label={description}>

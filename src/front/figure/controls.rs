@@ -1,6 +1,6 @@
 //! The controls of a figure: native HTML buttons, radio groups and switches, on the picture and beside the caption.
 //!
-//! `data-press` identifies a control, so that `front_start.js` can replay a press made before the wasm loaded.
+//! The `data-press` attribute identifies a control, so that `front_start.js` can replay a click made before the wasm loaded.
 
 use super::brokers::broker_name;
 use super::layout::{FigureLayout, Rect};
@@ -9,14 +9,14 @@ use super::{FigureInput, icon, rich};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::BrokerStatus;
 use kafka_playground::story::picture::FigureView;
-use kafka_playground::story::{FigureDetail, Playback, PlaybackControl, Press};
+use kafka_playground::story::{ControlPress, FigureDetail, Playback, PlaybackControl};
 use kafka_playground::text::story::{self, StoryLabel};
 use yew::prelude::*;
 
 /// The progress dots are hidden if there are more captions than this.
 const MAX_PROGRESS_DOTS: usize = 8;
 
-fn on_press<E: 'static>(on_input: &Callback<FigureInput>, press: Press) -> Callback<E> {
+fn on_press<E: 'static>(on_input: &Callback<FigureInput>, press: ControlPress) -> Callback<E> {
     on_input.reform(move |_| FigureInput::Press(press))
 }
 
@@ -25,7 +25,7 @@ fn label(playback: &Playback, key: &str) -> Html {
     playback.wording().get(key).map_or_else(|| key.into(), |text| rich(&text))
 }
 
-/// Renders a radio group for the figure's choices. The wide and narrow layouts each render a copy, and `group` keeps their names distinct.
+/// Renders a radio group for the figure's choices. The wide and narrow layouts each render a copy, so `group` gives each copy its own name.
 fn choices(playback: &Playback, class: &'static str, name: StoryLabel, group: &str, on_input: &Callback<FigureInput>) -> Html {
     let figure = playback.figure();
     let options = figure.choices.iter().enumerate().map(|(index, choice)| {
@@ -36,13 +36,13 @@ fn choices(playback: &Playback, class: &'static str, name: StoryLabel, group: &s
                     name={format!("{}-{group}", figure.name)}
                     checked={index == playback.choice()}
                     data-press={format!("choose-{index}")}
-                    onchange={on_press(on_input, Press::Choose(index))}
+                    onchange={on_press(on_input, ControlPress::Choose(index))}
                 />
                 <span>{ if figure.choice_restarts { label(playback, choice) } else { choice.into() } }</span>
             </label>
         }
     });
-    html! { <div {class} role="radiogroup" aria-label={name.of(playback.lang())}>{ for options }</div> }
+    html! { <div {class} role="radiogroup" aria-label={name.text(playback.lang())}>{ for options }</div> }
 }
 
 /// The controls on the producer's card: the key choices, the Send button, and the calculation that maps the chosen key to a partition.
@@ -64,7 +64,7 @@ pub(super) fn producer_controls(
         true => (Rect::default(), Rect::new(card.right() - 132.0, 4.0, 128.0, 52.0)),
     };
     let send_button = figure.send_button_index().map(|index| {
-        let onclick = on_press(on_input, Press::Action(index));
+        let onclick = on_press(on_input, ControlPress::Action(index));
         embed(send, html! { <button type="button" class="send" data-press="send" {onclick}>{ label(playback, &figure.actions()[index].key) }</button> })
     });
     html! {
@@ -84,14 +84,14 @@ fn hash(playback: &Playback, layout: &FigureLayout, picture: &FigureView, top: f
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
     let (number, remainder) = (groups.join(","), hash.partition(key.as_bytes(), count));
     if layout.is_narrow {
-        let result = html! { <tspan class="name">{ format!("{} {remainder}", StoryLabel::Remainder.of(lang)) }</tspan> };
+        let result = html! { <tspan class="name">{ format!("{} {remainder}", StoryLabel::Remainder.text(lang)) }</tspan> };
         return Some(text("plain", 22.0, top + 12.0, 13.0, html! { <>{ format!("{key} → {number} ÷ {count} → ") }{ result }</> }));
     }
     let right = layout.producer.width - 16.0;
     let lines = [
         ("pale", format!("{key} →"), number),
-        ("pale", StoryLabel::DividedBy.of(lang).into(), count.to_string()),
-        ("name", StoryLabel::Remainder.of(lang).into(), remainder.to_string()),
+        ("pale", StoryLabel::DividedBy.text(lang).into(), count.to_string()),
+        ("name", StoryLabel::Remainder.text(lang).into(), remainder.to_string()),
     ];
     let lines = (0..).zip(lines).map(|(index, (class, name, value))| {
         let y = top + 22.0 + 23.0 * f64::from(index);
@@ -115,7 +115,7 @@ pub(super) fn power_switches(playback: &Playback, layout: &FigureLayout, picture
                 aria-checked={(broker.state != BrokerStatus::Down).to_string()}
                 aria-label={broker_name(picture, broker.id, playback.lang())}
                 data-press={format!("switch-{}", broker.id)}
-                onclick={on_press(on_input, Press::Switch(broker.id))}
+                onclick={on_press(on_input, ControlPress::Switch(broker.id))}
             >
                 <span><span>{ icon::POWER.html() }</span></span>
             </button>
@@ -132,7 +132,7 @@ pub(super) fn caption_controls(playback: &Playback, on_input: &Callback<FigureIn
         figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button_index());
     let others: Vec<Html> = others
         .map(|(index, action)| {
-            let onclick = on_press(on_input, Press::Action(index));
+            let onclick = on_press(on_input, ControlPress::Action(index));
             html! { <button type="button" class="control" data-press={action.key.clone()} {onclick}>{ label(playback, &action.key) }</button> }
         })
         .collect();
@@ -145,14 +145,16 @@ pub(super) fn caption_controls(playback: &Playback, on_input: &Callback<FigureIn
     let leads_on = playback.control().map(|control| {
         let (class, press, content) = match control {
             PlaybackControl::Pause => {
-                ("control is-quiet", Press::Pause, html! { <>{ icon::PAUSE.html() }{ StoryLabel::Pause.of(lang) }</> })
+                ("control is-quiet", ControlPress::Pause, html! { <>{ icon::PAUSE.html() }{ StoryLabel::Pause.text(lang) }</> })
             }
-            PlaybackControl::Resume => ("control", Press::Pause, html! { <>{ icon::PLAY.html() }{ StoryLabel::Resume.of(lang) }</> }),
-            PlaybackControl::Skip => ("control", Press::Skip, html! { <>{ icon::SKIP.html() }{ StoryLabel::Skip.of(lang) }</> }),
+            PlaybackControl::Resume => {
+                ("control", ControlPress::Pause, html! { <>{ icon::PLAY.html() }{ StoryLabel::Resume.text(lang) }</> })
+            }
+            PlaybackControl::Skip => ("control", ControlPress::Skip, html! { <>{ icon::SKIP.html() }{ StoryLabel::Skip.text(lang) }</> }),
             PlaybackControl::Next => {
-                ("control is-main", Press::Next, html! { <>{ StoryLabel::Next.of(lang) }{ icon::ARROW_RIGHT.html() }</> })
+                ("control is-main", ControlPress::Next, html! { <>{ StoryLabel::Next.text(lang) }{ icon::ARROW_RIGHT.html() }</> })
             }
-            PlaybackControl::Step(index) => ("control is-main", Press::Action(index), label(playback, &figure.actions()[index].key)),
+            PlaybackControl::Step(index) => ("control is-main", ControlPress::Action(index), label(playback, &figure.actions()[index].key)),
         };
         html! { <button type="button" {class} data-press="step" data-leads-on="" onclick={on_press(on_input, press)}>{ content }</button> }
     });
@@ -167,7 +169,7 @@ pub(super) fn caption_controls(playback: &Playback, on_input: &Callback<FigureIn
             }
             if figure.choice_restarts { { choices(playback, "settings", StoryLabel::Setting, "setting", on_input) } }
             <>{ for others }</>
-            if has_back { <button type="button" class="control" onclick={on_press(on_input, Press::Back)}>{ StoryLabel::Back.of(lang) }</button> }
+            if has_back { <button type="button" class="control" onclick={on_press(on_input, ControlPress::Back)}>{ StoryLabel::Back.text(lang) }</button> }
             <>{ for leads_on }</>
         </div>
     })
@@ -186,12 +188,12 @@ pub(super) fn quiz(playback: &Playback, on_input: &Callback<FigureInput>) -> Htm
                 class={classes!("answer", is_guess.then_some("is-guess"), is_right.then_some("is-right"))}
                 aria-disabled={quiz.guess.map(|_| "true")}
                 data-answer={quiz.guess.is_none().then_some("")}
-                onclick={on_press(on_input, Press::Answer(index))}
+                onclick={on_press(on_input, ControlPress::Answer(index))}
             >
                 if is_right { { icon::CHECK_MARK.html() } }
                 { label(playback, option) }
-                if is_guess { <small>{ StoryLabel::YourGuess.of(lang) }</small> }
-                if is_right { <span class="unseen">{ StoryLabel::RightAnswer.of(lang) }</span> }
+                if is_guess { <small>{ StoryLabel::YourGuess.text(lang) }</small> }
+                if is_right { <span class="unseen">{ StoryLabel::RightAnswer.text(lang) }</span> }
             </button>
         }
     });

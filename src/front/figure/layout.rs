@@ -8,7 +8,7 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::story::picture::FigureView;
 use kafka_playground::story::{Figure, FigureDetail};
 
-/// How many slots of a log a record occupies when it shows its key, in figures with several partitions.
+/// The number of log slots that a record occupies when its key is drawn. Applies to figures with several partitions.
 const SLOTS_PER_KEYED_RECORD: usize = 3;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -68,7 +68,7 @@ pub(super) struct FigureLayout {
     column_width: f64,
 }
 
-/// The range of a replica's records that fits in the drawing.
+/// The range of a replica's offsets that is visible in the figure.
 pub(super) struct VisibleRecords {
     /// The offset shown in the first slot.
     pub(super) first: i64,

@@ -9,8 +9,8 @@ mod layout;
 mod shapes;
 mod tokens;
 
-use kafka_playground::story::picture::{FigureView, Token};
-use kafka_playground::story::{Playback, Press, Sentences};
+use kafka_playground::story::picture::{FigureView, MessageToken};
+use kafka_playground::story::{ControlPress, Playback, Sentences};
 use kafka_playground::text::story::StoryLabel;
 use kafka_playground::text::{Lang, PieceStyle, Rich};
 use layout::FigureLayout;
@@ -36,7 +36,7 @@ pub(crate) struct PageContext {
     pub(crate) title: String,
     /// The relative path from the page to the site's root.
     pub(crate) site_root: String,
-    /// The text of the link below the figure. Depending on `place`, the link leads to the rest of the story, to the figure's own page, or
+    /// The text of the hyperlink below the figure. Depending on `place`, it leads to the rest of the story, to the figure's own page, or
     /// back to the story.
     pub(crate) link_text: String,
     pub(crate) link: String,
@@ -44,7 +44,7 @@ pub(crate) struct PageContext {
 
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))] // a static page takes no input
 pub(crate) enum FigureInput {
-    Press(Press),
+    Press(ControlPress),
     /// The user is about to open or copy the link to the lab, so its URL must be updated.
     NeedLink,
 }
@@ -71,13 +71,13 @@ pub(crate) fn figure(playback: &Playback, surroundings: &PageContext, run_link: 
             onfocus={on_input.reform(|_| FigureInput::NeedLink)}
             onclick={on_input.reform(|_| FigureInput::NeedLink)}
         >
-            { StoryLabel::OpenInLab.of(lang) }{ icon::ARROW_RIGHT.html() }
+            { StoryLabel::OpenInLab.text(lang) }{ icon::ARROW_RIGHT.html() }
         </a>
     };
     let restart = html! {
         if playback.is_modified() {
-            <button type="button" class="restart" onclick={on_input.reform(|_| FigureInput::Press(Press::Restart))}>
-                { icon::RESTART.html() }<span>{ StoryLabel::StartOver.of(lang) }</span>
+            <button type="button" class="restart" onclick={on_input.reform(|_| FigureInput::Press(ControlPress::Restart))}>
+                { icon::RESTART.html() }<span>{ StoryLabel::StartOver.text(lang) }</span>
             </button>
         }
     };
@@ -111,7 +111,7 @@ fn drawing(
     playback: &Playback,
     layout: Rc<FigureLayout>,
     picture: &Rc<FigureView>,
-    tokens: &[Token],
+    tokens: &[MessageToken],
     on_input: &Callback<FigureInput>,
 ) -> Html {
     let lang = playback.lang();
@@ -149,7 +149,7 @@ fn StaticLayer(StaticLayerProps { layout, picture, lang }: &StaticLayerProps) ->
 }
 
 fn caption(playback: &Playback) -> Html {
-    // An invisible copy of the longest caption fixes the height, so that the buttons do not move when the caption changes.
+    // An invisible copy of the longest caption reserves its height, so that the buttons do not move when the caption changes.
     let longest = playback.longest_caption();
     html! {
         <div class="captions">

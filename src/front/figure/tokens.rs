@@ -3,17 +3,17 @@
 use super::layout::{FigureLayout, Rect};
 use super::shapes::{check_mark, circle, cross, path, record, rect, text};
 use kafka_playground::scene::path::{Path, Point, svg_number};
-use kafka_playground::story::picture::{FigureView, RecordKey, Token, TokenPayload};
+use kafka_playground::story::picture::{FigureView, MessageToken, MessageTokenPayload, RecordKey};
 use kafka_playground::text::Lang;
 use kafka_playground::text::story::StoryLabel;
 use yew::prelude::*;
 
-pub(super) fn draw_message(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
+pub(super) fn draw_message(token: &MessageToken, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Html {
     draw(token, layout, picture, lang).unwrap_or_default()
 }
 
 /// Draws one message in flight. Returns `None` if its sender or receiver is not in the picture.
-fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Option<Html> {
+fn draw(token: &MessageToken, layout: &FigureLayout, picture: &FigureView, lang: Lang) -> Option<Html> {
     let (from, to, share) = (token.from.0, token.to.0, token.progress as f64 / 1e6);
     // Returns the centre of a record's cell in a broker's log. If `offset` is `None`, uses the cell of the next record to be appended.
     let cell = |broker: i32, partition: i32, offset: Option<i64>| {
@@ -23,15 +23,15 @@ fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) 
         Some(layout.cell(log, &layout.visible_records(partition, log, offset + 1), offset).0.center())
     };
     Some(match &token.load {
-        TokenPayload::Ack | TokenPayload::Refusal => {
+        MessageTokenPayload::Ack | MessageTokenPayload::Refusal => {
             let at = layout.producer_link(from).reversed().at(share);
-            if token.load == TokenPayload::Ack {
+            if token.load == MessageTokenPayload::Ack {
                 check_mark(at)
             } else {
                 html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> }
             }
         }
-        TokenPayload::Fetch { partition } => {
+        MessageTokenPayload::Fetch { partition } => {
             let (follower, leader) = (layout.replica(from, *partition), layout.replica(to, *partition));
             let x = cell(to, *partition, None)?.x.min(leader.right() - 26.0);
             let (start, end) = if follower.y < leader.y { (follower.bottom(), leader.y) } else { (follower.y, leader.bottom()) };
@@ -41,17 +41,17 @@ fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) 
                 html! {
                     <g class="fetch">
                         { rect("body", Rect::around(at, layout.pick(58.0, 50.0), layout.pick(22.0, 18.0)), 11.0) }
-                        { text("centered", at.x, at.y - 0.5, layout.pick(13.0, 11.0), StoryLabel::NextFetch.of(lang)) }
+                        { text("centered", at.x, at.y - 0.5, layout.pick(13.0, 11.0), StoryLabel::NextFetch.text(lang)) }
                     </g>
                 }
             })?
         }
-        TokenPayload::Records { partition, offset: None, keys, .. } => {
+        MessageTokenPayload::Records { partition, offset: None, keys, .. } => {
             let (end, wire) = (cell(to, *partition, None)?, layout.wire_y(to));
             let way = layout.producer_link(to).corner(end.x, wire, end.x, end.y, 12.0).line(end.x, end.y);
             records_on_path("record is-new", layout, &way, share, keys)
         }
-        TokenPayload::Records { partition, offset, keys, is_committed } if picture.cluster.broker(to).is_some() => {
+        MessageTokenPayload::Records { partition, offset, keys, is_committed } if picture.cluster.broker(to).is_some() => {
             let (start, end) = (cell(from, *partition, *offset)?, cell(to, *partition, *offset)?);
             let way = Path::from(start.x, start.y).line(end.x, end.y);
             let (at, is_down) = (way.at(share), end.y > start.y);
@@ -65,7 +65,7 @@ fn draw(token: &Token, layout: &FigureLayout, picture: &FigureView, lang: Lang) 
                 </>
             }
         }
-        TokenPayload::Records { partition, offset, keys, .. } => {
+        MessageTokenPayload::Records { partition, offset, keys, .. } => {
             let (start, wire) = (cell(from, *partition, *offset)?, layout.wire_y(from));
             let card = layout.consumers.iter().find(|(node, _)| *node == token.to)?.1;
             let way = Path::from(start.x, start.y).corner(start.x, wire, layout.row(from).right(), wire, 12.0);
@@ -79,7 +79,7 @@ fn size(layout: &FigureLayout, keys: &[RecordKey]) -> (f64, f64) {
     (if has_key { layout.pick(60.0, 42.0) } else { layout.pick(20.0, 13.0) }, layout.pick(26.0, 19.0))
 }
 
-/// Draws the records of one message one behind the other along the path.
+/// Draws a message's records in single file along the message's path.
 fn records_on_path(class: &'static str, layout: &FigureLayout, way: &Path, share: f64, keys: &[RecordKey]) -> Html {
     let (width, height) = size(layout, keys);
     let records = keys.iter().enumerate().rev().map(|(index, key)| {

@@ -16,14 +16,14 @@ pub(super) enum RouteKind {
     Lane,
 }
 
-/// The path of a message, and the distance along that path at which the message stops if the network link is cut.
+/// The path of a message. Also holds the point on the path at which the message stops if the network link is cut.
 #[derive(Debug)]
 pub(super) struct Route {
     pub(super) path: Path,
     pub(super) cut_at: f64,
 }
 
-/// A message on a cut network link stops this far before the middle of the drawn line, where the cut is shown as a gap.
+/// A cut network link is drawn with a gap in its middle. A held message stops this far before the middle, in scene units.
 const HOLD_DISTANCE: f64 = 16.0;
 
 impl Route {

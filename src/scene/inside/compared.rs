@@ -1,6 +1,6 @@
 //! Compares a group in this run with the same group in twin runs that use other rebalance protocols.
 
-use super::ownership::{GROUP_SETTLE_DURATION, GroupFacts, Ownership};
+use super::ownership::{GROUP_SETTLE_DURATION, GroupFacts, OwnershipHistory};
 use crate::lab::Lab;
 use crate::lab::change::Change;
 use crate::lab::group_protocol::{GroupProtocol, first_member_command_index};
@@ -14,7 +14,7 @@ use std::rc::Rc;
 #[derive(Clone, Debug, Default)]
 pub struct GroupHistory {
     pub group_facts: GroupFacts,
-    pub ownership: Ownership,
+    pub ownership: OwnershipHistory,
     /// The impact on clients since the group's first member was created.
     summary: ImpactTracker,
     /// Whether a client has waited more than a second, either for an ack or to read records that are available.
@@ -44,7 +44,7 @@ pub struct ProtocolComparison {
 }
 
 impl ProtocolComparison {
-    /// Advances one twin per protocol, by at most `steps` steps in total. Returns false if there is nothing left to do.
+    /// Advances one twin run per protocol, by at most `steps` simulation steps in total. Returns false if there is nothing left to do.
     pub fn advance(&mut self, lab: &Lab, group: &Rc<str>, protocols: &[GroupProtocol], steps: usize) -> bool {
         let change = |protocol: &GroupProtocol| Change::Protocol { group: group.clone(), protocol: *protocol };
         if !self.twins.iter().map(|(_, twin, _)| &twin.change).eq(&protocols.iter().map(change).collect::<Vec<_>>()) {
@@ -81,8 +81,8 @@ impl ProtocolComparison {
         self.this_run.ownership.is_settled(lab.now()).then(|| command.max(fact).unwrap_or(0))
     }
 
-    /// The twin run for a protocol, its history of partition ownership, and how far it has been simulated, in percent.
-    pub fn twin(&self, lab: &Lab, protocol: GroupProtocol) -> Option<(&Twin, &Ownership, u8)> {
+    /// Returns the twin run for `protocol`, the twin's partition ownership history, and its simulation progress in percent.
+    pub fn twin(&self, lab: &Lab, protocol: GroupProtocol) -> Option<(&Twin, &OwnershipHistory, u8)> {
         let (_, twin, course) = self.twins.iter().find(|(other, ..)| *other == protocol)?;
         let is_there = twin.has_reached(lab.now()) || is_twin_settled(twin, course, lab, self.last_change_at(lab));
         let began = lab.commands().first().map_or(0, |first| first.when.at);
@@ -91,7 +91,7 @@ impl ProtocolComparison {
     }
 }
 
-/// Whether a twin has applied all of the run's commands, and the twin's group has settled after the last of them.
+/// Whether a twin run has applied all commands and its group has settled since the last command.
 fn is_twin_settled(twin: &Twin, course: &GroupHistory, lab: &Lab, last: Option<Micros>) -> bool {
     let now = twin.lab.now();
     let has_answered = || course.ownership.is_settled(now) && last.is_some_and(|last| now > last + GROUP_SETTLE_DURATION);

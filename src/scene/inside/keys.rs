@@ -1,5 +1,5 @@
-//! Maps a list of keys to partitions: the partition that each of two clients chooses per key, the number of records per partition, and the
-//! keys that move when partitions are added.
+//! Maps a list of keys to partitions. Compares the partitioners of two clients, counts the records per partition, and finds the keys that
+//! move when partitions are added.
 
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ pub const MAX_KEYS: usize = 100_000;
 /// Larger partition counts are clamped to this.
 pub const MAX_PARTITIONS: u32 = 1_000;
 
-/// A popular client library with its default or a commonly used partitioner.
+/// A popular client library, paired with its default partitioner or with another commonly used one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyClient {
     pub name: &'static str,
@@ -44,7 +44,7 @@ impl KeyClient {
     }
 }
 
-/// A key of the list, with the number of its records.
+/// A distinct key, with the number of records that have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyRow {
     pub key: Rc<str>,

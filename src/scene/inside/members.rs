@@ -1,8 +1,8 @@
-//! An overview of a group's members: their partitions and lag, which are idle or falling behind, and how other assignors would have
-//! assigned the same partitions.
+//! An overview of a group's members: their partitions, their lag, and whether they are idle or falling behind. Also shows how other
+//! assignors would have assigned the same partitions.
 
 use super::compared::ProtocolComparison;
-use super::ownership::Ownership;
+use super::ownership::OwnershipHistory;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::kafka::fact::Fact;
 use crate::kafka::group::assignor::ServerAssignor;
@@ -73,7 +73,7 @@ impl MemberCategory {
     }
 }
 
-/// How many partitions a protocol assigns to the members.
+/// A summary of the assignment that a group protocol produces: how many partitions the members get.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AssignmentSummary {
     /// The protocols that produce this assignment.
@@ -108,10 +108,10 @@ pub fn other_protocols(own: GroupProtocol) -> Vec<GroupProtocol> {
 }
 
 /// Builds the overview of a group's members at the playhead; `None` if the group never had members.
-pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<MembersInside> {
+pub fn build_members_view(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<MembersInside> {
     compared.catch_up(lab, group);
     let world = lab.world();
-    let own = GroupProtocol::of(world, group)?;
+    let own = GroupProtocol::for_group(world, group)?;
     let (arrived, read) = recent_counts(lab);
     let mut tiles: Vec<MemberTile> =
         members(world, group).filter_map(|member| tile(world, &compared.this_run.ownership, &member.name, &arrived, &read)).collect();
@@ -142,7 +142,7 @@ fn natural_sort_key(name: &str) -> (String, u64) {
     (name[..number].to_owned(), name[number..].parse().unwrap_or(0))
 }
 
-fn tile(world: &World, owned: &Ownership, name: &Rc<str>, arrived: &CommittedCounts, read: &ConsumedCounts) -> Option<MemberTile> {
+fn tile(world: &World, owned: &OwnershipHistory, name: &Rc<str>, arrived: &CommittedCounts, read: &ConsumedCounts) -> Option<MemberTile> {
     let node = world.client(name)?;
     let up = world.is_up(node);
     let client = &world.consumer(node)?.client;
@@ -161,7 +161,7 @@ fn tile(world: &World, owned: &Ownership, name: &Rc<str>, arrived: &CommittedCou
 type CommittedCounts<'a> = BTreeMap<&'a TopicPartition, i64>;
 type ConsumedCounts<'a> = BTreeMap<(NodeId, &'a TopicPartition), i64>;
 
-/// How many records of each partition were committed recently, and how many each consumer read.
+/// Counts the recently committed records per partition, and the recently read records per consumer.
 fn recent_counts(lab: &Lab) -> (CommittedCounts<'_>, ConsumedCounts<'_>) {
     let (mut arrived, mut read) = (CommittedCounts::new(), ConsumedCounts::new());
     let since = lab.now() - LAG_WINDOW_DURATION;
@@ -175,9 +175,9 @@ fn recent_counts(lab: &Lab) -> (CommittedCounts<'_>, ConsumedCounts<'_>) {
     (arrived, read)
 }
 
-/// Counts the members by their number of partitions. A member that left after a poll timeout counts as having none, although it still has
-/// its old assignment.
-fn member_counts(world: &World, owned: &Ownership, group: &str) -> Vec<(usize, usize)> {
+/// Counts the members by their number of partitions. A member that left after a poll timeout counts as having no partitions, even though it
+/// still holds its old assignment.
+fn member_counts(world: &World, owned: &OwnershipHistory, group: &str) -> Vec<(usize, usize)> {
     let mut shares: SortedMap<usize, usize> = SortedMap::new();
     for member in members(world, group).filter(|member| world.client(&member.name).is_some_and(|node| world.is_up(node))) {
         let is_out = world.client(&member.name).is_some_and(|node| owned.is_evicted(node));

@@ -54,12 +54,12 @@ pub struct BusyPeriod {
     pub to: Option<Micros>,
 }
 
-/// A stable group assigns its partitions within two heartbeats.
+/// The time within which a stable group assigns all its partitions: two heartbeat intervals.
 pub(super) const GROUP_SETTLE_DURATION: Micros = 10 * SECOND;
 
 /// The history of a group's membership and partition ownership.
 #[derive(Clone, Debug, Default)]
-pub struct Ownership {
+pub struct OwnershipHistory {
     /// The ownership periods, in the order in which they began.
     pub holdings: Vec<OwnershipPeriod>,
     pub busy: Vec<BusyPeriod>,
@@ -75,11 +75,11 @@ pub struct Ownership {
     pub expired: Vec<(Rc<str>, Micros)>,
     /// The index of the fact that began the latest rebalance.
     pub began: Option<usize>,
-    /// For each partition that a member currently owns, the index of that period in `holdings`.
+    /// Maps each currently owned partition, with its owner, to the index of its ownership period in `holdings`.
     held: BTreeMap<(NodeId, TopicPartition), usize>,
-    /// The current number of readers of each partition that has ever had one.
+    /// The current number of readers per partition. A partition that has never had a reader has no entry.
     readers: BTreeMap<TopicPartition, usize>,
-    /// The time since which the coordinator has considered the group stable, or `None` during a rebalance.
+    /// The time at which the coordinator last marked the group stable, or `None` during a rebalance.
     stable_since: Option<Micros>,
     /// Whether a consumer has died and the coordinator has not noticed yet.
     has_undetected_death: bool,
@@ -88,12 +88,12 @@ pub struct Ownership {
     last: Option<Rc<TraceEntry>>,
 }
 
-impl Ownership {
+impl OwnershipHistory {
     /// Reads the facts up to `until`, starting over after a rewind. `name` returns the name of a client.
     pub fn update(&mut self, facts: &[Rc<TraceEntry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
         let is_known = |last: &Rc<TraceEntry>| last.at <= until && facts.get(self.read - 1).is_some_and(|entry| Rc::ptr_eq(entry, last));
         if !self.last.as_ref().is_none_or(is_known) {
-            *self = Ownership::default();
+            *self = OwnershipHistory::default();
         }
         for entry in facts.iter().skip(self.read).take_while(|entry| entry.at <= until) {
             self.add(entry, name);
@@ -191,8 +191,8 @@ impl Ownership {
         latest(&self.overdue).is_some_and(|at| latest(&self.assigned_at).is_none_or(|told| told < at))
     }
 
-    /// Whether the group is stable and every partition has a reader. A partition without a reader is ignored once there has been enough
-    /// time to assign it, because its topic may have no subscribers left.
+    /// Whether the group is stable and every partition has a reader. A partition that stays unassigned for long enough is ignored, because
+    /// its topic may have no subscribers left.
     pub fn is_settled(&self, now: Micros) -> bool {
         let is_read = || self.readers.values().all(|count| *count > 0);
         self.stable_since.is_some_and(|since| is_read() || (!self.has_undetected_death && now - since > GROUP_SETTLE_DURATION))

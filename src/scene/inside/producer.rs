@@ -1,4 +1,4 @@
-//! The inside of a producer: its batches in the order of their sequence numbers, the requests in flight, and the timers of one batch.
+//! The detail view of a producer: its batches in sequence number order, its requests in flight, and the timers of one batch.
 
 use crate::kafka::clients::producer::{BatchReport, BatchState};
 use crate::kafka::errors::ErrorCode;
@@ -7,7 +7,7 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// If a producer has more partitions than this, partitions without pending records get no row and are only counted.
+/// The number of partitions up to which every partition gets a row. With more, only partitions with pending records get a row.
 const MAX_ROWS: usize = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct PartitionBatches {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchView {
-    /// Its records with their sequence numbers.
+    /// The batch's records, with their sequence numbers.
     pub records: Vec<(RecordId, Option<i32>)>,
     pub state: BatchState,
     /// How many requests have carried the batch.
@@ -113,7 +113,7 @@ pub struct BatchTimer {
 
 /// Builds the detail view of a producer. `picked` is a record whose batch is shown in detail, and `room` is the number of records that fit
 /// in a row.
-pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) -> Option<ProducerInside> {
+pub fn build_producer_view(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) -> Option<ProducerInside> {
     let client = &world.producer(node)?.client;
     let reports = client.batches();
     let picked = pick(&reports, picked);

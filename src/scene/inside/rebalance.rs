@@ -1,8 +1,8 @@
-//! The latest rebalance of a group: which members own and revoke which partitions, and how long they stop consuming. Covers this run and
-//! twins with the same commands but other protocols.
+//! The detail view of a group's latest rebalance: which members own and revoke which partitions, and how long they stop consuming. The view
+//! compares this run with twin runs that use other protocols.
 
 use super::compared::ProtocolComparison;
-use super::ownership::Ownership;
+use super::ownership::OwnershipHistory;
 use crate::kafka::clients::consumer::assignor::Assignor;
 use crate::kafka::group::assignor::ServerAssignor;
 use crate::kafka::record::TopicPartition;
@@ -33,8 +33,8 @@ pub enum UnreadReason {
     Session(Rc<str>),
     /// All members must rejoin.
     Joins,
-    /// A member's next heartbeat response will assign the partition. Holds the member's name, or `None` if that response has not arrived
-    /// yet.
+    /// The partition will be assigned in a member's next heartbeat response. The value is that member's name, or `None` if the response has
+    /// not arrived yet.
     Heartbeat(Option<Rc<str>>),
 }
 
@@ -57,7 +57,7 @@ pub struct LineSegment {
     pub fact: Option<u64>,
 }
 
-/// A line in the chart for one or more partitions that a member owns or is about to receive.
+/// A line in the rebalance chart. It represents one or more partitions that a member owns or is about to receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionLine {
     pub partitions: Vec<TopicPartition>,
@@ -76,7 +76,7 @@ pub struct MemberRow {
     pub lines: Vec<PartitionLine>,
     /// The periods in which the member did not call `poll()`.
     pub busy: Vec<(Micros, Micros)>,
-    /// How long the member had no partitions after giving up its previous ones.
+    /// How long the member was without partitions after it revoked its previous assignment.
     pub stopped: Micros,
 }
 
@@ -92,12 +92,11 @@ pub struct PartitionHandover {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newcomer {
     pub name: Rc<str>,
-    /// The times at which the member received its first partition and its last partition, measured from the start of the rebalance.
+    /// How long after the start of the rebalance the member received its first partition and its last partition.
     pub reads: Option<(Micros, Micros)>,
 }
 
-/// The statistics of a rebalance. Waits far shorter than the longest ([`NEGLIGIBLE_WAIT_DIVISOR`]) are left out, because they would obscure
-/// the significant ones.
+/// The statistics of a rebalance. Waits that are far shorter than the longest wait are left out (see [`NEGLIGIBLE_WAIT_DIVISOR`]).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RebalanceStats {
     /// The members that had to stop reading, each with the duration of its stop, longest first.
@@ -107,7 +106,7 @@ pub struct RebalanceStats {
     pub partitions: usize,
     pub longest: Micros,
     pub newcomers: Vec<Newcomer>,
-    /// How long it took until every partition had a reader again; `None` while one still has none.
+    /// How long it took until every partition had a reader again, or `None` if some partition still has no reader.
     pub duration: Option<Micros>,
 }
 
@@ -140,7 +139,7 @@ pub struct RebalanceInside {
     pub by_protocol: Vec<ProtocolRebalance>,
 }
 
-/// Returns an eager, a cooperative and a KIP-848 protocol. The run's own protocol, `own`, represents its kind.
+/// Returns three protocols to compare: one eager, one cooperative and one KIP-848. `own`, the run's protocol, is always one of the three.
 fn compared_protocols(own: GroupProtocol) -> [GroupProtocol; 3] {
     let is_eager = !own.keeps_partitions();
     let is_modern = matches!(own, GroupProtocol::Consumer(_));
@@ -151,16 +150,16 @@ fn compared_protocols(own: GroupProtocol) -> [GroupProtocol; 3] {
     ]
 }
 
-/// The compared protocols other than `own`, each of which needs a twin.
+/// The protocols to compare with `own`, the run's protocol. Each needs a twin run.
 pub fn other_protocols(own: GroupProtocol) -> Vec<GroupProtocol> {
     compared_protocols(own).into_iter().filter(|way| *way != own).collect()
 }
 
 /// The latest rebalance before the playhead; `None` if the group never had one.
-pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<RebalanceInside> {
+pub fn build_rebalance_view(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Option<RebalanceInside> {
     compared.catch_up(lab, group);
     let (world, now) = (lab.world(), lab.now());
-    let own = GroupProtocol::of(world, group)?;
+    let own = GroupProtocol::for_group(world, group)?;
     let began = root_cause_time(lab, *compared.this_run.group_facts.numbers.get(compared.this_run.ownership.began?)?)?;
     let clients = members(world, group).filter_map(|member| Some((world.client(&member.name)?, member.name.clone())));
     let clients: Vec<(NodeId, Rc<str>)> = clients.collect();
@@ -184,7 +183,7 @@ pub fn read(compared: &mut ProtocolComparison, lab: &Lab, group: &Rc<str>) -> Op
 }
 
 /// The last time at which any partition was assigned or revoked.
-fn last_change(owned: &Ownership) -> Option<Micros> {
+fn last_change(owned: &OwnershipHistory) -> Option<Micros> {
     owned.holdings.iter().flat_map(|held| [Some(held.from), held.to]).flatten().max()
 }
 
@@ -204,8 +203,8 @@ impl ProtocolRebalance {
     }
 }
 
-/// The time window of a rebalance. The statistics cover `began` (the start of the rebalance) to `now`. The chart covers `from` to `to`,
-/// which starts a little earlier and may end earlier.
+/// The time window of a rebalance. The statistics cover `began` (the start of the rebalance) to `now`. The chart covers `from` to `to`; it
+/// starts slightly before `began` and may end before `now`.
 #[derive(Clone, Copy, Debug)]
 struct RebalanceWindow {
     from: Micros,
@@ -219,12 +218,12 @@ type Readers = Vec<(NodeId, Micros, Micros, usize)>;
 
 impl RebalanceWindow {
     /// The readers of each of the group's partitions in the window.
-    fn readers(&self, owned: &Ownership) -> BTreeMap<TopicPartition, Readers> {
+    fn readers(&self, owned: &OwnershipHistory) -> BTreeMap<TopicPartition, Readers> {
         let mut readers: BTreeMap<TopicPartition, Readers> = BTreeMap::new();
         for held in &owned.holdings {
             let of_one = readers.entry(held.partition.clone()).or_default();
-            // Of the readers from before the rebalance, keep only the last, and only if the partition had no new reader yet when the
-            // rebalance began.
+            // Keep at most one reader from before the rebalance: the last one. Drop that reader too if it had already been replaced when
+            // the rebalance began.
             of_one.retain(|(_, _, to, _)| *to >= self.began || held.from > self.began);
             of_one.push((held.member, held.from, held.to.unwrap_or(self.now), held.fact));
         }
@@ -251,7 +250,7 @@ impl RebalanceWindow {
 
     fn rows(
         &self,
-        owned: &Ownership,
+        owned: &OwnershipHistory,
         protocol: GroupProtocol,
         clients: &[(NodeId, Rc<str>)],
         numbers: Option<&Vec<u64>>,
@@ -338,7 +337,7 @@ impl RebalanceWindow {
     }
 
     /// Builds a member's row, without its partition lines yet.
-    fn row(&self, owned: &Ownership, node: NodeId, name: &Rc<str>) -> MemberRow {
+    fn row(&self, owned: &OwnershipHistory, node: NodeId, name: &Rc<str>) -> MemberRow {
         let busy = owned.busy.iter().filter(|busy| busy.member == node);
         let busy = busy.map(|busy| (busy.from, busy.to.unwrap_or(self.now))).filter(|(_, to)| *to >= self.began);
         let ended = owned.ended.iter().rev().find(|(member, _)| *member == node).map(|(_, at)| *at);
@@ -359,7 +358,7 @@ impl RebalanceWindow {
     }
 
     /// How long a member had nothing to read: from revoking its last partition until its next assignment.
-    fn stopped(&self, owned: &Ownership, node: NodeId) -> Micros {
+    fn stopped(&self, owned: &OwnershipHistory, node: NodeId) -> Micros {
         let held: Vec<_> = owned.holdings.iter().filter(|held| held.member == node).collect();
         let given_up: BTreeSet<Micros> = held.iter().filter_map(|held| held.to).filter(|to| *to >= self.began).collect();
         let reads_at = |at: Micros| held.iter().any(|held| held.from <= at && held.to.is_none_or(|to| to > at));
@@ -378,14 +377,14 @@ impl RebalanceWindow {
     }
 
     /// How long a new member waited for its first partition and for its last partition.
-    fn first_read(&self, owned: &Ownership, node: NodeId) -> Option<(Micros, Micros)> {
+    fn first_read(&self, owned: &OwnershipHistory, node: NodeId) -> Option<(Micros, Micros)> {
         let held = owned.holdings.iter().filter(|held| held.member == node && held.from >= self.began).map(|held| held.from - self.began);
         held.clone().min().zip(held.max())
     }
 
     fn waits(
         &self,
-        owned: &Ownership,
+        owned: &OwnershipHistory,
         protocol: GroupProtocol,
         (from, to): (Micros, Micros),
         before: Option<NodeId>,

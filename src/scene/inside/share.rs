@@ -1,4 +1,4 @@
-//! The detail view of a share group: which member has acquired which record and for how long, how often the record was delivered, and why.
+//! The detail view of a share group: which member holds each record's lock and for how long, and each record's delivery history.
 
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::record::share::RecordState;
@@ -50,7 +50,7 @@ pub struct SharePartitionView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareCell {
     pub at: OffsetAndEpoch,
-    /// The record's state, or `None` if the group has not reached the record or started reading after it.
+    /// The record's state. `None` if the group has not reached the record yet, or if the record precedes the group's starting offset.
     pub state: Option<RecordState>,
     /// How many times the record was delivered.
     pub deliveries: i32,
@@ -63,7 +63,7 @@ pub struct ShareCell {
 pub struct ShareMemberView {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// Whether its application acknowledges each record explicitly; otherwise the next `poll()` accepts the records.
+    /// Whether the member's application acknowledges each record explicitly. If not, the next `poll()` accepts the records.
     pub explicit: bool,
     pub holds: Vec<AcquiredRange>,
 }
@@ -101,7 +101,7 @@ pub struct DeliveryAttempt {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LockHolder {
     pub name: Rc<str>,
-    /// Whether its application acknowledges each record explicitly; otherwise the next `poll()` accepts the record.
+    /// Whether the member's application acknowledges each record explicitly. If not, the next `poll()` accepts the record.
     pub explicit: bool,
     /// The time until the lock expires.
     pub left: Micros,
@@ -130,7 +130,7 @@ fn changes<'a>(lab: &'a Lab, of: &str) -> Vec<RangeChange<'a>> {
 
 /// Builds the detail view of a share group. `picked` is the record to show in detail, and `room` is the number of offsets that fit in a
 /// row.
-pub fn read(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, room: usize) -> Option<ShareInside> {
+pub fn build_share_group_view(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, room: usize) -> Option<ShareInside> {
     let world = lab.world();
     let members: Vec<_> = world.share_consumers().filter(|(_, share)| share.group == *group).collect();
     let topics: BTreeSet<&Rc<str>> = members.iter().flat_map(|(_, share)| &share.topics).collect();
@@ -215,7 +215,7 @@ fn read_partition(
         .map(|(node, share)| ShareMemberView {
             node: *node,
             name: share.name.clone(),
-            explicit: share.client.is_explicit(),
+            explicit: share.client.uses_explicit_acknowledgement(),
             holds: held.get(share.client.member_id()).cloned().unwrap_or_default(),
         })
         .collect();
@@ -275,7 +275,11 @@ fn delivery_history(
         find_share_partition(world, group, partition).and_then(|shared| shared.records().find(|record| record.offset == offset)?.held);
     let holder = held.and_then(|(member, until)| {
         let share = world.share_consumer(world.share_member(member)?)?;
-        Some(LockHolder { name: share.name.clone(), explicit: share.client.is_explicit(), left: (until - world.now).max(0) })
+        Some(LockHolder {
+            name: share.name.clone(),
+            explicit: share.client.uses_explicit_acknowledgement(),
+            left: (until - world.now).max(0),
+        })
     });
     Some(DeliveryHistory { partition: partition.clone(), offset, state, deliveries, holder, now: world.now })
 }

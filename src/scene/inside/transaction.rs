@@ -38,7 +38,7 @@ pub struct TransactionInside {
     pub writers: Option<TransactionalIdHistory>,
 }
 
-/// An offset of the leader's log.
+/// The cell for one offset of the leader's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionCell {
     pub at: OffsetAndEpoch,
@@ -100,7 +100,7 @@ impl TransactionPhase {
 pub struct PartitionReader {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// Whether it uses `isolation.level=read_committed`.
+    /// Whether the consumer uses `isolation.level=read_committed`.
     pub reads_committed: bool,
     /// The next offset that the consumer will read, or `None` if it has no position yet.
     pub next: Option<i64>,
@@ -108,7 +108,7 @@ pub struct PartitionReader {
     pub hidden: i64,
 }
 
-/// The transaction that hides offsets from `read_committed`.
+/// The transaction that keeps `read_committed` consumers from reading further.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockingTransaction {
     pub id: Rc<str>,
@@ -133,7 +133,7 @@ pub struct TransactionalIdHistory {
 /// One of the successive producers that used a transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerInstance {
-    /// The producer's node and name, or `None` if that name now belongs to another instance.
+    /// The producer's node and name, or `None` if another producer instance has taken over the name.
     pub producer: Option<(NodeId, Rc<str>)>,
     /// The instance's producer epochs, each with its start time.
     pub epochs: Vec<(Micros, i16)>,
@@ -144,9 +144,9 @@ pub struct ProducerInstance {
     pub error: Option<&'static str>,
 }
 
-/// Builds the transaction view of a partition; `None` without a leader. `picked` is an offset whose transactional id is shown in detail,
-/// and `room` is the number of offsets that fit in a row.
-pub fn read(world: &World, partition: &TopicPartition, picked: Option<i64>, room: usize) -> Option<TransactionInside> {
+/// Builds the transaction view of a partition, or returns `None` if the partition has no leader. `picked` is an offset whose transactional
+/// id is shown in detail. `room` is the number of offsets that fit in a row.
+pub fn build_transaction_view(world: &World, partition: &TopicPartition, picked: Option<i64>, room: usize) -> Option<TransactionInside> {
     let leader = world.metadata()?.partition(partition)?.leader;
     let replica = world.brokers.get(&leader).filter(|_| world.is_up(NodeId(leader)))?.replicas.get(partition)?;
     let log = &replica.log;

@@ -32,7 +32,7 @@ pub struct RowGeometry {
     pub follower: (f64, f64),
     /// The baseline of the offsets in cells.
     pub digits: f64,
-    /// The baseline of `HW 5`, `LEO 6` and the first visible offset.
+    /// The text baseline of the labels for the high watermark (`HW 5`), the log end offset (`LEO 6`) and the first visible offset.
     pub marks: f64,
 }
 
@@ -155,7 +155,7 @@ const GLYPHS: RowGeometry = RowGeometry {
     digits: 0.0,
     marks: 0.0,
 };
-/// Rows that are tall enough to be touch targets.
+/// The row geometry for portrait layouts at the `Glyphs` zoom level. The rows are tall enough to be touch targets.
 const PORTRAIT_GLYPHS: RowGeometry = RowGeometry {
     height: 24.0,
     name: 16.0,

@@ -1,7 +1,7 @@
 //! Arranges the columns, the quorum's card, the producers and the consumers.
 
 use super::{CardSize, Column, GroupBox, Layout, LayoutMode, Rect, SceneCounts, TOPIC_GAP, TopicHead, Zoom, column_width};
-use crate::scene::path::{Point, rounded};
+use crate::scene::path::{Point, round_to_hundredths};
 
 /// The height of an external client's card: its header, its library, its last ack, and four lines about its writes.
 const OUTSIDE_CARD_HEIGHT: f64 = 142.0;
@@ -37,10 +37,10 @@ impl Layout {
             for partition in 0..*partitions {
                 let lane = Rect::new(x + inset, shape.top, width - 2.0 * inset, shape.bottom - shape.top);
                 let head = Rect::new(lane.x, lane.y, lane.w, 28.0);
-                self.columns.push(Column { topic, partition, lane, head, cells_left: rounded(x + pad) });
+                self.columns.push(Column { topic, partition, lane, head, cells_left: round_to_hundredths(x + pad) });
                 x += width;
             }
-            let (left, right) = (rounded(begin + inset), rounded(x - inset));
+            let (left, right) = (round_to_hundredths(begin + inset), round_to_hundredths(x - inset));
             let bracket = shape.bracket.filter(|_| *partitions > 0);
             let text = shape.text.filter(|_| *partitions > 0).map(|y| Point::new(left, y));
             self.topics.push(TopicHead { left, right, bracket, text });

@@ -4,9 +4,9 @@ use super::arrange::LaneShape;
 use super::{
     GroupBox, Layout, LayoutMode, Rect, SceneCounts, ZOOM_LEVELS, Zoom, anatomy, column_width, row_gap, rows, zoom_for_column_width,
 };
-use crate::scene::path::{Point, rounded};
+use crate::scene::path::{Point, round_to_hundredths};
 
-/// The height of the run's name.
+/// The height reserved for the run's name above its scene, in scene units.
 const NAME_HEIGHT: f64 = 30.0;
 /// The height of a client's row in the client list.
 const LINE_HEIGHT: f64 = 28.0;
@@ -49,7 +49,7 @@ pub(super) fn half_layout(width: f64, height: f64, counts: &SceneCounts) -> Layo
         mode: LayoutMode::Half,
         zoom,
         scale,
-        origin: Point::new(0.0, rounded(((h - bottom - below) / 2.0).max(0.0))),
+        origin: Point::new(0.0, round_to_hundredths(((h - bottom - below) / 2.0).max(0.0))),
         size: (w, h),
         rack,
         rows,

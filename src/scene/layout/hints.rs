@@ -1,4 +1,4 @@
-//! Places the hints for new users: beside their target, without covering anything readable or clickable.
+//! Places the hints for new users. A hint goes beside its target and must not cover any text or button.
 
 use super::{Layout, LayoutMode, Rect, Zoom};
 use crate::scene::path::Point;
@@ -7,12 +7,12 @@ const HEIGHT: f64 = 28.0;
 /// The minimum height at which a hint is legible.
 const MIN_HEIGHT: f64 = 20.0;
 
-/// A hint's box, and the point that its tip points at.
-pub type Bubble = (Rect, Point);
+/// A hint's speech bubble: its rectangle and the position of its pointer's tip.
+pub type HintBubble = (Rect, Point);
 
 impl Layout {
     /// Places a hint of the given width at a producer's Send button.
-    pub fn send_hint(&self, width: f64) -> Option<Bubble> {
+    pub fn send_hint(&self, width: f64) -> Option<HintBubble> {
         if self.mode == LayoutMode::Wide {
             let card = self.producers.first()?;
             let at = Rect::new(card.x, card.y - 44.0, width.max(card.w), HEIGHT);
@@ -27,7 +27,7 @@ impl Layout {
     }
 
     /// Places a hint of the given width at the power button of a row's broker.
-    pub fn power_hint(&self, row: usize, width: f64) -> Option<Bubble> {
+    pub fn power_hint(&self, row: usize, width: f64) -> Option<HintBubble> {
         let at = *self.rows.get(row).filter(|_| self.zoom == Zoom::Cells)?;
         let button = self.row_geometry.power;
         let x = at.x + button.middle_x();

@@ -64,7 +64,7 @@ impl Layout {
             .line(x, top)
     }
 
-    /// The line for the user's admin requests. It leads past the quorum's card to the port at (x, y).
+    /// The line along which the user's admin requests travel. It passes the quorum's card and ends at the port at (x, y).
     fn admin_line(&self, x: f64, y: f64) -> Path {
         let card = self.quorum;
         match self.mode {

@@ -10,8 +10,8 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
-/// The `cluster` command for these tests. It sets a short broker session timeout: with the default of nine seconds and a kill every ten
-/// seconds, clients would make almost no progress.
+/// The `cluster` command for these tests, with a short broker session timeout. A broker is killed every ten seconds, so with the default
+/// timeout of nine seconds, clients would make almost no progress.
 const CLUSTER: &str = "cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500\n";
 
 /// Checks that each record arrives exactly once while ten consumers join and leave, and a broker is killed every ten seconds.
@@ -45,8 +45,8 @@ pub(super) fn check_exactly_once(records: u32) -> Result<(), String> {
     Ok(())
 }
 
-/// With acks=1, a leader that is cut off acknowledges records that are then lost. Checks that the simulation reports exactly the records
-/// that the client lost.
+/// Checks that the simulation reports exactly the records that the client lost. The loss is caused by cutting off a leader that keeps
+/// acknowledging acks=1 writes.
 pub(super) fn check_acks_one_data_loss() -> Result<(), String> {
     println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
     let recording = install_dir().join("cut-off.txt").display().to_string();

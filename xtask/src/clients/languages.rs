@@ -68,13 +68,16 @@ impl Language {
                 let mut javac = Command::new("javac");
                 javac.args(["-nowarn", "-cp", &format!("{}/*", jars.display()), "-d"]).arg(&to).arg(from.join("KafkaTools.java"));
                 install_if_changed(&from.join("KafkaTools.java"), &to.join("KafkaTools.java"), || {
-                    build::run("compiling the program for Kafka's tools", &mut javac)
+                    build::run_command("compiling the program for Kafka's tools", &mut javac)
                 })
             }
             Python => install_if_changed(&from.join("requirements.txt"), &to.join("requirements.txt"), || {
-                build::run("creating a Python virtual environment", Command::new("python3").args(["-m", "venv"]).arg(&to))?;
+                build::run_command("creating a Python virtual environment", Command::new("python3").args(["-m", "venv"]).arg(&to))?;
                 let mut pip = Command::new(to.join("bin/pip"));
-                build::run("installing the Python clients", pip.args(["install", "--quiet", "-r"]).arg(from.join("requirements.txt")))
+                build::run_command(
+                    "installing the Python clients",
+                    pip.args(["install", "--quiet", "-r"]).arg(from.join("requirements.txt")),
+                )
             }),
             Node => {
                 // Node.js looks for packages next to a script, so copy the scripts to the installation folder.
@@ -83,7 +86,7 @@ impl Language {
                 }
                 install_if_changed(&from.join("package-lock.json"), &to.join("installed.json"), || {
                     let mut npm = Command::new("npm");
-                    build::run(
+                    build::run_command(
                         "installing the Node.js clients",
                         npm.args(["ci", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"]).arg(&to),
                     )
@@ -120,7 +123,7 @@ impl Language {
 fn build_go(programs: &[&str]) -> Result<(), String> {
     let mut go = Command::new("go");
     go.arg("build").arg("-C").arg(Go.source_dir()).arg("-o").arg(Go.installed()).args(programs);
-    build::run("compiling the Go clients (the first time takes a minute)", &mut go)
+    build::run_command("compiling the Go clients (the first time takes a minute)", &mut go)
 }
 
 /// Compiles a Go helper program that is not listed in `CLIENTS`, and returns the command that runs it.

@@ -25,7 +25,7 @@ const HIGH_ORDER_RATE: u32 = 500;
 const CLUSTER: &str = "cluster brokers=3\ntopic orders partitions=3\ntopic payments partitions=3\n";
 /// Slows down replication, so that both applications have unacknowledged records whenever a broker is killed.
 const SLOW_LINKS: &str = "slow 1 2 latency=100ms\nslow 1 3 latency=100ms\nslow 2 3 latency=100ms\n";
-/// How long the page is measured.
+/// The duration of the page's performance measurement.
 const MEASUREMENT_DURATION: Duration = Duration::from_secs(10);
 
 /// The shop's two processes. They are killed on drop.
@@ -164,8 +164,8 @@ fn measure() -> Result<(), String> {
     Ok(())
 }
 
-/// A script that counts frames for `arguments[0]` milliseconds. It also returns the minimum and maximum lag of the page's clock behind real
-/// time.
+/// A script that counts frames for `arguments[0]` milliseconds. It also returns how far the page's clock lagged behind real time, as a
+/// minimum and a maximum.
 const COUNT_FRAMES_SCRIPT: &str = "return new Promise((done) => {
     const clock = one('timer');
     const shown = () => clock.textContent.split(':').reduce((sum, part) => sum * 60 + Number(part), 0) * 1000;

@@ -57,7 +57,10 @@ impl ClusterProcess {
 
     /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
     pub(super) fn start_simulated(profile: &str, arguments: &[&str]) -> Result<ClusterProcess, String> {
-        build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
+        build::run_command(
+            "compiling the server",
+            Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]),
+        )?;
         let folder = build::profile_dir(profile);
         let mut playground = Command::new(build::target_dir().join(folder).join("kafka-playground"));
         ClusterProcess::spawn_and_read_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
@@ -65,8 +68,8 @@ impl ClusterProcess {
 
     /// Builds the binary with the page embedded, and starts it with a scenario. Returns the process and the page's URL.
     pub(super) fn start_with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
-        build::site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
-        let program = build::binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
+        build::build_site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
+        let program = build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
         let server =
             ClusterProcess::spawn_and_read_address(Command::new(program).args(["serve", "--port", "0", "--page", "0"]).arg(scenario))?;
         let said = server.said.recv_timeout(Duration::from_secs(10)).unwrap_or_default();
@@ -140,7 +143,7 @@ impl ClusterProcess {
         let classes = format!("{}/*", needs::ensure_kafka(needs::KAFKA_VERSION)?.display());
         let mut format = Command::new("java");
         format.args(["-cp", &classes, "kafka.tools.StorageTool", "format", "-t", "cGxheWdyb3VuZC1rYWZrYQ", "-c"]).arg(&properties);
-        build::run("formatting the disk of a real broker", format.stdout(Stdio::null()))?;
+        build::run_command("formatting the disk of a real broker", format.stdout(Stdio::null()))?;
         let log = File::create(data.join("broker.log")).map_err(|e| e.to_string())?;
         let mut java = Command::new("java");
         java.args(["-Xmx1G", "-Xms1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-cp", &classes, "kafka.Kafka"]).arg(&properties);

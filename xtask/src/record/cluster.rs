@@ -4,7 +4,7 @@ use super::client::JavaClient;
 use super::network::NamespaceNetwork;
 use super::{Paths, VERSION_ZK};
 use crate::needs::{self, KAFKA_VERSION};
-use kafka_lab::world::command::{self, Configs, Profile, Truncation};
+use kafka_lab::world::command::{self, Configs, Profile, TruncationProtocol};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -56,7 +56,7 @@ impl<'a> RealCluster<'a> {
         if !matches!(asked.profile, Profile::Kafka44 | Profile::Kafka39Zk) {
             return Err(format!("found profile={}, expected 4.4 or 3.9-zk", asked.profile));
         }
-        if asked.elr.is_some() || asked.truncate != Truncation::default() {
+        if asked.elr.is_some() || asked.truncate != TruncationProtocol::default() {
             return Err("elr= and truncate= exist in the simulator only".to_string());
         }
         let zk = asked.profile.is_zookeeper();
@@ -97,7 +97,8 @@ impl<'a> RealCluster<'a> {
             addresses.push(format!("{}:9092", cluster.network.ensure_host(broker)?));
         }
         cluster.bootstrap = addresses.join(",");
-        // With ZooKeeper, the first broker to register becomes the controller. Start the last broker first, so that it always wins.
+        // With ZooKeeper, the first broker to register becomes the controller. Start the last broker first, so that it is always the
+        // controller.
         for broker in names.iter().rev() {
             cluster.launch(broker)?;
             if zk && names.last() == Some(broker) {
@@ -295,8 +296,8 @@ impl<'a> RealCluster<'a> {
         Ok(())
     }
 
-    /// Stops the nodes one by one if they must write JVM class-data archives. Otherwise does nothing: the nodes are killed when their
-    /// namespaces are destroyed.
+    /// If JVM class-data archives are being written, stops the nodes one by one. Otherwise does nothing, because destroying the namespaces
+    /// kills the nodes.
     pub(crate) fn shut_down(&mut self) -> Result<(), String> {
         if !self.paths.archiving {
             return Ok(());
@@ -305,7 +306,7 @@ impl<'a> RealCluster<'a> {
             if !matches!(process.try_wait(), Ok(None)) {
                 continue;
             }
-            super::run::signal(process, "TERM")?;
+            super::run::send_signal(process, "TERM")?;
             process.wait().map_err(|e| format!("ending {name}: {e}"))?;
         }
         Ok(())

@@ -37,7 +37,7 @@ pub(crate) fn parse_number_field(line: &str, name: &str) -> Option<i64> {
 }
 
 /// The segments of a log, oldest first.
-pub(crate) fn segments(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn segment_files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let mut found: Vec<PathBuf> = entries.map(|e| e.path()).filter(|p| p.extension().is_some_and(|e| e == "log")).collect();
     found.sort();
@@ -62,7 +62,7 @@ fn ids(data: &Value) -> Vec<i64> {
 
 /// Replays the metadata log. Every change increments the partition epoch, and a change that sets the leader also increments the leader
 /// epoch (`PartitionRegistration.merge`).
-pub(crate) fn registrations(records: &[Value]) -> Registrations {
+pub(crate) fn replay_registrations(records: &[Value]) -> Registrations {
     let mut names: BTreeMap<&str, &str> = BTreeMap::new();
     let mut partitions: BTreeMap<(&str, i64), Registration> = BTreeMap::new();
     for record in records {
@@ -152,7 +152,7 @@ impl RealCluster<'_> {
     fn metadata(&self) -> Result<Vec<Value>, String> {
         let mut longest = String::new();
         for controller in &self.controllers {
-            let log = segments(&self.data_dir(controller).join("__cluster_metadata-0"));
+            let log = segment_files(&self.data_dir(controller).join("__cluster_metadata-0"));
             let text = self.dump(&["--cluster-metadata-decoder"], &log)?;
             if text.len() > longest.len() {
                 longest = text;
@@ -163,7 +163,7 @@ impl RealCluster<'_> {
     }
 
     pub(crate) fn registrations(&self) -> Result<Registrations, String> {
-        if self.zk { self.zk_registrations() } else { Ok(registrations(&self.metadata()?)) }
+        if self.zk { self.zk_registrations() } else { Ok(replay_registrations(&self.metadata()?)) }
     }
 
     pub(crate) fn broker_states(&self) -> Result<BTreeMap<i64, &'static str>, String> {
@@ -216,7 +216,7 @@ impl RealCluster<'_> {
         if !folder.is_dir() {
             return Ok(None);
         }
-        let segments = segments(&folder);
+        let segments = segment_files(&folder);
         let (mut records, mut epoch, mut end) = (Vec::new(), 0, 0);
         for line in self.dump(&["--print-data-log", "--deep-iteration"], &segments)?.lines() {
             if line.starts_with("baseOffset: ") {
@@ -241,10 +241,10 @@ impl RealCluster<'_> {
         Ok(Some(ReplicaLogDump { start, end, epochs, records }))
     }
 
-    /// Simulates losing the page cache: truncates a dead broker's newest segment of `partition`, keeping only the batches that end before
-    /// offset `count`.
+    /// Simulates losing the page cache by truncating a dead broker's newest segment of `partition`. Only batches that end before offset
+    /// `count` are kept.
     pub(crate) fn lose_tail(&self, broker: &str, partition: &str, count: i64) -> Result<(), String> {
-        let Some(segment) = segments(&self.data_dir(broker).join(partition)).pop() else {
+        let Some(segment) = segment_files(&self.data_dir(broker).join(partition)).pop() else {
             return Err(format!("broker {broker} has no log of {partition}"));
         };
         let text = self.dump(&[], std::slice::from_ref(&segment))?;
@@ -260,7 +260,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// Why: no broker reports the epochs, so every recording relies on this computation of them.
+    /// Why: no broker reports the epochs, so every recording relies on computing them from the metadata log.
     #[test]
     fn replaying_the_metadata_log_gives_the_registrations() {
         let log = [
@@ -269,13 +269,13 @@ mod tests {
             json!({"type": "PARTITION_CHANGE_RECORD", "data": {"topicId": "x", "partitionId": 0, "isr": [], "leader": -1, "eligibleLeaderReplicas": [1], "lastKnownElr": [1]}}),
             json!({"type": "CLEAR_ELR_RECORD", "data": {"topicName": "t"}}),
         ];
-        let found = registrations(&log);
+        let found = replay_registrations(&log);
         let p = &found[&("t".to_string(), 0)];
         assert_eq!((p.leader, p.leader_epoch, p.partition_epoch), (-1, 1, 2));
         assert_eq!((&p.replicas, &p.isr, &p.elr, &p.last_known_elr), (&vec![1, 2], &vec![], &vec![], &vec![]));
     }
 
-    /// Why: a field whose name ends with another field's name must not be mistaken for that field.
+    /// Why: one field's name can be a suffix of another's, and the parser must not confuse the two.
     #[test]
     fn fields_of_the_log_tool_are_read() {
         let line = "baseOffset: 3 lastOffset: 4 count: 2 partitionLeaderEpoch: -1 isTransactional: false position: 120 CreateTime: 5 size: 77 magic: 2";

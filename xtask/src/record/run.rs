@@ -3,7 +3,7 @@
 use super::Paths;
 use super::cluster::{RealCluster, configs_to_json};
 use kafka_lab::world::command::{
-    Command, ConfigResource, Configs, Describe, ElectionType, NodeName, Placement, Send, SubscriptionSpec, TopicPartition,
+    Command, ConfigResource, Configs, DescribeTarget, ElectionType, NodeName, Placement, SendSpec, SubscriptionSpec, TopicPartition,
 };
 use kafka_lab::world::script::Script;
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ pub(crate) fn record_answers(script: &Script, paths: &Paths, folder: &Path) -> R
 }
 
 /// Sends a signal to a process. `name` is a signal name as `kill` accepts it, such as `TERM`.
-pub(crate) fn signal(process: &Child, name: &str) -> Result<(), String> {
+pub(crate) fn send_signal(process: &Child, name: &str) -> Result<(), String> {
     super::network::run_for_output("kill", &[&format!("-{name}"), &process.id().to_string()]).map(|_| ())
 }
 
@@ -130,10 +130,10 @@ impl RealClusterRunner<'_> {
             Command::Kill { node } => kill(cluster, &node.to_string()),
             Command::LoseDisk { node } => kill(cluster, &node.to_string()).and_then(|()| cluster.wipe_disk(&node.to_string())),
             Command::PowerLoss { node, keep: Some(keep) } => lose_power(cluster, &node.to_string(), keep),
-            Command::Pause { node } => cluster.process(&node.to_string()).and_then(|process| signal(process, "STOP")),
-            Command::Resume { node } => cluster.process(&node.to_string()).and_then(|process| signal(process, "CONT")),
-            Command::Freeze { client } => cluster.process(client).and_then(|process| signal(process, "STOP")),
-            Command::Thaw { client } => cluster.process(client).and_then(|process| signal(process, "CONT")),
+            Command::Pause { node } => cluster.process(&node.to_string()).and_then(|process| send_signal(process, "STOP")),
+            Command::Resume { node } => cluster.process(&node.to_string()).and_then(|process| send_signal(process, "CONT")),
+            Command::Freeze { client } => cluster.process(client).and_then(|process| send_signal(process, "STOP")),
+            Command::Thaw { client } => cluster.process(client).and_then(|process| send_signal(process, "CONT")),
             Command::Cut { from, to, one_way } => cut(cluster, from, to, *one_way, false),
             Command::Heal { between: Some((one, other)) } => cut(cluster, one, other, false, true),
             Command::Heal { between: None } => cluster.network.heal(),
@@ -141,7 +141,8 @@ impl RealClusterRunner<'_> {
                 sleep(Duration::from_micros(duration.unsigned_abs()));
                 Ok(())
             }
-            // A power loss without `keep` is unpredictable on a real disk, and the remaining commands exist only in the simulator.
+            // The other commands exist only in the simulator. A power loss without `keep` is rejected too, because its result is
+            // unpredictable on a real disk.
             _ => Err("this command cannot be recorded".to_string()),
         };
         done.map(|()| Vec::new())
@@ -203,7 +204,7 @@ fn start_consumer(
 }
 
 /// Sends records. If `wait` is true, returns each record's offset or error.
-fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &Send, wait: bool) -> Result<Vec<String>, String> {
+fn send(cluster: &mut RealCluster<'_>, producer: &str, send: &SendSpec, wait: bool) -> Result<Vec<String>, String> {
     let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1)});
     (command["partition"], command["key"], command["value"]) =
         (json!(send.partition), json!(send.key.as_deref()), json!(send.value.as_deref()));
@@ -225,7 +226,7 @@ fn kill(cluster: &mut RealCluster<'_>, name: &str) -> Result<(), String> {
 }
 
 fn stop(cluster: &mut RealCluster<'_>, name: &str) -> Result<Vec<String>, String> {
-    signal(cluster.process(name)?, "TERM")?;
+    send_signal(cluster.process(name)?, "TERM")?;
     let start = Instant::now();
     while !cluster.is_down(name) {
         if start.elapsed() > Duration::from_secs(60) {
@@ -251,8 +252,8 @@ fn start(cluster: &mut RealCluster<'_>, node: &NodeName, changes: &Configs) -> R
     }
 }
 
-/// Starts a broker and waits up to 20 s until the controller has unfenced it, because a real broker starts more slowly than a simulated
-/// one.
+/// Starts a broker and waits up to 20 s for the controller to unfence it. The wait is needed because a real broker starts more slowly than
+/// a simulated one.
 fn start_broker(cluster: &mut RealCluster<'_>, broker: i32) -> Result<(), String> {
     cluster.launch(&broker.to_string())?;
     let start = Instant::now();
@@ -268,13 +269,13 @@ fn lose_power(cluster: &mut RealCluster<'_>, name: &str, keep: &[(TopicPartition
     keep.iter().try_for_each(|(partition, records)| cluster.lose_tail(name, &partition.to_string(), *records))
 }
 
-fn describe(cluster: &mut RealCluster<'_>, what: &Describe) -> Result<Vec<String>, String> {
+fn describe(cluster: &mut RealCluster<'_>, what: &DescribeTarget) -> Result<Vec<String>, String> {
     match what {
-        Describe::Brokers => Ok(cluster.broker_states()?.iter().map(|(id, state)| format!("{id} {state}")).collect()),
-        Describe::Topic(topic) => describe_topic(cluster, topic),
-        Describe::Log(partition) => describe_log(cluster, partition),
-        Describe::Group(group) => Ok(describe_group(&cluster.admin_request(&json!({"do": "group", "group": **group})))),
-        Describe::Quorum | Describe::Records { .. } => Err("this command cannot be recorded".to_string()),
+        DescribeTarget::Brokers => Ok(cluster.broker_states()?.iter().map(|(id, state)| format!("{id} {state}")).collect()),
+        DescribeTarget::Topic(topic) => describe_topic(cluster, topic),
+        DescribeTarget::Log(partition) => describe_log(cluster, partition),
+        DescribeTarget::Group(group) => Ok(describe_group(&cluster.admin_request(&json!({"do": "group", "group": **group})))),
+        DescribeTarget::Quorum | DescribeTarget::Records { .. } => Err("this command cannot be recorded".to_string()),
     }
 }
 

@@ -2,7 +2,7 @@
 //! a panic or a hang.
 
 use kafka_playground::incident::report::IncidentReport;
-use kafka_playground::incident::{File, reader, simulate, why};
+use kafka_playground::incident::{InputFile, reader, simulate, why};
 use kafka_playground::lab::player::DEFAULT_SCENARIO;
 use kafka_playground::lab::{golden, link, runner};
 use kafka_playground::question::{Question, QuestionFiles};
@@ -73,13 +73,13 @@ const EDGE_CASE_TOKENS: &[&str] = &[
     "9223372036854775807",
     " ",
 ];
-/// Every scenario is parsed, but only one in this many is run, because running takes a thousand times as long as parsing.
+/// One in every N generated scenarios is run; the others are only parsed. Running takes a thousand times as long as parsing.
 const RUN_ONE_IN: u64 = 2_000;
 const MAX_STEPS_PER_RUN: u64 = 2_000;
 
 thread_local! {
     static INPUT: RefCell<String> = RefCell::default();
-    static LOG: RefCell<Vec<File>> = RefCell::default();
+    static LOG: RefCell<Vec<InputFile>> = RefCell::default();
 }
 
 /// Statistics of a fuzzing session.
@@ -132,7 +132,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> FuzzStats {
         let start = Instant::now();
         INPUT.with_borrow_mut(|kept| kept.clone_from(&input));
         tried.accepted_inputs += u64::from(match which {
-            0..=3 => link::read(&input).is_ok(),
+            0..=3 => link::decode(&input).is_ok(),
             4..=6 => {
                 if rng.ratio(1, RUN_ONE_IN) {
                     runner::run_with_budget(MAX_STEPS_PER_RUN, &input);
@@ -163,7 +163,7 @@ fn corrupted_world(stored: &[u8], rng: &mut Rng) -> String {
 }
 
 /// Parses a metadata log and generates every report that the page would show. Returns false if the log is rejected.
-fn parse_and_report(log: Vec<File>, rng: &mut Rng) -> bool {
+fn parse_and_report(log: Vec<InputFile>, rng: &mut Rng) -> bool {
     let Ok(past) = reader::read(log) else { return false };
     let report = IncidentReport::new(&past);
     incident::markdown_report(Lang::En, &past, &report);
@@ -178,9 +178,9 @@ fn parse_and_report(log: Vec<File>, rng: &mut Rng) -> bool {
 
 /// Returns the files of a metadata log with a few corruptions. The checksums are usually valid, so that the code after the checksum test is
 /// reached.
-fn corrupted_log(rng: &mut Rng) -> Vec<File> {
+fn corrupted_log(rng: &mut Rng) -> Vec<InputFile> {
     let (path, data) = LOGS[rng.below(LOGS.len() as u64) as usize];
-    let file = |path: &str, data: Vec<u8>| File { path: path.to_owned(), data };
+    let file = |path: &str, data: Vec<u8>| InputFile { path: path.to_owned(), data };
     if path.ends_with(".txt") {
         let lines: Vec<&[u8]> = data.split_inclusive(|byte| *byte == b'\n').collect();
         let from = rng.below((lines.len() - DUMP_EXCERPT_LINES) as u64) as usize;
@@ -207,7 +207,7 @@ fn corrupted_log(rng: &mut Rng) -> Vec<File> {
         fix_checksums(&mut data);
     }
     let others = LOGS[1..4].iter().filter(|(other, _)| *other != path).map(|(path, data)| file(path, data.to_vec()));
-    let others: Vec<File> = if path == LOGS[0].0 { Vec::new() } else { others.collect() };
+    let others: Vec<InputFile> = if path == LOGS[0].0 { Vec::new() } else { others.collect() };
     [vec![file(path, data)], others].concat()
 }
 

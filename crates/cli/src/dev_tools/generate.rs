@@ -65,8 +65,8 @@ impl MetadataLogWriter {
         self.batch(&[fencing(broker, UNFENCED)]);
     }
 
-    /// Appends the partition changes that remove a broker from all its ISRs. If `is_back` is true, the changes instead add the broker to
-    /// those ISRs and make it the leader wherever it is the preferred replica.
+    /// Appends the partition changes that remove a broker from all its ISRs, or add it back if `is_back` is true. A returning broker also
+    /// becomes the leader wherever it is the preferred replica.
     fn append_partition_changes(&mut self, broker: i32, is_back: bool) {
         for topic in 0..TOPICS {
             let (mut batch, mut elections) = (Vec::new(), Vec::new());

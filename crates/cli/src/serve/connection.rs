@@ -19,7 +19,7 @@ const MAX_FRAME_BYTES: i32 = 100 << 20;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 /// The size of a connection's read buffer. It fits most requests, and is kept small because there can be thousands of connections.
 const READ_BUFFER_BYTES: usize = 4 << 10;
-/// How many requests per connection can be read before the first one is answered.
+/// The maximum number of unanswered requests per connection.
 const MAX_IN_FLIGHT_REQUESTS: u32 = 16;
 /// At most 1 MiB is preallocated for a frame, because its length is untrusted. The buffer grows as more bytes arrive.
 const MAX_PREALLOCATED_BYTES: usize = 1 << 20;
@@ -41,7 +41,7 @@ pub(super) struct ConnectionInfo {
     pub(super) response_sender: UnboundedSender<OutgoingResponse>,
 }
 
-/// A slot among a connection's in-flight requests. It is held from reading the request until the response has been written.
+/// A permit for one in-flight request on a connection. The permit is held from reading the request until its response is written.
 pub(super) type RequestPermit = OwnedSemaphorePermit;
 
 /// A response that is ready to be encoded and written to the client.

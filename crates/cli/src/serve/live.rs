@@ -29,12 +29,12 @@ use tokio::sync::oneshot;
 
 /// The maximum time that the main loop spends on simulation steps before it handles inputs again.
 const STEP_TIME_BUDGET: Duration = Duration::from_millis(20);
-/// The maximum number of queued inputs that the main loop handles in one iteration, in addition to the input that woke it.
+/// The maximum number of queued inputs handled per iteration of the main loop. The input that woke the loop is not counted.
 const MAX_INPUTS_PER_ITERATION: usize = 1_000;
-/// A request that waits longer than this for the simulation thread causes a warning.
+/// A warning is printed if a request waits longer than this duration for the simulation thread.
 const SLOW_REQUEST_THRESHOLD: Duration = Duration::from_millis(250);
 const MIN_WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// The longest time that the cluster pauses when the system clock is set back.
+/// The maximum time for which the cluster pauses after the system clock is set back.
 const MAX_CLOCK_PAUSE_DURATION: Micros = SECOND;
 
 /// A message to the simulation thread.
@@ -56,7 +56,7 @@ pub(super) enum ServerInput {
         line: String,
         answer: oneshot::Sender<Result<Vec<String>, String>>,
     },
-    /// A subscriber of `GET /run` requests the part of the recording that it has not read yet.
+    /// A subscriber of `GET /run` requests the unread part of the recording.
     Poll {
         bookmark: Option<Bookmark>,
         with_state: bool,
@@ -295,7 +295,7 @@ impl LiveCluster {
         _ = self.apply(&Command::Outside(input));
     }
 
-    /// Sends the simulation's new responses to their clients, and drops the connections that it has closed.
+    /// Sends the simulation's new responses to their clients, and drops the connections that the simulation has closed.
     fn forward_responses(&mut self) {
         let mut mismatched = Vec::new();
         for reply in self.world.take_replies() {
@@ -408,8 +408,8 @@ impl LiveCluster {
         }
     }
 
-    /// Records how long a request waited, and warns if the wait was too long. Waiting time is the sign of overload: the simulation clock
-    /// does not fall behind, because blocked clients send fewer requests.
+    /// Records how long a request waited, and warns if the wait was too long. Overload shows up as long waits rather than as a lagging
+    /// simulation clock, because blocked clients send fewer requests.
     fn record_request_wait(&mut self, wait: Duration) {
         self.stats.longest_wait = self.stats.longest_wait.max(wait);
         if wait > SLOW_REQUEST_THRESHOLD {

@@ -66,7 +66,7 @@ pub(crate) struct ServeArgs {
     /// Also write the report as JUnit XML
     #[arg(long, value_name = "FILE", requires = "command")]
     junit: Option<PathBuf>,
-    /// A test command to run against the cluster, followed by a report
+    /// A test command to run against the cluster. A report is printed after the command exits
     #[arg(last = true)]
     command: Vec<String>,
 }
@@ -158,8 +158,8 @@ fn span(text: &str) -> Result<Micros, String> {
     }
 }
 
-/// Adds defaults for real clients to a `cluster` line, keeping the values that the line sets. Returns other lines unchanged. The defaults
-/// limit the size of logs, because logs are held in memory.
+/// Adds default settings for real clients to a `cluster` line, without overriding the line's own settings. Other lines are returned
+/// unchanged. The defaults limit the log size, because logs are held in memory.
 fn with_serve_defaults(line: &str, start: Micros) -> String {
     let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return line.to_owned() };
     let defaults = [
@@ -167,8 +167,8 @@ fn with_serve_defaults(line: &str, start: Micros) -> String {
         ("min.insync.replicas", cluster.brokers.min(2)),
         ("group.initial.rebalance.delay.ms", 0),
         ("log.retention.bytes", 256 << 20),
-        // Disable time-based retention. Tests often write records with timestamps from years ago, which real Kafka deletes only after
-        // minutes.
+        // Disable time-based retention, because tests often write records with timestamps from years ago. Real Kafka takes minutes to
+        // delete such records.
         ("log.retention.ms", -1),
         ("log.segment.bytes", 32 << 20),
         ("log.retention.check.interval.ms", 1_000),

@@ -57,7 +57,8 @@ impl RequestPlan {
         RequestPlan { requests, build_response: Some(Box::new(answer)) }
     }
 
-    /// Creates a plan that sends several admin requests in order. For an `Err` entry, nothing is sent and the error is used as the outcome.
+    /// Creates a plan that sends several admin requests in order. An `Err` entry in `requests` is not sent; its error becomes that entry's
+    /// outcome.
     pub(super) fn admin<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Result<AdminRequest, ErrorCode>)>,
         answer: impl FnOnce(Vec<(T, AdminOutcome)>, &RequestContext) -> A + 'static,
@@ -101,7 +102,7 @@ impl From<Response> for AdminOutcome {
     }
 }
 
-/// The context of a request: the client, the receiving broker, and the cluster state that a response may be built from.
+/// The context of a request: the client, the receiving broker, and the cluster state for building the response.
 pub(super) struct RequestContext<'a> {
     pub(super) world: &'a World,
     pub(super) ports: &'a BrokerPorts,

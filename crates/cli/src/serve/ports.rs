@@ -1,5 +1,5 @@
-//! One TCP port per broker, which is open while the broker's process exists. A killed broker refuses connections, and a paused broker
-//! accepts them.
+//! Manages one TCP port per broker. The port is open while the broker's process exists, so a killed broker refuses connections and a paused
+//! broker accepts them.
 
 use super::connection;
 use super::live::ServerInput;

@@ -17,7 +17,8 @@ const SNAPSHOTS_PER_RETENTION: Micros = 5;
 pub(super) struct Recording {
     /// The wall-clock time at which recording started. It distinguishes this recording from those of other clusters.
     begun: Micros,
-    /// The scenario's `world` command, which holds the snapshot that the recorded text starts from. Empty until history has been discarded.
+    /// The scenario's `world` command, which holds the snapshot at the start of the recording. It is empty if no history has been discarded
+    /// yet.
     world: String,
     text: String,
     /// How many bytes have been discarded from the front of `text`.
@@ -26,7 +27,8 @@ pub(super) struct Recording {
     pub(super) begins_at: Micros,
     /// The minimum duration of history to keep.
     keep: Micros,
-    /// The snapshots from which the recording can start once older history is discarded. Each has its position and its `world` command.
+    /// Snapshots of the world, as pairs of position and `world` command. When old history is discarded, one of them becomes the start of
+    /// the recording.
     snapshots: VecDeque<(SnapshotPosition, String)>,
     stored_at: Micros,
     file: Option<(PathBuf, BufWriter<File>)>,

@@ -11,7 +11,7 @@ use std::thread::{self, JoinHandle};
 use std::{fmt, io};
 use tokio::sync::oneshot;
 
-/// The duration of the run's history that is kept in memory.
+/// How much of the run's recent history is kept in memory.
 const RECORDING_DURATION: Micros = 600 * SECOND;
 
 /// A simulated cluster that any Kafka client can connect to. It runs in real time on threads of its own, and stops when it is dropped.

@@ -3,11 +3,11 @@
 use super::live::ServerInput;
 use crate::{EXIT_CHECK_FAILED, EXIT_SUCCESS, report};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::review::{Review, promises};
+use kafka_playground::lab::review::{RunReview, promises};
 use kafka_playground::sim::{MILLISECOND, Micros};
-use kafka_playground::text::{Lang, span};
+use kafka_playground::text::{Lang, format_duration_us};
 use kafka_playground::world::World;
-use kafka_playground::world::account::Account;
+use kafka_playground::world::account::ClientAccounting;
 use kafka_playground::world::command::Promise;
 use kafka_playground::world::trace::TraceEntry;
 use std::io::{self, Write};
@@ -17,7 +17,7 @@ use std::sync::mpsc::Sender;
 use tokio::process;
 use tokio::runtime::Runtime;
 
-/// How long the cluster gets, after the test command exits, to notice that the command's connections are closed.
+/// The time allowed for the cluster to notice the closed connections after the test command exits.
 const DISCONNECT_DELAY: Micros = 200 * MILLISECOND;
 
 pub(super) struct TestCommandRun {
@@ -25,7 +25,7 @@ pub(super) struct TestCommandRun {
     command: String,
     status: Option<ExitStatus>,
     promises: Vec<Promise>,
-    account: Account,
+    account: ClientAccounting,
     /// The time at which the test command exited, or `None` while it is running.
     ended_at: Option<Micros>,
 }
@@ -68,7 +68,7 @@ impl TestCommandRun {
         (self.status, self.ended_at) = (status, Some(now));
         let patience = self.settle_timeout();
         if !self.is_settled() && patience > DISCONNECT_DELAY {
-            eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", span(Lang::En, patience));
+            eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", format_duration_us(Lang::En, patience));
         }
     }
 
@@ -102,7 +102,7 @@ impl TestCommandRun {
 
     /// Prints the report on the test run, and returns the exit code. `run` is the recording of the whole run, as scenario text.
     pub(super) fn print_report(&self, world: &World, run: &str, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
-        let review = Review::new(&self.promises, &self.account, world);
+        let review = RunReview::new(&self.promises, &self.account, world);
         let wrong = match self.status {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
@@ -116,6 +116,6 @@ impl TestCommandRun {
         if let Some(file) = junit {
             report::write_junit(file, name, &review, world, Some((&self.command, wrong.clone())))?;
         }
-        Ok(if wrong.is_none() && review.is_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
+        Ok(if wrong.is_none() && review.has_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
     }
 }

@@ -15,7 +15,7 @@ struct TestRunOutput {
     junit: String,
 }
 
-/// Runs `serve` with a test command that only waits. While that command waits, calls `act` with the first broker's address.
+/// Runs `serve` with a test command that just waits. Meanwhile, calls `act` with the first broker's address.
 fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> TestRunOutput {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
     fs::write(&file, scenario).expect("the scenario can be written");
@@ -61,8 +61,8 @@ fn a_fault_that_is_never_triggered_fails_the_run() {
 
 #[test]
 fn a_broken_promise_fails_the_run_and_is_reported_the_same_each_time() {
-    // Why: a client retries when a response is lost, and without idempotence the record is stored twice. The test's author needs the same
-    // explanation on every run until the bug is fixed.
+    // Why: a client retries when a response is lost, and without idempotence the record is stored twice. The report must explain this
+    // failure the same way on every run, so that the user can debug it.
     let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise nothing-lost\npromise stored-once
 on Produce orders-0 nth=2 lose response\n";
     let run = |name: &str| {
@@ -75,7 +75,7 @@ on Produce orders-0 nth=2 lose response\n";
     };
     let (first, second) = (run("test-run-1"), run("test-run-2"));
     assert_eq!((first.code, second.code), (Some(1), Some(1)), "{}", first.said);
-    // Only the times differ between the runs, and therefore also the link.
+    // The outputs of the runs differ only in their timestamps and in the replay link.
     let timeless = |said: &str| {
         let lines = said.lines().filter(|line| !line.starts_with("To replay it"));
         // Strip the time from lines such as "BROKEN … (0:00.076)" and "  0:00.076  broker-1 …".

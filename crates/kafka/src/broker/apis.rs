@@ -19,7 +19,8 @@ use std::rc::Rc;
 
 /// The delay before retrying to forward a request to the controller.
 const FORWARD_BACKOFF: Micros = 50 * MILLISECOND;
-/// How long a broker tries to forward a request, even if its client has given up (`BrokerServer.clientToControllerChannelManager`).
+/// How long a broker keeps trying to forward a request, even after the client has given up
+/// (`BrokerServer.clientToControllerChannelManager`).
 const FORWARD_TIMEOUT: Micros = 60 * SECOND;
 
 impl Broker {

@@ -3,7 +3,7 @@
 use super::Broker;
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::fact::{Fact, RemovedBy};
+use crate::fact::{Fact, RemovalReason};
 use crate::protocol::Response;
 use crate::record::{TopicPartition, is_internal};
 use crate::sim::network::Ticket;
@@ -51,7 +51,7 @@ impl Broker {
                 out.fact(Fact::LogCompacted { partition: partition.clone(), records: records as i32 });
             }
             if to > from {
-                out.fact(Fact::RecordsRemoved { partition, from, to, by: RemovedBy::Retention });
+                out.fact(Fact::RecordsRemoved { partition, from, to, by: RemovalReason::Retention });
             }
         }
     }
@@ -85,12 +85,13 @@ impl Broker {
         let from = replica.log.start_offset();
         replica.log.advance_start_to(offset);
         if offset > from {
-            out.fact(Fact::RecordsRemoved { partition: partition.clone(), from, to: offset, by: RemovedBy::DeleteRecords });
+            out.fact(Fact::RecordsRemoved { partition: partition.clone(), from, to: offset, by: RemovalReason::DeleteRecords });
         }
         Ok(offset)
     }
 
-    /// Completes the DeleteRecords requests whose offset every live replica has reached (`Partition.lowWatermarkIfLeader`).
+    /// Completes each DeleteRecords request once all live replicas have advanced their log start offset to the requested offset
+    /// (`Partition.lowWatermarkIfLeader`).
     pub(super) fn complete_delayed_deletes(&mut self, out: &mut Effects) {
         let deletes = std::mem::take(&mut self.deletes);
         for delete in deletes {

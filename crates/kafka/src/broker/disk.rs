@@ -19,7 +19,7 @@ const ASSIGNMENT_DELAY: Micros = 100 * MILLISECOND;
 
 /// A directory of `log.dirs`.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Directory {
+pub struct LogDirectory {
     pub name: Rc<str>,
     /// The `directory.id` in its `meta.properties`.
     pub id: DirectoryId,
@@ -35,11 +35,11 @@ pub struct Disk {
     pub(crate) logs: SortedMap<TopicPartition, (TopicId, Log)>,
     /// The `replication-offset-checkpoint`.
     pub high_watermarks: SortedMap<TopicPartition, i64>,
-    /// The broker epoch stored by a clean shutdown, or `None` after an unclean one. It proves that no records were lost
+    /// The broker epoch stored by a clean shutdown, or `None` after an unclean shutdown. A stored epoch proves that no records were lost
     /// (`CleanShutdownFileHandler`).
     pub(crate) clean_shutdown_epoch: Option<i64>,
     /// The log directories. The first one holds the metadata log.
-    pub directories: Vec<Directory>,
+    pub directories: Vec<LogDirectory>,
     /// Time that each write takes.
     pub latency: Micros,
     formatted_count: u32,
@@ -51,7 +51,7 @@ impl Disk {
         let mut disk = Disk::default();
         for name in names {
             let id = disk.new_id(broker);
-            disk.directories.push(Directory { name: name.clone(), id, online: true, reported: false });
+            disk.directories.push(LogDirectory { name: name.clone(), id, online: true, reported: false });
         }
         disk
     }
@@ -71,13 +71,13 @@ impl Disk {
         *self = Disk { formatted_count: formatted, ..Disk::default() };
         for name in names {
             let id = self.new_id(broker);
-            self.directories.push(Directory { name, id, online: true, reported: false });
+            self.directories.push(LogDirectory { name, id, online: true, reported: false });
         }
         lost
     }
 
-    /// Discards all unflushed data. If `keep` is given, only the listed partitions lose records, each from the given offset on. Returns
-    /// (partition, old log end offset, new log end offset) for each partition that lost records.
+    /// Discards all unflushed data. `keep` overrides this: it lists the partitions that lose records, each with its first lost offset.
+    /// Returns (partition, old log end offset, new log end offset) for each partition that lost records.
     pub fn lose_power(&mut self, keep: Option<&[(TopicPartition, i64)]>) -> Vec<(TopicPartition, i64, i64)> {
         let mut lost = Vec::new();
         for (partition, (_, log)) in &mut self.logs {
@@ -215,7 +215,7 @@ impl Broker {
         }
     }
 
-    /// Queues a replica whose actual directory differs from the one in the controller's metadata.
+    /// Queues a directory assignment for a replica, because the controller's metadata lists a different log directory for it.
     pub(super) fn queue_directory_assignment(&mut self, partition: &TopicPartition) {
         if !self.unassigned.contains(partition) {
             self.unassigned.push(partition.clone());

@@ -52,8 +52,8 @@ impl Broker {
         self.fetch_sessions.insert(ticket.connection, session);
     }
 
-    /// Takes the fetch session of the request's connection out of the map. An empty placeholder stays behind, so that putting the session
-    /// back does not shift the other entries.
+    /// Takes a connection's fetch session out of `fetch_sessions`. An empty placeholder is left in the map, so that putting the session
+    /// back does not shift other entries.
     fn take_session(&mut self, ticket: Ticket) -> FetchSession {
         self.fetch_sessions.get_mut(&ticket.connection).map(std::mem::take).unwrap_or_default()
     }
@@ -184,8 +184,8 @@ impl Broker {
         }
     }
 
-    /// Completes a delayed fetch if it has enough data, or if `is_up` says that it has expired. Does not update the follower's state,
-    /// because that was done when the request arrived.
+    /// Completes a delayed fetch if it has enough data or has expired (`is_up`). The follower's state is not updated here, because it was
+    /// updated when the request arrived.
     pub(super) fn try_complete_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
         let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
         let Request::Fetch(fetch) = &*request else { return };

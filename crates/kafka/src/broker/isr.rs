@@ -97,7 +97,7 @@ impl Broker {
         self.send_alter_partition(now, out);
     }
 
-    /// Returns the pending ISR change that `change` was sent for, or `None` if that change is no longer current.
+    /// Returns the pending ISR change that matches the request item `change`, or `None` if the item is outdated.
     fn pending_isr(&mut self, change: &AlterPartitionItem) -> Option<&mut PendingIsr> {
         let r = self.replicas.get_mut(&change.partition)?;
         let same = r.leader_epoch == change.leader_epoch && r.partition_epoch == change.partition_epoch;

@@ -8,7 +8,7 @@ use crate::protocol::{BrokerRegistrationRequest, CallError, Request, Response};
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::timer::BrokerTimer;
 
-/// A flush interval of at least this value means "never flush", which is the default of `log.flush.scheduler.interval.ms`.
+/// A flush interval of this value or more means "never flush". By default, `log.flush.scheduler.interval.ms` is in this range.
 const NEVER_FLUSH_INTERVAL: Micros = i64::MAX / 8;
 // Heartbeat intervals while the broker catches up, and while it waits for permission to shut down.
 const STARTUP_HEARTBEAT_INTERVAL: Micros = 10 * MILLISECOND;

@@ -3,8 +3,8 @@
 use super::Broker;
 use crate::config::{self, Config, Scope};
 use crate::log::FlushPolicy;
-use crate::log::cleaner::Compaction;
-use crate::log::retention::Retention;
+use crate::log::cleaner::CompactionConfig;
+use crate::log::retention::RetentionConfig;
 use crate::metadata::{ConfigResource, ConfigurationsImage};
 use crate::record::{Topic, compare_topics};
 use crate::sim::{Micros, SortedMap};
@@ -20,12 +20,12 @@ pub(super) struct LogConfig {
     pub(super) flush: FlushPolicy,
     /// `flush.ms`: the time after which the background flusher flushes the log.
     pub(super) flush_interval: Micros,
-    pub(super) retention: Retention,
+    pub(super) retention: RetentionConfig,
     /// The compaction settings, or `None` if `cleanup.policy` does not contain `compact`.
-    pub(super) compaction: Option<Compaction>,
+    pub(super) compaction: Option<CompactionConfig>,
 }
 
-/// A cache of each topic's log configuration, with the configuration image that it was computed from.
+/// A cache of each topic's log configuration. It also stores the configuration image from which the entries were computed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogConfigCache {
     source: Rc<ConfigurationsImage>,
@@ -65,7 +65,7 @@ impl Broker {
 impl LogConfig {
     fn new(config: &Config) -> LogConfig {
         let policy = config.list("cleanup.policy");
-        let compaction = Compaction {
+        let compaction = CompactionConfig {
             min_cleanable_dirty_ratio: config.millionths("min.cleanable.dirty.ratio"),
             min_lag_ms: config.long("min.compaction.lag.ms"),
             max_lag_ms: config.long("max.compaction.lag.ms"),
@@ -80,7 +80,7 @@ impl LogConfig {
                 segment_ms: config.long("segment.ms"),
             },
             flush_interval: config.micros("flush.ms"),
-            retention: Retention {
+            retention: RetentionConfig {
                 delete: policy.contains(&"delete"),
                 bytes: config.long("retention.bytes"),
                 ms: config.long("retention.ms"),

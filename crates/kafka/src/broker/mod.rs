@@ -4,7 +4,7 @@ mod apis;
 mod cleanup;
 mod coordinator;
 mod disk;
-pub use disk::{Directory, Disk};
+pub use disk::{Disk, LogDirectory};
 mod fetch;
 mod fetcher;
 mod high_watermark;
@@ -105,7 +105,7 @@ pub struct Broker {
     produces: SortedMap<Ticket, DelayedProduce>,
     deletes: Vec<cleanup::DelayedDelete>,
     alter_in_flight: bool,
-    /// Whether a timer will send the next AlterPartition.
+    /// Whether the timer that sends the next AlterPartition request is set.
     alter_timer_set: bool,
     /// Whether an ISR change may be waiting to be sent.
     has_unsent_isr_change: bool,

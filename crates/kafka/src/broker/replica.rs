@@ -100,8 +100,8 @@ pub struct Replica {
     pub(crate) fetch_not_before: Micros,
     /// Whether fetching is stopped for this partition until the metadata changes.
     pub(crate) fetch_failed: bool,
-    /// Whether the follower must send OffsetForLeaderEpoch before it fetches, to learn where its latest epoch ends on the leader (KIP-101,
-    /// KIP-279).
+    /// Whether the follower must send OffsetForLeaderEpoch before it fetches. The response gives the end offset of the follower's latest
+    /// epoch in the leader's log (KIP-101, KIP-279).
     pub(crate) needs_epoch_end_offset: bool,
 }
 

@@ -1,7 +1,7 @@
 //! A broker's configuration, parsed and converted to the units used here.
 
 use super::share::ShareSettings;
-use super::truncation::Truncation;
+use super::truncation::TruncationProtocol;
 use super::zk::ZkSettings;
 use crate::config::Config;
 use crate::group::config::GroupConfig;
@@ -51,7 +51,7 @@ pub struct BrokerSettings {
     pub topic_defaults: Rc<Config>,
     /// Whether the high watermark stops advancing while the ISR is smaller than `min.insync.replicas`, as it does since Kafka 3.7.
     pub min_isr_gates_high_watermark: bool,
-    pub truncation: Truncation,
+    pub truncation: TruncationProtocol,
     pub groups: GroupConfig,
     pub transactions: TransactionConfig,
     pub share: ShareSettings,

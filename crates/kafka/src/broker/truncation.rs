@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 /// The protocol that a follower uses to find the offset to truncate its log to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Truncation {
+pub enum TruncationProtocol {
     /// `hw`: the follower truncates to its high watermark, as before Kafka 0.11.
     HighWatermark,
     /// `kip101`: the follower asks the leader where the follower's latest leader epoch ends, and truncates to that offset.
@@ -25,10 +25,10 @@ pub enum Truncation {
     Kip320,
 }
 
-impl Truncation {
+impl TruncationProtocol {
     /// Whether Fetch requests carry the current leader epoch, so that the leader can reject requests with an outdated epoch.
     pub(crate) fn fences_stale_fetches(self) -> bool {
-        self == Truncation::Kip320
+        self == TruncationProtocol::Kip320
     }
 }
 
@@ -39,10 +39,10 @@ impl Broker {
         let how = self.settings.truncation;
         let Some(r) = self.replicas.get_mut(partition) else { return };
         match how {
-            Truncation::HighWatermark if is_new_leader => truncate(r, r.high_watermark, out),
-            Truncation::Kip101 | Truncation::Kip279 if r.log.latest_epoch() < 0 => truncate(r, r.high_watermark, out),
-            Truncation::Kip101 | Truncation::Kip279 => r.needs_epoch_end_offset = true,
-            Truncation::HighWatermark | Truncation::Kip320 => {}
+            TruncationProtocol::HighWatermark if is_new_leader => truncate(r, r.high_watermark, out),
+            TruncationProtocol::Kip101 | TruncationProtocol::Kip279 if r.log.latest_epoch() < 0 => truncate(r, r.high_watermark, out),
+            TruncationProtocol::Kip101 | TruncationProtocol::Kip279 => r.needs_epoch_end_offset = true,
+            TruncationProtocol::HighWatermark | TruncationProtocol::Kip320 => {}
         }
     }
 
@@ -86,7 +86,7 @@ impl Broker {
             let own_end = r.log.end_offset();
             let to = match how {
                 _ if *end < 0 => r.high_watermark,
-                Truncation::Kip279 => {
+                TruncationProtocol::Kip279 => {
                     let (own, _) = r.log.epochs.end_offset_for(*found, own_end);
                     // If this replica's log lacks the epoch that the leader returned, truncate to an earlier epoch and ask again.
                     r.needs_epoch_end_offset = own >= 0 && own != *found;

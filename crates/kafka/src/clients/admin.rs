@@ -26,7 +26,7 @@ struct PendingCall {
 
 /// A simulated admin client. Each request is identified by the id that `submit` returns.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
-pub struct Admin {
+pub struct AdminClient {
     brokers: Vec<NodeId>,
     last_request_id: u64,
     broker_index: usize,
@@ -39,7 +39,7 @@ pub struct Admin {
     results: SortedMap<u64, Option<Exception>>,
 }
 
-impl Admin {
+impl AdminClient {
     pub fn set_brokers(&mut self, brokers: Vec<NodeId>) {
         self.brokers = brokers;
     }
@@ -115,7 +115,7 @@ impl Admin {
         }
     }
 
-    /// Sends a request to the broker found by the preceding lookup, which is the partition's leader or the group's coordinator.
+    /// Sends a request to the partition leader or group coordinator that the preceding lookup found.
     fn send_after_lookup(&mut self, now: Micros, id: u64, answer: &Response, out: &mut Effects) {
         let Some(request) = self.pending.get(&id).map(|asked| asked.request.clone()) else { return };
         let (named, request) = match (&*request, answer) {

@@ -12,8 +12,8 @@ pub struct Library {
 }
 
 impl Library {
-    /// Returns the error name that this library logs when a connection breaks before the response arrives, or `None` if the name is
-    /// unknown. Kafka has no error code for this case.
+    /// Returns the error name that this library logs for a broken connection, or `None` if the name is unknown. Kafka has no error code for
+    /// a connection that breaks before the response arrives.
     pub fn disconnect_error_name(&self) -> Option<&'static str> {
         match &*self.name {
             "apache-kafka-java" => Some("NETWORK_EXCEPTION"),

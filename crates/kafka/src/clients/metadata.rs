@@ -70,7 +70,7 @@ pub(crate) struct CachedTopic {
 struct NodeState {
     connected: bool,
     in_flight: usize,
-    /// The number of calls that failed with a lost connection, but whose failure replies have not reached the client yet.
+    /// The number of calls that failed with a lost connection. Each call is counted until its failure reply reaches the client.
     broken: usize,
     failures: u32,
     retry_at: Micros,
@@ -295,8 +295,8 @@ impl ClientMetadata {
         }
     }
 
-    /// Picks a broker for a request that any broker can handle (`NetworkClient.leastLoadedNode`). In order of preference, the broker's
-    /// connection is idle, busy, being established, or closed. Returns `None` while every broker is in its reconnect backoff.
+    /// Picks a broker for a request that any broker can handle (`NetworkClient.leastLoadedNode`). Prefers an idle connection, then a busy
+    /// one, then one being established, then a closed one. Returns `None` if all brokers are in reconnect backoff.
     pub(crate) fn least_loaded_node(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
         let count = self.brokers.len();
         let first = rng.below(count as u64) as usize;
@@ -353,7 +353,7 @@ impl ClientMetadata {
         None
     }
 
-    /// Clears the cached brokers and topics, but not the leader epochs, and starts again from the bootstrap servers (KIP-899).
+    /// Clears the cached brokers and topics, and starts again from the bootstrap servers (KIP-899). The cached leader epochs are kept.
     fn rebootstrap(&mut self, now: Micros) {
         self.brokers = self.bootstrap.clone();
         for node in &self.brokers {

@@ -101,7 +101,7 @@ fn is_duration(text: &str) -> bool {
 
 /// The requirement that an invalid configuration failed to meet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Expectation {
+pub enum ConfigRequirement {
     /// The name must be one that Kafka knows. `nearest` is the most similar known name, if any.
     Name { scope: Scope, nearest: Option<Text> },
     /// The value must have this type.
@@ -117,7 +117,7 @@ pub enum Expectation {
 pub struct ConfigError {
     pub name: Rc<str>,
     pub found: Rc<str>,
-    pub expected: Expectation,
+    pub expected: ConfigRequirement,
 }
 
 impl ConfigError {
@@ -132,14 +132,14 @@ impl ConfigError {
 pub fn check(scope: Scope, name: &str, value: &str) -> Result<(), ConfigError> {
     let error = |expected| Err(ConfigError { name: Rc::from(name), found: Rc::from(value), expected });
     let Some(key) = lookup(scope, name) else {
-        return error(Expectation::Name { scope, nearest: super::nearest_name(scope, name).map(Text::from) });
+        return error(ConfigRequirement::Name { scope, nearest: super::nearest_name(scope, name).map(Text::from) });
     };
     let value = value.trim();
     if !has_type(key, value) {
-        return error(Expectation::Type(key.kind));
+        return error(ConfigRequirement::Type(key.kind));
     }
     if !key.valid.accepts(key.kind, value) {
-        return error(Expectation::Valid(key.valid.clone()));
+        return error(ConfigRequirement::Valid(key.valid.clone()));
     }
     Ok(())
 }
@@ -189,32 +189,36 @@ impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Found \"{}\", expected ", format!("{}={}", self.name, self.found).escape_debug())?;
         match &self.expected {
-            Expectation::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => {
+            ConfigRequirement::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => {
                 f.write_str("a whole number of milliseconds")
             }
-            Expectation::Name { scope, .. } => write!(f, "a {} configuration", scope.label()),
-            Expectation::Type(ConfigType::Boolean) => f.write_str(r#""true" or "false""#),
-            Expectation::Type(ConfigType::Int) => f.write_str("a 32-bit integer"),
-            Expectation::Type(ConfigType::Long) => f.write_str("a 64-bit integer"),
-            Expectation::Type(ConfigType::Short) => f.write_str("a 16-bit integer"),
-            Expectation::Type(ConfigType::Double) => f.write_str("a decimal number"),
-            Expectation::Type(ConfigType::Class) => f.write_str("a class name"),
-            Expectation::Type(ConfigType::List) => f.write_str("comma-separated values"),
-            Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(ValidValues::Any) => f.write_str("a value"),
-            Expectation::Valid(ValidValues::NotEmpty) => f.write_str("a value that is not empty"),
-            Expectation::Valid(ValidValues::Range { low, high: None, .. }) => write!(f, "at least {low}"),
-            Expectation::Valid(ValidValues::Range { low, high: Some(high), also: None }) => write!(f, "a number from {low} to {high}"),
-            Expectation::Valid(ValidValues::Range { low, high: Some(high), also: Some(also) }) => {
+            ConfigRequirement::Name { scope, .. } => write!(f, "a {} configuration", scope.label()),
+            ConfigRequirement::Type(ConfigType::Boolean) => f.write_str(r#""true" or "false""#),
+            ConfigRequirement::Type(ConfigType::Int) => f.write_str("a 32-bit integer"),
+            ConfigRequirement::Type(ConfigType::Long) => f.write_str("a 64-bit integer"),
+            ConfigRequirement::Type(ConfigType::Short) => f.write_str("a 16-bit integer"),
+            ConfigRequirement::Type(ConfigType::Double) => f.write_str("a decimal number"),
+            ConfigRequirement::Type(ConfigType::Class) => f.write_str("a class name"),
+            ConfigRequirement::Type(ConfigType::List) => f.write_str("comma-separated values"),
+            ConfigRequirement::Type(ConfigType::String | ConfigType::Password) | ConfigRequirement::Valid(ValidValues::Any) => {
+                f.write_str("a value")
+            }
+            ConfigRequirement::Valid(ValidValues::NotEmpty) => f.write_str("a value that is not empty"),
+            ConfigRequirement::Valid(ValidValues::Range { low, high: None, .. }) => write!(f, "at least {low}"),
+            ConfigRequirement::Valid(ValidValues::Range { low, high: Some(high), also: None }) => {
+                write!(f, "a number from {low} to {high}")
+            }
+            ConfigRequirement::Valid(ValidValues::Range { low, high: Some(high), also: Some(also) }) => {
                 write!(f, "a number from {low} to {high}, or {also}")
             }
-            Expectation::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
+            ConfigRequirement::Valid(ValidValues::OneOf(valid) | ValidValues::OneOfAnyCase(valid)) => {
                 write!(f, "one of \"{}\"", valid.replace(',', ", "))
             }
-            Expectation::Valid(ValidValues::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
-            Expectation::Rule(rule) => f.write_str(rule),
+            ConfigRequirement::Valid(ValidValues::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
+            ConfigRequirement::Rule(rule) => f.write_str(rule),
         }?;
         match &self.expected {
-            Expectation::Name { nearest: Some(nearest), .. } => write!(f, ". Did you mean \"{nearest}\"?"),
+            ConfigRequirement::Name { nearest: Some(nearest), .. } => write!(f, ". Did you mean \"{nearest}\"?"),
             _ => f.write_str("."),
         }
     }

@@ -18,8 +18,8 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
-pub use check::{ConfigError, Expectation, ValidValues, check};
-pub use rules::{EffectiveProducer, check_broker, check_consumer, check_dynamic, check_group, check_producer, check_topic};
+pub use check::{ConfigError, ConfigRequirement, ValidValues, check};
+pub use rules::{EffectiveProducerConfig, check_broker, check_consumer, check_dynamic, check_group, check_producer, check_topic};
 
 /// Configurations as (name, value) pairs, in the order in which they were given.
 pub type Configs = Vec<(Rc<str>, Rc<str>)>;
@@ -191,7 +191,7 @@ pub fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
 
 /// Returns the known configuration name that is most similar to the unknown `name`.
 pub fn nearest_name(scope: Scope, name: &str) -> Option<&'static str> {
-    nearest::nearest(name, keys(scope).map(|key| key.name))
+    nearest::nearest_word(name, keys(scope).map(|key| key.name))
 }
 
 /// Configured values, with Kafka's defaults for everything else.

@@ -22,7 +22,7 @@ pub fn edit_distance(a: &str, b: &str) -> usize {
 
 /// Returns the known word most similar to `word`; on a tie, the earlier word in `known`. Returns `None` if no known word is close enough to
 /// suggest a typo.
-pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub fn nearest_word<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let word = word.to_ascii_lowercase();
     let length = word.chars().count();
     let allowed = (length / 3).max(if length > 2 { 2 } else { 1 });

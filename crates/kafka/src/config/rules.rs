@@ -2,27 +2,27 @@
 
 use std::rc::Rc;
 
-use super::{Config, ConfigError, Expectation, UpdateMode, lookup};
+use super::{Config, ConfigError, ConfigRequirement, UpdateMode, lookup};
 
 /// A producer's configuration once `ProducerConfig` has reconciled its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EffectiveProducer {
+pub struct EffectiveProducerConfig {
     /// The `acks` setting: 0, 1, or -1 for `all`.
     pub(crate) acks: i16,
-    /// Whether idempotence is on. If it is only on by default, it is silently disabled when `acks` or `retries` conflict with it.
+    /// Whether idempotence is enabled. Unless it was enabled explicitly, a conflicting `acks` or `retries` setting silently disables it.
     pub idempotent: bool,
     pub(crate) retries: i32,
     pub(crate) max_in_flight: i32,
-    /// `delivery.timeout.ms`. The default is raised to `linger.ms + request.timeout.ms` if it is less than that.
+    /// `delivery.timeout.ms`. If it is not set explicitly, it is at least `linger.ms + request.timeout.ms`.
     pub delivery_timeout_ms: i32,
 }
 
 fn rule_error(config: &Config, name: &str, rule: &'static str) -> ConfigError {
-    ConfigError { name: Rc::from(name), found: Rc::from(config.text(name)), expected: Expectation::Rule(rule.into()) }
+    ConfigError { name: Rc::from(name), found: Rc::from(config.text(name)), expected: ConfigRequirement::Rule(rule.into()) }
 }
 
 /// Checks a producer's configuration (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`, `KafkaProducer.configureDeliveryTimeout`).
-pub fn check_producer(config: &Config) -> Result<EffectiveProducer, ConfigError> {
+pub fn check_producer(config: &Config) -> Result<EffectiveProducerConfig, ConfigError> {
     let acks = match config.text("acks") {
         "0" => 0,
         "1" => 1,
@@ -59,7 +59,7 @@ pub fn check_producer(config: &Config) -> Result<EffectiveProducer, ConfigError>
         }
         delivery_timeout_ms = shortest;
     }
-    Ok(EffectiveProducer { acks, idempotent, retries, max_in_flight, delivery_timeout_ms })
+    Ok(EffectiveProducerConfig { acks, idempotent, retries, max_in_flight, delivery_timeout_ms })
 }
 
 /// Checks a consumer's configuration (`ConsumerConfig`, `Heartbeat`).

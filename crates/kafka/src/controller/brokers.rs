@@ -131,7 +131,7 @@ impl Controller {
         })
     }
 
-    /// Whether every active broker has read the metadata records that moved partition leadership away from the `stopping` broker.
+    /// Whether all active brokers have seen the leadership changes for the shutdown of the broker `stopping`.
     fn all_brokers_saw_shutdown(&self, stopping: i32) -> bool {
         let Some(offset) = self.contacts.get(&stopping).and_then(|c| c.controlled_shutdown_offset) else { return true };
         self.image

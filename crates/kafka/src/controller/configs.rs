@@ -114,9 +114,8 @@ pub fn report_not_simulated(scope: config::Scope, configs: &Configs, out: &mut E
     }
 }
 
-/// Validates a resource's new configurations together with its existing ones, `present` (`ControllerConfigurationValidator`). All errors in
-/// broker configurations are reported as INVALID_REQUEST, because in Kafka the broker validates them
-/// (`ConfigAdminManager.validateBrokerConfigChange`).
+/// Validates a resource's new configurations together with its existing ones, `present` (`ControllerConfigurationValidator`). An invalid
+/// broker configuration always gives INVALID_REQUEST, as in `ConfigAdminManager.validateBrokerConfigChange`.
 pub(crate) fn check_configs(
     resource: &ConfigResource,
     present: Option<&SortedMap<Rc<str>, Rc<str>>>,

@@ -11,8 +11,8 @@ use crate::record::{DirectoryId, TopicId, TopicPartition};
 use std::rc::Rc;
 
 impl Controller {
-    /// Returns the log directory of each replica, taken from the previous registration `was`. A replica without one gets its broker's
-    /// directory, if the broker has only one.
+    /// Returns each replica's log directory from the previous partition registration, `was`. An unassigned replica gets its broker's
+    /// directory if the broker has only one directory.
     pub(super) fn directories(&self, replicas: &[i32], was: &PartitionRegistration) -> Vec<DirectoryId> {
         let of = |id: &i32| match was.directory(*id) {
             DirectoryId::UNASSIGNED => self.image.brokers.get(id).map_or(DirectoryId::UNASSIGNED, |b| b.default_directory()),

@@ -58,7 +58,7 @@ pub struct BrokerContact {
     pub last_at: Micros,
     /// The metadata offset that the broker last reported.
     pub(crate) metadata_offset: i64,
-    /// The offset of the last metadata record at the time when the broker's controlled shutdown began.
+    /// The offset of the latest metadata record when the broker began its controlled shutdown.
     pub(crate) controlled_shutdown_offset: Option<i64>,
 }
 
@@ -91,7 +91,7 @@ pub struct Controller {
     /// Whether this is the active controller: it leads the quorum, and all records from earlier epochs are committed.
     pub is_active: bool,
     log: MetadataLog,
-    /// The committed metadata, which `image` may be ahead of. It is `None` unless this controller leads a quorum with other voters.
+    /// The committed metadata, which may lag behind `image`. It is set only while this controller leads a quorum of several voters.
     committed: Option<Rc<MetadataImage>>,
     batch: Vec<MetadataRecord>,
     delayed_fetches: Vec<DelayedMetadataFetch>,

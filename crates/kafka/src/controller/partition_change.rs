@@ -42,8 +42,7 @@ impl ElectionRules {
     }
 }
 
-/// Computes the change that brings a partition to a target state. `new` starts from the present state; callers
-/// then set what they want to change.
+/// Computes the change that brings a partition to a target state. Create a builder with `new`, set the target fields, and call `build`.
 pub struct PartitionChangeBuilder<'a> {
     pub partition: &'a PartitionRegistration,
     /// Whether a replica may be elected. Normally true for active brokers; some events make exceptions.
@@ -52,8 +51,8 @@ pub struct PartitionChangeBuilder<'a> {
     pub min_isr: usize,
     pub election: Election,
     pub elr_enabled: bool,
-    /// Whether the last known leader can be elected once ISR and ELR are empty. If true, `last_known_elr` holds that leader. If false, it
-    /// holds the last known ELR.
+    /// Whether the last known leader can be elected once ISR and ELR are empty. The flag also determines the contents of `last_known_elr`:
+    /// the last known leader if true, or the last known ELR if false.
     pub use_last_known_leader: bool,
     pub bump_leader_epoch_on_isr_shrink: bool,
     pub reassignment_awaits_all: bool,
@@ -268,8 +267,8 @@ pub fn broker_unregistered(
     concerned.then(|| remove_broker(partition, broker, false, rules, active)).flatten()
 }
 
-/// Computes the partition change for a broker that registered after an unclean shutdown and may have lost records. With ELR enabled, the
-/// broker leaves both ISR and ELR (KIP-966).
+/// Computes the partition change for a broker that registered after an unclean shutdown. The broker may have lost records, so with ELR
+/// enabled it leaves both ISR and ELR (KIP-966).
 pub fn broker_shut_down_uncleanly(
     partition: &PartitionRegistration,
     broker: i32,

@@ -176,8 +176,8 @@ impl StripedReplicaPlacer {
         }
         let mut rack = self.offset;
         let mut fruitless = 0;
-        // Stop after two rounds over the racks that yield no broker. After a shuffle, epoch numbers repeat, so a broker list may already be
-        // exhausted for this epoch.
+        // Stop after two rounds over the racks without finding a broker. This can happen after a shuffle: epoch numbers then repeat, so a
+        // broker list may already be exhausted for this epoch.
         while replicas.len() < wanted && fruitless <= 2 * count {
             let found = if first_rack == Some(rack) {
                 first_rack = None;
@@ -245,7 +245,7 @@ fn invalid(found: String) -> ApiError {
 
 /// The starting position for [`place_legacy`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LegacyStart {
+pub struct LegacyPlacementStart {
     /// The index of the broker that gets the first replica of partition 0.
     pub index: u32,
     /// The initial distance in the broker list between a partition's first replica and its followers.
@@ -254,10 +254,10 @@ pub struct LegacyStart {
     pub partition: u32,
 }
 
-impl LegacyStart {
+impl LegacyPlacementStart {
     pub(crate) fn random(brokers: usize, rng: &mut dyn RandomSource) -> Self {
         let brokers = brokers as u32;
-        LegacyStart { index: rng.below(brokers), shift: rng.below(brokers), partition: 0 }
+        LegacyPlacementStart { index: rng.below(brokers), shift: rng.below(brokers), partition: 0 }
     }
 }
 
@@ -267,7 +267,7 @@ pub fn place_legacy(
     brokers: &[(i32, Option<Rc<str>>)],
     partitions: i32,
     replication_factor: i32,
-    start: LegacyStart,
+    start: LegacyPlacementStart,
 ) -> Result<SortedMap<i32, Vec<i32>>, ApiError> {
     if partitions <= 0 {
         return Err((ErrorCode::InvalidPartitions, format!("Number of partitions must be larger than 0, found {partitions}.")));

@@ -54,7 +54,7 @@ pub struct VoterProgress {
     pub end_offset: i64,
     /// The time of the voter's last fetch, or 0 if it hasn't fetched in this epoch.
     pub last_fetch_at: Micros,
-    /// Whether this voter already counts toward the leader's current check that a majority is still fetching.
+    /// Whether this voter has fetched since the leader last confirmed that it still has a majority.
     counted: bool,
 }
 
@@ -75,8 +75,8 @@ pub struct Quorum {
     pub high_watermark: i64,
     /// The progress of the other voters, while this voter is the leader.
     pub others: Vec<VoterProgress>,
-    /// The time at which the current role times out. This is the election timeout, a follower's fetch timeout, or a leader's timeout for
-    /// receiving fetches from a majority.
+    /// The time at which the current role times out. Depending on the role, this is the election timeout, the follower's fetch timeout, or
+    /// the leader's check-quorum timeout.
     pub(super) deadline: Micros,
     /// The time at which the pending timer fires.
     pub(super) timer_at: Option<Micros>,
@@ -150,7 +150,7 @@ impl Quorum {
         }
     }
 
-    /// Returns the leader's next high watermark, which is the offset that a majority of voters has reached. It advances only once a
+    /// Returns the leader's next high watermark: the offset that a majority of voters has reached. The high watermark advances only once a
     /// majority has a record from the leader's own epoch (`LeaderState.maybeUpdateHighWatermark`).
     pub(super) fn next_high_watermark(&self, log: &MetadataLog) -> Option<i64> {
         let mut ends = vec![log.end_offset()];

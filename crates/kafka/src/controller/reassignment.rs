@@ -18,8 +18,8 @@ fn minus(a: &[i32], b: &[i32]) -> Vec<i32> {
 /// Completes a reassignment once the added replicas are in the ISR (`PartitionReassignmentReplicas.maybeCompleteReassignment`). If the
 /// number of replicas decreases or `awaits_all` is set, the retained replicas must be in the ISR too.
 ///
-/// If a new reassignment replaces a running one and adds no replicas, it inherits the old `adding` list. If it also removes a replica in
-/// that list, it never completes.
+/// A reassignment that replaces a running one and adds no replicas inherits the old `adding` list. Such a reassignment never completes if
+/// it removes a replica in that list.
 pub fn complete(removing: &[i32], adding: &[i32], replicas: &[i32], target_isr: &[i32], awaits_all: bool) -> Option<CompletedReassignment> {
     if removing.is_empty() && adding.is_empty() {
         return None;
@@ -59,8 +59,8 @@ pub fn start(
     builder.build()
 }
 
-/// Cancels a reassignment (PartitionReassignmentRevert). This fails if only added replicas are in sync, unless unclean elections are
-/// allowed.
+/// Cancels a reassignment (PartitionReassignmentRevert). If only the added replicas are in sync, cancelling requires an unclean election,
+/// and fails if that is not allowed.
 pub fn cancel(
     partition: &PartitionRegistration,
     rules: &ElectionRules,

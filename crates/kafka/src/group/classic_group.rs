@@ -69,7 +69,7 @@ pub struct ClassicGroup {
     pub(super) pending_sync: BTreeSet<Rc<str>>,
     /// Whether a member joined during the current initial rebalance delay.
     pub(super) new_member_added: bool,
-    /// The length of the current initial rebalance delay, and the maximum by which it can still be extended. Both are in milliseconds.
+    /// The initial rebalance delay in progress, as (length, maximum further extension), in milliseconds.
     pub(super) initial_delay: Option<(i64, i64)>,
     pub(super) join_stamp: u32,
     pub(super) join_deadline: Option<Micros>,

@@ -51,8 +51,8 @@ pub struct ConsumerGroupConfig {
     pub heartbeat_interval_ms: i32,
     /// `group.consumer.assignment.interval.ms`: the minimum time between two target assignments (KIP-1263, since 4.3).
     pub assignment_interval_ms: i64,
-    /// Whether a commit with an older member epoch is accepted for partitions that the member already owned in that epoch (KIP-1251, since
-    /// 4.3).
+    /// Whether an offset commit may carry an older member epoch (KIP-1251, since 4.3). The member must already have owned the committed
+    /// partitions in that epoch.
     pub has_assignment_epochs: bool,
     /// `group.consumer.assignors`; the first is the default.
     pub assignors: Vec<ServerAssignor>,

@@ -58,7 +58,7 @@ pub struct ConsumerGroup {
     pub(super) partition: i32,
     /// The group epoch, which increases whenever members, subscriptions or partition counts change.
     pub(super) epoch: i32,
-    /// The partition count of each existing subscribed topic, as of the group epoch.
+    /// The partition count of each subscribed topic that exists, recorded when the group epoch last changed.
     pub(super) topics: SortedMap<Topic, i32>,
     /// The group epoch that the target assignment belongs to.
     pub(super) target_epoch: i32,

@@ -159,7 +159,7 @@ impl ClassicGroup {
                 if self.select_protocol() != self.protocol {
                     return self.prepare_rebalance_or_complete_join(cx);
                 }
-                // The response waits for the write, not for a rebalance.
+                // This JoinGroup is answered when the new id is written, not when a rebalance completes.
                 if let Some(member) = self.members.get_mut(new) {
                     member.awaiting_join = None;
                 }
@@ -218,8 +218,8 @@ impl ClassicGroup {
         self.restart_session(old, cx);
     }
 
-    /// Responds to a restarted static member once its new id is written. If the member is the group leader and can't skip the assignment,
-    /// the response names the old id as the leader. This keeps the member from computing an assignment.
+    /// Responds to a restarted static member once its new id is written. A group leader that can't skip the assignment is told that its old
+    /// id is the leader, so that it does not compute an assignment.
     pub(super) fn on_static_rejoin_written(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut GroupContext) {
         if !self.members.contains_key(new) {
             return cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, new));
@@ -293,7 +293,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Completes the join phase if an expired member was the only one missing, even during the initial delay
+    /// Completes the join phase if all remaining members have joined, even during the initial delay. Called after a member has expired
     /// (GroupMetadataManager.removeMemberAndUpdateClassicGroup).
     pub(super) fn complete_join_if_all_joined(&mut self, cx: &mut GroupContext) {
         if self.state == GroupState::PreparingRebalance && self.all_joined() {

@@ -66,7 +66,7 @@ impl Group {
         }
     }
 
-    /// The time at which the session of the member with this client id expires.
+    /// The time at which a member's session expires. `client` is the member's client id.
     pub fn session_ends_at(&self, client: &str) -> Option<Micros> {
         let session = match &self.kind {
             GroupKind::Classic(group) => &group.members.values().find(|member| *member.client_id == *client)?.session,
@@ -125,8 +125,8 @@ impl Group {
         }
     }
 
-    /// Whether a committed offset has been unused for `retention_ms`. Retention normally starts when the group becomes empty. It starts at
-    /// the commit if no member subscribes to the topic, or if the consumer is not a group member.
+    /// Whether a committed offset has expired. `retention_ms` counts from the time a classic group became empty, or else from the commit.
+    /// Offsets of subscribed topics never expire.
     pub(super) fn has_expired(&self, of: &TopicPartition, committed: &CommittedOffset, now_ms: i64, retention_ms: i64) -> bool {
         let since = match &self.kind {
             GroupKind::Classic(group) if group.state == GroupState::Empty => group.empty_since_ms.unwrap_or(committed.timestamp_ms),

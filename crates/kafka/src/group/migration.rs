@@ -106,8 +106,8 @@ impl ClassicGroup {
 }
 
 impl ConsumerGroup {
-    /// Whether the group must be downgraded once `leaving` are removed: only classic members remain, and the configuration allows it
-    /// (validateOnlineDowngradeWithFencedMembers).
+    /// Whether removing the `leaving` members downgrades the group. It does if only classic members remain and the configuration allows
+    /// downgrades (validateOnlineDowngradeWithFencedMembers).
     pub(super) fn should_downgrade(&self, leaving: &[Rc<str>], cx: &GroupContext) -> bool {
         let mut staying = self.members.iter().filter(|(id, _)| !leaving.contains(id)).peekable();
         staying.peek().is_some()

@@ -21,8 +21,8 @@ mod transactions;
 use crate::java;
 pub use kind::Group;
 
-/// Returns the partition of `__consumer_offsets` that holds the group `id` (GroupCoordinatorService.partitionFor). `partitions` is that
-/// topic's partition count; if it is 0, the result is 0. Transactional ids map to `__transaction_state` the same way.
+/// Returns the partition of `__consumer_offsets` that holds the group `id` (GroupCoordinatorService.partitionFor). Returns 0 if the topic's
+/// partition count, `partitions`, is 0. Transactional ids map to `__transaction_state` the same way.
 pub fn partition_for(id: &str, partitions: u32) -> u32 {
     java::abs(java::string_hash(id)).checked_rem(partitions).unwrap_or(0)
 }

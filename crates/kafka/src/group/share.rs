@@ -127,8 +127,7 @@ impl ShareGroup {
         true
     }
 
-    /// Whether the subscribed topics have a partition that is initialized but not assigned to any member
-    /// (GroupMetadataManager.initializedAssignmentPending).
+    /// Whether any initialized partition of a subscribed topic is still unassigned (GroupMetadataManager.initializedAssignmentPending).
     fn has_unassigned_partitions(&self) -> bool {
         let assigned: BTreeSet<&TopicPartition> = self.metadata.members.values().flat_map(|member| &member.target).collect();
         self.metadata.initialized.iter().any(|(p, _)| self.topics.contains_key(&p.topic) && !assigned.contains(p))

@@ -28,8 +28,8 @@ pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: 
     }
 }
 
-/// Distributes `partitions` among `members`. Each member keeps its current partitions up to its quota. Current partitions for which
-/// `concerns` returns false are left alone.
+/// Distributes `partitions` among `members`. Each member keeps its current partitions up to its quota. A partition is only moved if
+/// `concerns` returns true for it.
 fn distribute(
     members: &[usize],
     partitions: &[TopicPartition],

@@ -42,8 +42,7 @@ impl GroupState {
     }
 }
 
-/// The session of a group member: its deadline and, in `armed`, the time of its pending timer. A heartbeat can move the deadline without
-/// scheduling a new timer.
+/// A group member's session deadline and its pending timer. A heartbeat can move the deadline without scheduling a new timer.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct MemberSession {
     pub(super) deadline: Micros,

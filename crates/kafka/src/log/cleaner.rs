@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 /// A topic's compaction settings: when logs are compacted, and how long tombstones are kept.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct Compaction {
+pub(crate) struct CompactionConfig {
     /// `min.cleanable.dirty.ratio`, in millionths.
     pub(crate) min_cleanable_dirty_ratio: i64,
     /// `min.compaction.lag.ms`.
@@ -21,7 +21,7 @@ pub(crate) struct Compaction {
 
 impl Log {
     /// Compacts the log if enough of it is dirty (`LogCleanerManager.grabFilthiestCompactedLog`). Returns the number of records removed.
-    pub(crate) fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: Compaction) -> usize {
+    pub(crate) fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: CompactionConfig) -> usize {
         let clean_to = self.clean_to.max(self.start_offset);
         let young = |segment: &super::segment::Segment| config.min_lag_ms > 0 && segment.largest_timestamp_ms > now_ms - config.min_lag_ms;
         let young = self.closed.iter().find(|segment| segment.base_offset >= clean_to && young(segment));

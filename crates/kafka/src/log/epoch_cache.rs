@@ -74,7 +74,7 @@ impl LeaderEpochCache {
         }
     }
 
-    /// Removes the epochs that end before `start_offset`, and moves the start of the epoch that contains this offset up to it.
+    /// Removes the epochs that end before `start_offset`. The epoch that contains `start_offset` then starts at that offset.
     pub fn truncate_from_start(&mut self, start_offset: i64) {
         let dropped = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         if let Some(last) = dropped.checked_sub(1) {

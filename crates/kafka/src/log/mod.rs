@@ -61,8 +61,8 @@ pub struct Log {
     active_segment: Segment,
     /// All records before this offset have been compacted (`cleaner-offset-checkpoint`).
     clean_to: i64,
-    /// Maps a batch's base offset to the time, in milliseconds, after which compaction may remove the batch's tombstones or transaction
-    /// marker (KIP-534).
+    /// The delete horizon of each batch in milliseconds, keyed by base offset (KIP-534). After that time, compaction may remove the batch's
+    /// tombstones or transaction marker.
     delete_horizons: SortedMap<i64, i64>,
     pub epochs: LeaderEpochCache,
     pub producers: ProducerStates,
@@ -211,8 +211,8 @@ impl Log {
         }
     }
 
-    /// Simulates a power loss, which discards the unflushed records. If `keep` is given, discards all records from that offset on instead.
-    /// The epoch cache is kept, because its checkpoint file is synced on every write.
+    /// Simulates a power loss, which truncates the log to offset `keep`, or to the flushed offset if `keep` is `None`. The epoch cache is
+    /// kept, because its checkpoint file is synced on every write.
     pub fn lose_power(&mut self, keep: Option<i64>) {
         let epochs = self.epochs.clone();
         self.truncate_to(keep.unwrap_or(self.flushed_to).max(self.start_offset));

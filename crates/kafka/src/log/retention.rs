@@ -5,7 +5,7 @@ use super::segment::Segment;
 
 /// A topic's retention settings.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct Retention {
+pub(crate) struct RetentionConfig {
     /// Whether `cleanup.policy` contains `delete`.
     pub(crate) delete: bool,
     /// `retention.bytes`; -1 for no limit.
@@ -16,7 +16,7 @@ pub(crate) struct Retention {
 
 impl Log {
     /// Deletes the segments that exceed the retention time or size, or that end before the log start offset.
-    pub(crate) fn delete_old_segments(&mut self, now_ms: i64, high_watermark: i64, retention: Retention) {
+    pub(crate) fn delete_old_segments(&mut self, now_ms: i64, high_watermark: i64, retention: RetentionConfig) {
         let start = self.start_offset;
         self.delete_segments(high_watermark, |_, end, is_active| !is_active && end <= start);
         if !retention.delete {

@@ -23,8 +23,8 @@ pub struct SharedChunks {
 #[derive(Debug, Default)]
 pub(super) struct ChunkCache {
     stored: OnceCell<Bytes>,
-    /// The cached hash. It is `None` if the chunk has records of simulated clients, whose timestamps make the hash depend on the current
-    /// time.
+    /// The cached hash, or `None` if the chunk has records of simulated clients. The hash of such records depends on the current time, so
+    /// it can't be cached.
     hash: OnceCell<Option<u64>>,
 }
 

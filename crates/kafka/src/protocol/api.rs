@@ -65,7 +65,7 @@ pub enum Api {
     Vote,
     BeginQuorumEpoch,
     EndQuorumEpoch,
-    // A scenario's `on` trigger cannot wait for this API or for any API listed after it.
+    // This API and all those below it cannot be used in a scenario's `on` trigger.
     LeaderAndIsr,
     UpdateMetadata,
     StopReplica,

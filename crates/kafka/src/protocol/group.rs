@@ -188,8 +188,8 @@ impl GroupRequest {
 }
 
 impl GroupResponse {
-    /// Returns an error response of the same type. Only JoinGroup, LeaveGroup, OffsetDelete and ConsumerGroupHeartbeat responses are
-    /// changed.
+    /// Converts a JoinGroup, LeaveGroup, OffsetDelete or ConsumerGroupHeartbeat response into an error response. Other responses are
+    /// returned unchanged.
     pub(crate) fn with_error(&self, error: ErrorCode) -> GroupResponse {
         match self {
             GroupResponse::ConsumerGroupHeartbeat { .. } => {

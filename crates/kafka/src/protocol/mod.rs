@@ -1,5 +1,5 @@
-//! The requests and responses between nodes, reduced to the fields that the simulation uses. They are the only way for nodes to learn about
-//! each other.
+//! The requests and responses between nodes, reduced to the fields that the simulation uses. Nodes learn about each other only through
+//! these messages.
 
 mod api;
 pub mod group;
@@ -94,7 +94,8 @@ pub struct FetchRequest {
 pub struct FetchedPartition {
     pub partition: TopicPartition,
     pub error: ErrorCode,
-    /// The leader's high watermark before this fetch advanced it (ReplicaManager.readFromLog), or -1 if there is an error.
+    /// The leader's high watermark, or -1 if there is an error. The value is read before this fetch can advance it
+    /// (ReplicaManager.readFromLog).
     pub high_watermark: i64,
     pub last_stable_offset: i64,
     /// The start of the leader's log.
@@ -276,8 +277,8 @@ pub struct BrokerRegistrationRequest {
 pub enum Request {
     /// Asks for the brokers and the given topics. If `topics` is empty, asks only for the brokers.
     Metadata { topics: Vec<Topic>, allow_auto_topic_creation: bool },
-    /// A read-only request from a stock client. When the response arrives, the server for stock clients reads the data from the broker's
-    /// state.
+    /// A read-only request from a stock client. The response carries no data; the server for stock clients reads the data directly from the
+    /// broker's state.
     Inquiry(ReadOnlyApi),
     /// Writes batches. `acks` is -1 (all), 0 or 1. `transactional_id` is set only in a transaction.
     Produce {
@@ -459,7 +460,7 @@ impl ProducedPartition {
     }
 }
 
-/// The leader of a partition, as a hint for a client that asked another broker (KIP-951).
+/// A partition's current leader and leader epoch. Sent as a hint to a client that contacted the wrong broker (KIP-951).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderIdAndEpoch {
     pub leader_id: i32,
@@ -487,7 +488,7 @@ impl ListedOffset {
 /// A response from one node to another. Large, rare payloads are boxed, since responses are moved more often than read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Response {
-    /// Confirms that a request without a response (acks=0) was written to the socket. It is generated locally, not sent by the peer.
+    /// Confirms that an acks=0 request was written to the socket. The peer sends no response, so this one is generated locally.
     Written,
     /// The request failed as a whole.
     Error(ErrorCode),

@@ -12,7 +12,7 @@ use std::rc::Rc;
 /// The protocol type of consumer groups. Other protocol types, such as Kafka Connect's, define their own byte formats.
 pub const CONSUMER_PROTOCOL_TYPE: &str = "consumer";
 
-/// The latest version of the format. From newer versions, only the known fields are read.
+/// The latest supported version of the format. When decoding a newer version, unknown fields are ignored.
 const VERSION: i16 = 3;
 
 /// The data that a joining member sends for one assignor (`ConsumerPartitionAssignor.Subscription`).

@@ -28,8 +28,8 @@ pub enum TransactionRequest {
     /// Requests a producer id and epoch, which fences earlier producers with this transactional id. A producer that recovers from an error
     /// sends its current id and epoch in `known` (KIP-360).
     InitProducerId { id: Rc<str>, timeout_ms: i32, known: Option<ProducerIdAndEpoch> },
-    /// Adds partitions to the transaction before anything is written to them. Partition leaders send this request on behalf of the producer
-    /// (KIP-890). Older producers send the request themselves; leaders then send it with `verify_only`.
+    /// Adds partitions to the transaction before they are written to. Partition leaders send this request on behalf of the producer
+    /// (KIP-890). An older producer adds its partitions itself, and the leaders only check them, with `verify_only`.
     AddPartitions { id: Rc<str>, producer: ProducerIdAndEpoch, verify_only: bool, partitions: Vec<TopicPartition> },
     /// Commits or aborts the transaction. Since version 5, this also bumps the producer's epoch (KIP-890).
     EndTxn { id: Rc<str>, producer: ProducerIdAndEpoch, commit: bool, bumps_epoch: bool },

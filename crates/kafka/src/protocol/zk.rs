@@ -22,7 +22,7 @@ pub struct WatchedZxids {
     pub(crate) log_dirs: i64,
 }
 
-/// A broker's request to ZooKeeper. There are no read requests: the data comes with the response to the watch that fired.
+/// A broker's request to ZooKeeper. There are no read requests: when a watch fires, its response carries the data.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkRequest {
     /// Creates a session if `session` is 0, or resumes an existing one.

@@ -136,7 +136,7 @@ pub struct TransactionMetadata {
     /// `transaction.timeout.ms` of the producer.
     pub timeout_ms: i32,
     pub state: TransactionState,
-    /// The partitions that belong to the transaction. While the transaction ends, only those that still need a marker.
+    /// The partitions in the transaction. While the transaction is ending, each partition is removed once its marker is written.
     pub partitions: BTreeSet<TopicPartition>,
     /// The time at which the first partition was added to the transaction, or -1.
     pub started_at_ms: i64,

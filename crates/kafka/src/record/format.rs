@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The size of a batch's header. The batch's length field does not count the header's first `LOG_OVERHEAD_BYTES` bytes.
+/// The size of a batch's header, including the first `LOG_OVERHEAD_BYTES` bytes, which the batch's length field does not count.
 pub const HEADER_BYTES: usize = 61;
 const LOG_OVERHEAD_BYTES: usize = 12;
 const MAGIC_OFFSET: usize = 16;
@@ -28,7 +28,7 @@ pub enum BatchParseError {
 
 /// The header of a record batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Header {
+pub struct BatchHeader {
     pub base_offset: i64,
     /// The size of the whole batch in bytes.
     pub size: usize,
@@ -56,12 +56,12 @@ pub struct EncodedRecord<'a> {
     pub value: Option<&'a [u8]>,
 }
 
-impl Header {
+impl BatchHeader {
     /// Reads the header of the batch at the start of `data`, and verifies the batch's checksum.
     ///
     /// # Errors
     /// Fails unless `data` starts with a complete, intact batch in format v2.
-    pub fn read(data: &[u8]) -> Result<Header, BatchParseError> {
+    pub fn read(data: &[u8]) -> Result<BatchHeader, BatchParseError> {
         if data.len() < HEADER_BYTES {
             return Err(BatchParseError::CutOff);
         }
@@ -71,13 +71,13 @@ impl Header {
             usize::try_from(length).ok().and_then(|length| length.checked_add(LOG_OVERHEAD_BYTES)).filter(|size| *size >= HEADER_BYTES);
         let size = size.filter(|_| data[MAGIC_OFFSET] == 2).ok_or(BatchParseError::NoBatch)?;
         let data = data.get(..size).ok_or(BatchParseError::CutOff)?;
-        let header = Header::fields(base_offset, size, &data[CRC_OFFSET..]).ok_or(BatchParseError::CutOff)?;
+        let header = BatchHeader::fields(base_offset, size, &data[CRC_OFFSET..]).ok_or(BatchParseError::CutOff)?;
         if crc32c::crc32c(&data[ATTRIBUTES_OFFSET..]) == header.crc { Ok(header) } else { Err(BatchParseError::Checksum) }
     }
 
-    fn fields(base_offset: i64, size: usize, rest: &[u8]) -> Option<Header> {
+    fn fields(base_offset: i64, size: usize, rest: &[u8]) -> Option<BatchHeader> {
         let mut fields = FieldReader(rest);
-        Some(Header {
+        Some(BatchHeader {
             base_offset,
             size,
             crc: fields.int32()? as u32,
@@ -93,9 +93,9 @@ impl Header {
     }
 
     /// Returns the header with its timestamps moved back by `by_ms`.
-    pub(crate) fn shifted_back(self, by_ms: i64) -> Header {
+    pub(crate) fn shifted_back(self, by_ms: i64) -> BatchHeader {
         let (base_timestamp_ms, max_timestamp_ms) = (self.base_timestamp_ms.wrapping_sub(by_ms), self.max_timestamp_ms.wrapping_sub(by_ms));
-        Header { base_timestamp_ms, max_timestamp_ms, ..self }
+        BatchHeader { base_timestamp_ms, max_timestamp_ms, ..self }
     }
 
     /// Parses the records from `data`, the uncompressed bytes after the header. Returns `None` if they are corrupt.

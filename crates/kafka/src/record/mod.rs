@@ -151,7 +151,7 @@ pub enum BatchKind {
     Abort,
 }
 
-/// A record batch (format v2). The leader sets offsets and leader epoch; the producer sets the rest.
+/// A record batch (format v2). The leader sets the offsets and the leader epoch; the producer sets all other fields.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RecordBatch {
     pub base_offset: i64,

@@ -1,6 +1,6 @@
-//! The compact serialization of Produce batches in recordings, which keeps little more than the cluster needs.
+//! The compact serialization of Produce batches in recordings. It omits most data that a replay doesn't need.
 
-use super::format::Header;
+use super::format::BatchHeader;
 use super::{BatchRecords, RecordBatch, TopicPartition};
 use bytes::Bytes;
 use serde::de::Error;
@@ -27,8 +27,8 @@ enum Contents {
     #[default]
     LeftOut,
     Bytes(Bytes),
-    /// A complete batch of a kind that stock clients never send, but that a stored world can have in flight. With this variant, the other
-    /// fields of `RecordedBatch` keep their defaults.
+    /// A complete batch, stored as it is. Stock clients never send such batches, but a stored world can have one in flight. The other
+    /// fields of `RecordedBatch` are then unused.
     Batch(RecordBatch),
 }
 
@@ -38,7 +38,7 @@ impl From<&RecordBatch> for RecordedBatch {
         if !batch.is_unmodified_client_batch() {
             return RecordedBatch::whole(batch);
         }
-        let Header { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
+        let BatchHeader { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
         let lasts_ms = sent.header.max_timestamp_ms.wrapping_sub(base_timestamp_ms);
         let records = sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes);
         let size = size as u32;
@@ -81,7 +81,7 @@ impl RecordedBatch {
             Contents::Bytes(bytes) => Some(bytes),
             Contents::Batch(batch) => return Some(batch),
         };
-        let header = Header {
+        let header = BatchHeader {
             base_offset: 0,
             size: size as usize,
             crc,

@@ -4,7 +4,7 @@
 //! bytes. The exception is compacted topics, for which a recording keeps the bytes.
 
 use super::compression::Compression;
-use super::format::{CONTROL_FLAG, EncodedRecord, HEADER_BYTES, Header, TRANSACTIONAL_FLAG};
+use super::format::{BatchHeader, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, TRANSACTIONAL_FLAG};
 use super::{BatchKind, BatchRecords, Record, RecordBatch};
 use crate::errors::ErrorCode;
 use bytes::Bytes;
@@ -13,9 +13,9 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-/// The maximum number of characters shown of a key or value.
+/// The maximum number of characters displayed for a key or value.
 const MAX_SHOWN_CHARS: usize = 2_000;
-/// The size of the largest batch whose bytes a recording always keeps.
+/// A recording always keeps the bytes of batches up to this size.
 const MAX_RECORDED_BATCH_BYTES: i32 = 512;
 /// The maximum record count of a batch. A batch that claims more is corrupt or malicious, and would be slow to iterate over.
 const MAX_RECORDS_PER_BATCH: i32 = 10_000_000;
@@ -25,7 +25,7 @@ const MAX_RECORDS_PER_BATCH: i32 = 10_000_000;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Parts")]
 pub struct RawRecords {
-    pub(super) header: Header,
+    pub(super) header: BatchHeader,
     /// The offset delta of each record, if compaction has removed some.
     deltas: Option<Rc<[i32]>>,
     /// Whether recordings keep the bytes, because the topic was compacted when the batch was sent.
@@ -37,7 +37,7 @@ pub struct RawRecords {
 }
 
 /// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, and the bytes if they are kept.
-type Parts = (Header, Option<Rc<[i32]>>, bool, Option<Bytes>);
+type Parts = (BatchHeader, Option<Rc<[i32]>>, bool, Option<Bytes>);
 
 impl Serialize for RawRecords {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -63,7 +63,7 @@ pub enum RecordsUnavailable {
 
 /// The decompressed records of a batch.
 pub(crate) struct DecompressedRecords {
-    header: Header,
+    header: BatchHeader,
     data: Vec<u8>,
 }
 
@@ -89,7 +89,7 @@ impl DecompressedRecords {
 }
 
 impl RawRecords {
-    fn new(header: Header, bytes: Option<Bytes>) -> RawRecords {
+    fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
         let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None };
         RawRecords { header, deltas: None, is_kept: false, bytes, placeholder: closed }
     }
@@ -130,7 +130,7 @@ impl RawRecords {
     pub(crate) fn decompress(&self) -> Result<DecompressedRecords, RecordsUnavailable> {
         let bytes = self.bytes.as_ref().ok_or(RecordsUnavailable::LeftOut)?;
         // The bytes of a recording are not compressed, whatever the client sent.
-        let header = Header::read(bytes).unwrap_or(self.header);
+        let header = BatchHeader::read(bytes).unwrap_or(self.header);
         let compression = Compression::from_attributes(header.attributes).ok_or(RecordsUnavailable::Unreadable(Compression::None))?;
         let data = compression.open(&bytes[HEADER_BYTES..]).filter(|data| header.records(data).is_some());
         Ok(DecompressedRecords { header, data: data.ok_or(RecordsUnavailable::Unreadable(compression))? })
@@ -152,10 +152,10 @@ impl RawRecords {
         let ahead_ms = opened.header.max_timestamp_ms - self.header.max_timestamp_ms;
         let left: Vec<&EncodedRecord> = records.iter().zip(stays).filter(|(_, stays)| **stays).map(|(record, _)| record).collect();
         let max_timestamp_ms = left.iter().map(|record| record.timestamp_ms).max().unwrap_or(opened.header.max_timestamp_ms);
-        let header = Header { count: left.len() as i32, max_timestamp_ms, ..opened.header };
+        let header = BatchHeader { count: left.len() as i32, max_timestamp_ms, ..opened.header };
         let bytes: Bytes = header.write(&left.iter().flat_map(|record| record.bytes).copied().collect::<Vec<u8>>()).into();
         let deltas = Some(left.iter().map(|record| record.offset_delta).collect());
-        let header = Header::read(&bytes).unwrap_or(header).shifted_back(ahead_ms);
+        let header = BatchHeader::read(&bytes).unwrap_or(header).shifted_back(ahead_ms);
         RawRecords { deltas, is_kept: true, ..RawRecords::new(header, Some(bytes)) }
     }
 }
@@ -168,14 +168,14 @@ impl RecordBatch {
     /// Returns CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong. Returns INVALID_RECORD if the header is invalid or
     /// there are extra bytes after the batch.
     pub fn from_bytes(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
-        let header = Header::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
+        let header = BatchHeader::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
         if header.size != bytes.len() {
             return Err(ErrorCode::InvalidRecord);
         }
         RecordBatch::from_header(header.shifted_back(ahead_ms), Some(bytes))
     }
 
-    pub(super) fn from_header(header: Header, bytes: Option<Bytes>) -> Result<RecordBatch, ErrorCode> {
+    pub(super) fn from_header(header: BatchHeader, bytes: Option<Bytes>) -> Result<RecordBatch, ErrorCode> {
         let is_whole = (1..=MAX_RECORDS_PER_BATCH).contains(&header.count) && header.last_offset_delta == header.count - 1;
         let is_numbered = header.producer_id < 0 || header.base_sequence >= 0;
         if !is_whole || !is_numbered || header.attributes & CONTROL_FLAG != 0 || Compression::from_attributes(header.attributes).is_none() {
@@ -199,8 +199,8 @@ impl RecordBatch {
         RecordBatch::from_header(sent.header, None).is_ok_and(|batch| batch == *self)
     }
 
-    /// Encodes the batch for a stock client whose clock is `ahead_ms` ahead of the cluster's. Returns the first 16 bytes, which contain the
-    /// offset and leader epoch set by the leader, and the remaining bytes. Returns `None` if a recording omitted the bytes.
+    /// Encodes the batch for a stock client whose clock is `ahead_ms` ahead of the cluster's. The result is split after byte 16; the first
+    /// part holds the base offset and leader epoch. Returns `None` if a recording omitted the bytes.
     pub fn to_bytes(&self, ahead_ms: i64) -> Option<([u8; 16], Bytes)> {
         const PREFIX_BYTES: usize = 16;
         let bytes = match &self.records {
@@ -221,7 +221,7 @@ impl RecordBatch {
             BatchKind::Transactional => TRANSACTIONAL_FLAG,
             BatchKind::Commit | BatchKind::Abort => TRANSACTIONAL_FLAG | CONTROL_FLAG,
         };
-        let header = Header {
+        let header = BatchHeader {
             base_offset: self.base_offset,
             size: 0,
             crc: 0,

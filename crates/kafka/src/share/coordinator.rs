@@ -120,7 +120,7 @@ impl ShareCoordinator {
 }
 
 /// Builds the record that stores a state, or a tombstone if `state` is `None`.
-pub(crate) fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
+pub(crate) fn state_record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
     let value =
         state.map(|state| format!("start={} epoch={} batches={}", state.start_offset, state.state_epoch, state.batches.len()).into());
     let typed = CoordinatorRecord::ShareState { key: key.clone(), state: state.cloned() };

@@ -65,7 +65,7 @@ struct InFlightState {
     /// The member that has acquired the record.
     member: Option<Rc<str>>,
     locked_until: Micros,
-    /// The member that held the record before the pending state change. It is restored if writing the change fails.
+    /// The member that held the record before the pending state change. If writing the change fails, this member gets the record back.
     former: Option<Rc<str>>,
     is_changing: bool,
 }
@@ -489,7 +489,7 @@ impl SharePartition {
         changes
     }
 
-    /// Completes the pending state `changes` if their write succeeded (`done`), or else rolls them back. Returns whether the start offset
+    /// Finishes a write of state `changes`: commits them if `done` is true, and otherwise rolls them back. Returns whether the start offset
     /// advanced.
     pub(crate) fn complete_write(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
         for batch in changes {

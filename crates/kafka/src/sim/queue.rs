@@ -17,7 +17,7 @@ pub struct Queue<E> {
     next: u64,
 }
 
-/// The width of the slot index, in a key's lowest bits. The next 40 bits are the sequence number, and the upper 64 the due time.
+/// The number of low bits in a heap key that hold the slot index. The next 40 bits are the sequence number, and the upper 64 the due time.
 const SLOT_BITS: u32 = 24;
 
 impl<E> Default for Queue<E> {

@@ -4,8 +4,8 @@ use litemap::LiteMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::ops::{Deref, DerefMut};
 
-/// A [`LiteMap`] that is collected by inserting one entry at a time. `LiteMap` itself collects by sorting, which would instantiate the sort
-/// for each of about 200 map types and take a sixth of the page's WebAssembly binary.
+/// A [`LiteMap`] whose `collect` inserts entries one at a time. `LiteMap`'s own `collect` sorts. Instantiating that sort for about 200 map
+/// types would take a sixth of the page's WebAssembly binary.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SortedMap<K, V>(LiteMap<K, V>);
 

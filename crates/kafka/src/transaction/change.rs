@@ -33,8 +33,8 @@ impl TransactionMetadata {
         self.producer.epoch >= i16::MAX - 1
     }
 
-    /// Whether InitProducerId may present the producer id in `known`. It must be the current id, or the previous id if the request is a
-    /// retry after the id was rotated.
+    /// Whether `known` is a valid producer id for InitProducerId. The current id is valid. The previous id is valid only in a retry after
+    /// the id was rotated.
     pub(super) fn is_valid_producer_id(&self, known: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == -1 || known.id == self.producer.id || known.id == self.previous_id && known.epoch >= i16::MAX - 1
     }

@@ -5,7 +5,7 @@
 
 use super::config::TransactionConfig;
 use crate::errors::ErrorCode;
-use crate::fact::{Fact, TransactionEnd};
+use crate::fact::{Fact, TransactionEndReason};
 use crate::group;
 use crate::group::effects::{AppendId, CoordinatorAppend};
 use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
@@ -61,7 +61,8 @@ enum WritePurpose {
 enum EndTrigger {
     /// The producer sent EndTxn.
     Producer(Ticket),
-    /// A new producer with the same transactional id sent InitProducerId. The producer must retry that request after the abort.
+    /// A new producer with the same transactional id sent InitProducerId. The open transaction is aborted, and the new producer must then
+    /// retry.
     Successor(Ticket),
     /// The transaction exceeded its timeout.
     Timeout,
@@ -407,14 +408,14 @@ impl TransactionCoordinator {
                 let by = match asker {
                     EndTrigger::Producer(ticket) => {
                         out.answers.push((ticket, TransactionResponse::Producer { error: none, producer: Some(next) }));
-                        TransactionEnd::Asked
+                        TransactionEndReason::Asked
                     }
                     EndTrigger::Successor(ticket) => {
                         let error = ErrorCode::ConcurrentTransactions;
                         out.answers.push((ticket, TransactionResponse::Producer { error, producer: None }));
-                        TransactionEnd::Fenced
+                        TransactionEndReason::Fenced
                     }
-                    EndTrigger::Timeout => TransactionEnd::TimedOut,
+                    EndTrigger::Timeout => TransactionEndReason::TimedOut,
                 };
                 out.facts.push(Fact::TransactionDecided { id: id.clone(), commit, by });
                 self.send_markers(&id, out);
@@ -427,7 +428,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Discards a state change whose write failed. The write is retried only if it was to complete a transaction.
+    /// Discards a state change whose write failed. Only the write that completes a transaction is retried.
     pub(crate) fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
         let Some(PendingWrite { id, purpose, .. }) = self.writes.remove(&append) else { return };
         if let Some(transaction) = self.transactions.get_mut(&id) {

@@ -2,7 +2,7 @@
 
 use super::Case;
 use super::value::{array, cases_from_array, first_mismatch, int, int32, ints};
-use kafka_sim::controller::placement::{LegacyStart, RandomSource, StripedReplicaPlacer, UsableBroker, place_legacy};
+use kafka_sim::controller::placement::{LegacyPlacementStart, RandomSource, StripedReplicaPlacer, UsableBroker, place_legacy};
 use kafka_sim::errors::ErrorCode;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
@@ -117,7 +117,7 @@ pub(crate) fn admin_utils(facts: &Value) -> Vec<Case> {
         let rack = |id: i32| fact["racks"][id.to_string()].as_str().map(Rc::from);
         let brokers: Vec<(i32, Option<Rc<str>>)> = ints(&fact["brokers"]).into_iter().map(|id| (id, rack(id))).collect();
         let fixed = int(fact, "fixedStartIndex") as u32;
-        let start = LegacyStart { index: fixed, shift: fixed, partition: int(fact, "startPartitionId").max(0) as u32 };
+        let start = LegacyPlacementStart { index: fixed, shift: fixed, partition: int(fact, "startPartitionId").max(0) as u32 };
         let found = match place_legacy(&brokers, int32(fact, "numPartitions"), int32(fact, "replicationFactor"), start) {
             Ok(placed) => placed.into_iter().map(|(partition, replicas)| (partition.to_string(), json!(replicas))).collect(),
             Err((error, found)) => json!(format!("{}: {found}", error.name())),

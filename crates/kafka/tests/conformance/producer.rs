@@ -78,7 +78,7 @@ fn adaptive(fact: &Value) -> (Value, Value) {
     let choose = |draw: u32| partitioner.next_partition(&all(partitions), partitions, draw);
     let expected = array(fact, "partitionForRandom0toN");
     let chosen: Vec<i32> = (0..expected.len() as u32).map(choose).collect();
-    // `randomRange` is the sum of the weights, so choices repeat after it.
+    // `randomRange` is the sum of the weights, so adding it to a random number must select the same partition.
     let again: Vec<i32> = match fact["randomRange"].as_u64() {
         Some(range) => (0..range as u32).map(|draw| choose(draw + range as u32)).collect(),
         None => chosen.clone(),

@@ -13,8 +13,8 @@ use std::rc::Rc;
 
 const BATCH_PREFIX: &str = "baseOffset: ";
 const PAYLOAD_PREFIX: &str = "payload: {";
-/// The maximum number of placeholder entries for a batch whose records the dump omits. The limit keeps a corrupt offset from exhausting
-/// memory. Real batches are smaller.
+/// The maximum number of placeholder entries per batch. Placeholders stand in for records that the dump omits. Real batches are smaller;
+/// the limit keeps a corrupt offset from exhausting memory.
 const MAX_UNPRINTED_RECORDS: i64 = 100_000;
 
 /// Parses the batch at the start of `text` into `entries`. Returns its size in bytes, or `None` if no batch is left.

@@ -44,7 +44,8 @@ pub struct IncidentEvent {
     pub to: usize,
     /// The start and end time, in milliseconds since the Unix epoch.
     pub times: (i64, i64),
-    /// The brokers whose state changed, in chronological order, as (broker id, last state change, index of that change).
+    /// The brokers whose state changed, in chronological order. Each entry is (broker id, its last `BrokerEvent`, index of that metadata
+    /// change).
     pub brokers: Vec<(i32, BrokerEvent, usize)>,
     pub controller: Option<i32>,
     /// The indices of the topics that were created.

@@ -18,4 +18,4 @@ mod wire;
 
 pub use past::{ChangeSubject, Incident, MetadataChange};
 pub use reader::{MetadataLogReader, ReadLogError};
-pub use source::{DamageKind, File, FileDamage};
+pub use source::{DamageKind, FileDamage, InputFile};

@@ -93,8 +93,7 @@ pub struct ConfigHistory {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectedController {
     pub id: i32,
-    /// The time at which the previous controller wrote its last record. `None` if the pause before this election may have been ordinary
-    /// idle time rather than an outage.
+    /// The time at which the previous controller wrote its last record. `None` if that controller may only have been idle, not down.
     pub(crate) silent_since: Option<i64>,
 }
 
@@ -121,7 +120,7 @@ pub struct MissingRange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Incident {
     pub moments: Vec<MetadataChange>,
-    /// How many of the first metadata changes come from a snapshot and make up the initial state.
+    /// The number of metadata changes that come from the initial snapshot. They are at the start of the history.
     pub initial_moments: usize,
     pub brokers: BTreeMap<i32, StateHistory<Option<BrokerRegistration>>>,
     pub topics: Vec<TopicHistory>,
@@ -318,8 +317,8 @@ impl Incident {
         brokers.chain(topics).chain(configs)
     }
 
-    /// Returns the object that a snapshot record declares. Returns `None` if the record declares a new topic or configuration, or declares
-    /// no object.
+    /// Returns the known broker, topic or configuration that a snapshot record refers to. Returns `None` for a new topic or configuration,
+    /// and for other kinds of record.
     fn subject(&self, record: &DecodedRecord) -> Option<ChangeSubject> {
         match record {
             DecodedRecord::RegisterBroker { broker, .. } => Some(ChangeSubject::Broker(*broker)),

@@ -3,7 +3,7 @@
 
 use super::past::{Incident, MissingRange};
 use super::record::DecodedRecord;
-use super::source::{DamageKind, File, FileDamage, LogFile, MetadataEntry, is_excerpt, log_files};
+use super::source::{DamageKind, FileDamage, InputFile, LogFile, MetadataEntry, is_excerpt, log_files};
 
 /// The reason why no history could be read from the files.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl MetadataLogReader {
     /// # Errors
     ///
     /// Fails if the files contain neither a segment nor a snapshot.
-    pub fn new(files: Vec<File>) -> Result<MetadataLogReader, ReadLogError> {
+    pub fn new(files: Vec<InputFile>) -> Result<MetadataLogReader, ReadLogError> {
         let count = files.len();
         let is_excerpt = files.iter().any(is_excerpt);
         let (snapshots, segments): (Vec<LogFile>, Vec<LogFile>) =
@@ -136,8 +136,8 @@ impl MetadataLogReader {
         true
     }
 
-    /// Loads the first snapshot that covers all offsets before `to`. If there is no such snapshot, loads the last snapshot, but only if it
-    /// is newer than the records read so far.
+    /// Loads the first snapshot that covers all offsets before `to`. Falls back to the last snapshot if that one is newer than the records
+    /// read so far.
     fn fill_gap_from_snapshot(&mut self, to: i64) {
         while !self.snapshots.is_empty() {
             let behind = self.snapshots.iter().position(|part| part.snapshot_end.is_some_and(|end| end >= to));
@@ -200,7 +200,7 @@ fn read_snapshot(part: &mut LogFile) -> Result<(Vec<DecodedRecord>, i64), FileDa
 /// # Errors
 ///
 /// Fails if the files contain no usable metadata log.
-pub fn read(files: Vec<File>) -> Result<Incident, ReadLogError> {
+pub fn read(files: Vec<InputFile>) -> Result<Incident, ReadLogError> {
     let mut reader = MetadataLogReader::new(files)?;
     while reader.advance(usize::MAX) {}
     reader.finish()

@@ -18,7 +18,7 @@ pub enum IncidentReplicaRole {
 }
 
 /// Returns the role of the broker's replica, or `None` if the broker has no replica of this partition.
-pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Option<IncidentReplicaRole> {
+pub fn replica_role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Option<IncidentReplicaRole> {
     if !state.replicas.contains(&broker) {
         return None;
     }
@@ -42,7 +42,7 @@ pub fn role_history(incident: &Incident, id: IndexedPartition, broker: i32) -> V
     for moment in moments {
         let after = moment + 1;
         let state = partition.after(after).filter(|_| removed.is_none_or(|removed| moment < removed));
-        let now = state.and_then(|state| role(state, broker, incident.is_active(broker, after)));
+        let now = state.and_then(|state| replica_role(state, broker, incident.is_active(broker, after)));
         let time = incident.moments.get(moment).map_or(0, |moment| moment.time).max(incident.times.0);
         // Changes with the same timestamp belong to one batch, so keep only the final role.
         roles.pop_if(|(before, _)| *before == time);

@@ -12,7 +12,7 @@ pub type IndexedPartition = (u32, i32);
 
 /// A period during which a condition held. `from` and `to` are milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Period {
+pub struct IncidentPeriod {
     pub from: i64,
     pub to: i64,
     /// The index of the metadata change that started the period, or `None` if the condition already held at the start of the log.
@@ -21,7 +21,7 @@ pub struct Period {
     pub ended: Option<usize>,
 }
 
-impl Period {
+impl IncidentPeriod {
     pub fn duration_ms(&self) -> i64 {
         self.to - self.from
     }
@@ -31,12 +31,12 @@ impl Period {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outage {
     pub partitions: Vec<IndexedPartition>,
-    pub span: Period,
+    pub span: IncidentPeriod,
 }
 
 /// How an election may have lost acknowledged records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Risk {
+pub enum ElectionRisk {
     /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if `acks=all` records may
     /// be among them. Such records are accepted only while `min.insync.replicas` is met.
     Unclean { from: i64, to: i64, all: bool },
@@ -51,7 +51,7 @@ pub struct RiskyElection {
     pub moment: usize,
     pub time: i64,
     pub leader: i32,
-    pub risk: Risk,
+    pub risk: ElectionRisk,
 }
 
 /// Why a broker became inactive.
@@ -75,7 +75,7 @@ pub enum AbsenceReason {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absence {
     pub broker: i32,
-    pub span: Period,
+    pub span: IncidentPeriod,
     pub reason: AbsenceReason,
     /// Whether the broker came back without restarting, which means that it was only paused or disconnected. `None` if the broker did not
     /// come back.
@@ -89,8 +89,7 @@ pub struct ControllerFailover {
     pub to: i32,
     pub moment: usize,
     pub time: i64,
-    /// The time at which the previous controller wrote its last record. `None` if the pause before the failover may have been ordinary idle
-    /// time.
+    /// The time at which the previous controller wrote its last record. `None` if that controller may only have been idle, not down.
     pub silent_since: Option<i64>,
 }
 
@@ -101,10 +100,9 @@ pub struct IncidentReport {
     pub offline: Vec<Outage>,
     /// Partitions that had a leader but fewer in-sync replicas than `min.insync.replicas`.
     pub under_min_isr: Vec<Outage>,
-    /// Replicated partitions with a single in-sync replica, which was enough because `min.insync.replicas` was 1.
+    /// Replicated partitions that had only one in-sync replica, but still accepted writes because `min.insync.replicas` was 1.
     pub single_in_sync: Vec<Outage>,
-    /// Whether some partitions in `single_in_sync` may have been below min ISR, because the log does not record their
-    /// `min.insync.replicas`.
+    /// Whether the log lacks `min.insync.replicas` for some partitions in `single_in_sync`. Those partitions may have been below min ISR.
     pub may_be_under_min_isr: bool,
     pub absences: Vec<Absence>,
     /// Racks whose brokers were all down at once while some other broker was up.
@@ -112,7 +110,7 @@ pub struct IncidentReport {
     /// Topics whose `min.insync.replicas` required every replica, so that losing any replica blocked `acks=all` writes.
     pub topics_needing_all_replicas: Vec<Rc<str>>,
     /// Periods during which no broker was active.
-    pub total_outages: Vec<Period>,
+    pub total_outages: Vec<IncidentPeriod>,
     pub controller_failovers: Vec<ControllerFailover>,
     /// Whether Kafka's default `min.insync.replicas` is assumed for some topic, because the log does not record the value.
     pub assumes_min_isr: bool,
@@ -160,7 +158,7 @@ impl IncidentReport {
                 let mut moments: Vec<usize> = past.iter().map(|(moment, _)| moment).chain(configured.iter().copied()).collect();
                 moments.sort();
                 moments.dedup();
-                let find = |found: &mut Vec<(Period, IndexedPartition)>, is_so: &dyn Fn(&PartitionRegistration, usize) -> bool| {
+                let find = |found: &mut Vec<(IncidentPeriod, IndexedPartition)>, is_so: &dyn Fn(&PartitionRegistration, usize) -> bool| {
                     let states =
                         moments.iter().map(|moment| (*moment, past.after(moment + 1).is_some_and(|state| is_so(state, moment + 1))));
                     found.extend(spans(incident, states, end).into_iter().map(|span| (span, id)));
@@ -168,7 +166,7 @@ impl IncidentReport {
                 find(&mut offline, &|state, _| state.leader == NO_LEADER);
                 let known = short.len();
                 find(&mut short, &|state, moments| state.leader != NO_LEADER && !min_isr.is_met(state, moments));
-                let needs_all = |(span, _): &(Period, IndexedPartition)| {
+                let needs_all = |(span, _): &(IncidentPeriod, IndexedPartition)| {
                     let moments = span.began.map_or(incident.initial_moments, |began| began + 1);
                     past.after(moments)
                         .is_some_and(|state| state.replicas.len() > 1 && min_isr.after(moments) >= Some(state.replicas.len()))
@@ -180,7 +178,7 @@ impl IncidentReport {
                 find(&mut alone, &|state, moments| {
                     state.leader != NO_LEADER && state.isr.len() == 1 && state.replicas.len() > 1 && min_isr.is_met(state, moments)
                 });
-                let is_known = |(span, _): &(Period, IndexedPartition)| {
+                let is_known = |(span, _): &(IncidentPeriod, IndexedPartition)| {
                     min_isr.after(span.began.map_or(incident.initial_moments, |began| began + 1)).is_some()
                 };
                 report.may_be_under_min_isr |= !alone[before..].iter().all(is_known);
@@ -203,14 +201,14 @@ impl IncidentReport {
 
     /// Returns the worst affected partition and the time of its problem, or `None` if no partition had one.
     pub fn worst_partition(&self) -> Option<(IndexedPartition, i64)> {
-        let lost = self.elections.iter().filter(|election| election.risk != Risk::Crashed);
+        let lost = self.elections.iter().filter(|election| election.risk != ElectionRisk::Crashed);
         let lost = lost.map(|election| (election.partitions[0], election.time));
         let outages = [&self.offline, &self.under_min_isr, &self.single_in_sync].into_iter().flatten();
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
     }
 
-    /// Returns, in order, the broker absences that began between the last time all brokers were up and the time `until`. `until` defaults
-    /// to the start of the first absence.
+    /// Returns the chain of overlapping broker absences that leads up to the time `until`, oldest first. `until` defaults to the start of
+    /// the first absence.
     pub fn absences_leading_up_to(&self, until: Option<i64>) -> Vec<&Absence> {
         let mut failures: Vec<&Absence> = self.absences.iter().filter(|absence| absence.span.began.is_some()).collect();
         // Sort by log position, not by time: several brokers can fail in one millisecond, and their order matters.
@@ -228,12 +226,12 @@ impl IncidentReport {
 
 /// Returns the periods during which a condition held, given the condition's value after each metadata change. Periods of zero length are
 /// dropped.
-fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<Period> {
+fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<IncidentPeriod> {
     let time = |moment: usize| incident.moments.get(moment).map_or(incident.times.1, |moment| moment.time);
-    let (mut spans, mut open): (Vec<Period>, Option<usize>) = (Vec::new(), None);
+    let (mut spans, mut open): (Vec<IncidentPeriod>, Option<usize>) = (Vec::new(), None);
     let mut close = |from: usize, ended: Option<usize>| {
         let began = (from >= incident.initial_moments).then_some(from);
-        let span = Period {
+        let span = IncidentPeriod {
             from: if began.is_some() { time(from) } else { incident.times.0 },
             to: ended.map_or(incident.times.1, time),
             began,
@@ -246,8 +244,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
     for (moment, is_so) in states {
         match open {
             None if is_so => open = Some(moment),
-            // A snapshot's next record can override a state from the same snapshot, so only changes after the initial snapshot end a
-            // period.
+            // The states within the initial snapshot can override each other, so only a change after that snapshot ends a period.
             Some(from) if !is_so && moment >= incident.initial_moments => {
                 close(from, Some(moment));
                 open = None;
@@ -262,10 +259,10 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
     spans
 }
 
-/// Groups partitions into outages: their periods must start at the same time and end within the same tenth of a second. The longest outage
-/// comes first.
-fn group_outages(mut found: Vec<(Period, IndexedPartition)>) -> Vec<Outage> {
-    let times = |span: &Period| (span.from, span.to / 100);
+/// Groups partitions into outages, longest first. Partitions share an outage if their periods start at the same time and end within the
+/// same tenth of a second.
+fn group_outages(mut found: Vec<(IncidentPeriod, IndexedPartition)>) -> Vec<Outage> {
+    let times = |span: &IncidentPeriod| (span.from, span.to / 100);
     found.sort_by_cached_key(|(span, id)| (times(span), *id));
     let mut outages: Vec<Outage> = Vec::new();
     for (span, id) in found {
@@ -303,7 +300,7 @@ fn risk(
     before: &PartitionRegistration,
     (moment, state): (usize, &PartitionRegistration),
     min_isr: &MinIsr,
-) -> Option<Risk> {
+) -> Option<ElectionRisk> {
     let leader = state.leader;
     let has_all = |state: &PartitionRegistration| state.isr.contains(&leader) || state.elr.contains(&leader);
     if leader == NO_LEADER || before.elr.contains(&leader) {
@@ -311,10 +308,10 @@ fn risk(
     }
     if before.isr.contains(&leader) {
         // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
-        return (before.leader == NO_LEADER && has_crashed(incident, leader, past, moment)).then_some(Risk::Crashed);
+        return (before.leader == NO_LEADER && has_crashed(incident, leader, past, moment)).then_some(ElectionRisk::Crashed);
     }
     if before.isr.is_empty() && before.last_known_elr == [leader] {
-        return Some(Risk::Crashed);
+        return Some(ElectionRisk::Crashed);
     }
     let earlier = || past.iter().rev().skip_while(|(other, _)| *other >= moment);
     let time = |moment: usize| incident.moments.get(moment).map_or(0, |moment| moment.time);
@@ -328,7 +325,7 @@ fn risk(
         None => from,
     };
     let all = without.iter().any(|(moment, state)| state.leader != NO_LEADER && min_isr.is_met(state, moment + 1));
-    Some(Risk::Unclean { from, to, all })
+    Some(ElectionRisk::Unclean { from, to, all })
 }
 
 /// Whether the broker has restarted without a controlled shutdown since the partition went offline.
@@ -342,8 +339,8 @@ fn has_crashed(incident: &Incident, broker: i32, past: &StateHistory<Rc<Partitio
 /// Merges elections with the same time, leader and risk. The worst risk comes first.
 fn group_elections(mut found: Vec<RiskyElection>) -> Vec<RiskyElection> {
     let rank = |election: &RiskyElection| match election.risk {
-        Risk::Unclean { from, to, all } => (0, !all, from, to),
-        Risk::Crashed => (1, false, 0, 0),
+        ElectionRisk::Unclean { from, to, all } => (0, !all, from, to),
+        ElectionRisk::Crashed => (1, false, 0, 0),
     };
     found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
     let mut elections: Vec<RiskyElection> = Vec::new();
@@ -412,7 +409,7 @@ fn failed_racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<
 }
 
 /// Returns the periods in which no broker was active, ignoring the time before the first broker became active.
-fn total_outages(incident: &Incident) -> Vec<Period> {
+fn total_outages(incident: &Incident) -> Vec<IncidentPeriod> {
     let mut changes: Vec<(usize, i32, bool)> =
         incident.brokers.iter().flat_map(|(id, past)| past.iter().map(|(moment, state)| (moment, *id, is_active(state)))).collect();
     changes.sort();

@@ -7,7 +7,7 @@ use super::report::IncidentReport;
 use crate::kafka::config::{self, Configs, Scope};
 use crate::kafka::metadata::registration::PartitionRegistration;
 use crate::kafka::record::is_internal;
-use crate::world::paste::{self, Paste};
+use crate::world::paste::{self, PastedCluster};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -19,7 +19,7 @@ const SETTLE_COMMANDS: &str = "wait 5s\nwait 1s\n";
 
 /// A scenario that builds the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Simulation {
+pub struct IncidentSimulation {
     pub scenario: String,
     /// The number of topics that were omitted because they did not fit.
     pub omitted_topics: usize,
@@ -31,16 +31,16 @@ pub struct Simulation {
 
 /// Builds a simulation of the cluster after the first `moments` changes. The topic `first` has priority if not all topics fit. Returns
 /// `None` if no broker is known.
-pub fn simulation_after_changes(incident: &Incident, moments: usize, first: Option<u32>) -> Option<Simulation> {
+pub fn simulation_after_changes(incident: &Incident, moments: usize, first: Option<u32>) -> Option<IncidentSimulation> {
     let (mut paste, left_out) = cluster(incident, moments, first);
     paste.renumber_brokers();
     let time = moments.checked_sub(1).and_then(|last| incident.moments.get(last)).map_or(incident.times.0, |moment| moment.time);
-    Some(Simulation { scenario: paste.scenario()? + SETTLE_COMMANDS, omitted_topics: left_out, time, failing: Vec::new() })
+    Some(IncidentSimulation { scenario: paste.scenario()? + SETTLE_COMMANDS, omitted_topics: left_out, time, failing: Vec::new() })
 }
 
 /// Builds a simulation of the cluster just before its worst outage, with a producer for the affected partition. Returns `None` if no broker
 /// failed or there was no topic.
-pub fn simulation_before_outage(incident: &Incident, report: &IncidentReport) -> Option<Simulation> {
+pub fn simulation_before_outage(incident: &Incident, report: &IncidentReport) -> Option<IncidentSimulation> {
     let worst = report.worst_partition();
     let failures = report.absences_leading_up_to(worst.map(|(_, time)| time));
     let began = failures.first()?.span;
@@ -58,14 +58,20 @@ pub fn simulation_before_outage(incident: &Incident, report: &IncidentReport) ->
     let (topic, partition) = hurt.filter(is_there).or_else(|| Some((paste.topics.first()?.name.clone(), 0)))?;
     let producer = format!("producer p1\nrate p1 {topic} 1/s partition={partition}\n");
     let failing = failing.into_iter().map(|broker| paste.brokers[broker].id).collect();
-    Some(Simulation { scenario: paste.scenario()? + &producer + SETTLE_COMMANDS, omitted_topics: left_out, time: began.from, failing })
+    Some(IncidentSimulation {
+        scenario: paste.scenario()? + &producer + SETTLE_COMMANDS,
+        omitted_topics: left_out,
+        time: began.from,
+        failing,
+    })
 }
 
 /// Returns the cluster after the first `moments` changes, and the number of omitted topics. The cluster keeps its original ids and topic
 /// order.
-fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, usize) {
+fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (PastedCluster, usize) {
     let brokers = incident.brokers.iter().filter_map(|(id, past)| Some((*id, past.after(moments)?.as_ref()?)));
-    let mut paste = Paste { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..Paste::default() };
+    let mut paste =
+        PastedCluster { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..PastedCluster::default() };
     paste.brokers = brokers.map(|(id, broker)| paste::PastedBroker { id, rack: broker.rack.clone() }).collect();
     paste.running = paste.brokers.iter().map(|broker| broker.id).filter(|id| incident.is_active(*id, moments)).collect();
     paste.has_elr =

@@ -41,7 +41,7 @@ pub struct FileDamage {
 
 /// A file supplied by the user, with as much of its path as is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct File {
+pub struct InputFile {
     pub path: String,
     pub data: Vec<u8>,
 }
@@ -52,15 +52,15 @@ pub fn is_dump(text: &str) -> bool {
 }
 
 /// Whether a file has the record lines of a dump but no batch headers.
-pub(super) fn is_excerpt(file: &File) -> bool {
+pub(super) fn is_excerpt(file: &InputFile) -> bool {
     std::str::from_utf8(&file.data).is_ok_and(|text| !text.contains("baseOffset: ") && dump::has_records(text))
 }
 
 /// The name of the directory that holds the metadata log.
 pub const METADATA_LOG_DIR: &str = "__cluster_metadata-0";
 
-/// Returns, for each path, whether it belongs to a metadata log. If any path is inside the metadata log's directory, paths outside it are
-/// ignored, because brokers keep their other logs next to it. A single file is accepted whatever its name.
+/// Returns, for each path, whether it belongs to a metadata log. If the metadata log's directory is among the paths, only its files are
+/// selected; the others are a broker's topic logs. A single file is accepted whatever its name.
 pub fn select_metadata_files(paths: &[String]) -> Vec<bool> {
     let in_folder = |path: &String| path.split(['/', '\\']).rev().nth(1) == Some(METADATA_LOG_DIR);
     let any = paths.iter().any(in_folder);
@@ -140,7 +140,7 @@ impl LogFile {
 }
 
 /// Splits the input files into snapshots and segments, sorted by offset.
-pub(super) fn log_files(files: Vec<File>) -> Vec<LogFile> {
+pub(super) fn log_files(files: Vec<InputFile>) -> Vec<LogFile> {
     let paths: Vec<String> = files.iter().map(|file| file.path.clone()).collect();
     let mut parts = Vec::new();
     for (file, is_read) in files.into_iter().zip(select_metadata_files(&paths)) {

@@ -183,8 +183,8 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Chan
     }
 }
 
-/// Whether another partition stayed offline even though it had an active replica for an unclean election. Only topics that do not override
-/// `unclean.leader.election.enable` are compared. If true, that setting cannot have caused this election.
+/// Whether another partition stayed offline although an unclean election was possible. That rules out `unclean.leader.election.enable` as
+/// the cause of this partition's election. Topics that override the setting are not compared.
 fn similar_partition_stayed_offline(incident: &Incident, id: IndexedPartition, moment: usize) -> bool {
     const UNCLEAN: &str = "unclean.leader.election.enable";
     let moments = incident.changes_in_same_batch(moment).end;

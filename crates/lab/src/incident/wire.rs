@@ -2,11 +2,11 @@
 
 use super::record::{self, DecodedRecord};
 use super::source::{DamageKind, MetadataEntry};
-use crate::kafka::record::format::{BatchParseError, COMPRESSION_MASK, CONTROL_FLAG, HEADER_BYTES, Header};
+use crate::kafka::record::format::{BatchHeader, BatchParseError, COMPRESSION_MASK, CONTROL_FLAG, HEADER_BYTES};
 
 /// Decodes the batch at the start of `data` into `entries`. Returns its size in bytes, or `None` if no batch is left.
 pub(super) fn read_batch(data: &[u8], entries: &mut Vec<MetadataEntry>) -> Result<Option<usize>, DamageKind> {
-    let header = match Header::read(data) {
+    let header = match BatchHeader::read(data) {
         Ok(header) => header,
         // A segment ends in zeros if it was preallocated or its host lost power.
         Err(_) if data.iter().all(|byte| *byte == 0) => return Ok(None),

@@ -148,7 +148,7 @@ fn action_changes(run: &Lab) -> Vec<Change> {
     let first = if run.setup_len() < commands.len() { run.setup_len() } else { 0 };
     let at = |index: Option<usize>| Some(&*commands.get(index?)?.command);
     let is_client = |command: Option<&Command>| matches!(command, Some(Producer { .. } | Consumer { .. } | Share { .. }));
-    // Changing a client's setting takes three commands: close the client, reopen it, and restart its stream of records.
+    // Changing a client's setting takes three commands: close the client, reopen it, and resume its sending.
     let reopens = |index: Option<usize>| matches!(at(index), Some(Close { .. })) && is_client(at(index.map(|index| index + 1)));
     let is_set_up = |index: usize, command: &Command| match command {
         Cluster(_) | World(_) | Broker { .. } | Topic { .. } | Config { .. } => true,

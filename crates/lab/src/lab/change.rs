@@ -5,7 +5,7 @@ use super::group_protocol::GroupProtocol;
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
 use crate::world::error::LineError;
-use crate::world::grammar::{Expected, ParseError};
+use crate::world::grammar::{ExpectedSyntax, ParseError};
 use std::fmt;
 use std::rc::Rc;
 
@@ -43,14 +43,14 @@ impl Change {
         let padded = |part: &str, before: usize| " ".repeat(before) + part;
         let command = |part: &str, before: usize| Command::parse(&padded(part, before)).map(Rc::new).map_err(LineError::Unreadable);
         let (change, found, at, expected) = if let Some(command_line) = line.strip_prefix(WITHOUT) {
-            (Change::Without(command(command_line, WITHOUT.len())?), command_line, WITHOUT.len(), Expected::OfThisRun)
+            (Change::Without(command(command_line, WITHOUT.len())?), command_line, WITHOUT.len(), ExpectedSyntax::OfThisRun)
         } else if let Some((other, of)) = line.split_once(INSTEAD_OF) {
             let at = other.chars().count() + INSTEAD_OF.len();
-            (Change::Instead { of: command(of, at)?, command: command(other, 0)? }, of, at, Expected::OfThisRun)
+            (Change::Instead { of: command(of, at)?, command: command(other, 0)? }, of, at, ExpectedSyntax::OfThisRun)
         } else {
             let (of, setting) = line.split_once(' ').filter(|(of, _)| !of.contains('=')).unzip();
             let setting = setting.unwrap_or(line).trim();
-            (Change::Setting { of: of.map(Rc::from), setting: setting.into() }, line, 0, Expected::Change)
+            (Change::Setting { of: of.map(Rc::from), setting: setting.into() }, line, 0, ExpectedSyntax::Change)
         };
         let unknown = || ParseError { column: at + 1, found: found.to_owned(), expected, nearest: None };
         let first = change.first_affected(run).and_then(|first| run.get(first)).ok_or_else(|| LineError::Unreadable(unknown()))?;
@@ -75,7 +75,7 @@ impl Change {
         }
     }
 
-    /// The value that the original run gives the changed setting, as `name=value`. `None` if the run does not set it explicitly.
+    /// The setting as the original run has it, formatted as `name=value`. `None` if that run does not set it explicitly.
     pub fn original_setting(&self, run: &[RecordedCommand]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
         let (name, _) = setting.split_once('=')?;

@@ -8,7 +8,7 @@ use super::why::is_informative;
 use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::account::{Account, AccountReport, ClientWait, ReportedClient};
+use crate::world::account::{ClientAccounting, ClientImpactReport, ClientWait, ReportedClient};
 use crate::world::trace::{TraceCause, TraceEntry};
 use crate::world::{Cluster, FIRST_CLIENT, World, canon};
 use records::RecordIndex;
@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-/// Facts within this duration of the end of the comparison are not reported as differences, because the other run may still produce them.
+/// Facts in the last `GRACE_DURATION` of a comparison are not reported as differences, because the other run may still produce them.
 const GRACE_DURATION: Micros = SECOND;
 
 /// One of two compared runs: `A` is the main run, and `B` is its twin or another recording.
@@ -49,7 +49,7 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
-    pub fn from_report(report: &AccountReport) -> RunMetrics {
+    pub fn from_report(report: &ClientImpactReport) -> RunMetrics {
         let groups = report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_)));
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
@@ -71,18 +71,18 @@ impl RunMetrics {
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
         let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
         counts(self) == counts(other)
-            && !differ_significantly(self.leaderless, other.leaderless)
-            && !differ_significantly(self.slowest_ack, other.slowest_ack)
+            && !durations_differ_significantly(self.leaderless, other.leaderless)
+            && !durations_differ_significantly(self.slowest_ack, other.slowest_ack)
     }
 }
 
 /// Whether two durations differ by more than random variation: one is at least twice as long and at least 10 ms longer.
-pub fn differ_significantly(one: Micros, other: Micros) -> bool {
+pub fn durations_differ_significantly(one: Micros, other: Micros) -> bool {
     let (short, long) = (one.min(other), one.max(other));
     long >= 2 * short && long - short >= SECOND / 100
 }
 
-/// How a fact of one run differs from the other run.
+/// The kind of difference between two runs. In the variants, "this run" is the run that contains the fact.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DifferenceKind {
     /// The other run has no such fact.
@@ -91,14 +91,14 @@ pub enum DifferenceKind {
     EarlyAck,
     /// An external client produces with this `acks` setting in this run only.
     Acks(i16),
-    /// Both runs have this producer's records, but their order differs from the given offset on.
+    /// Both runs contain this producer's records, but from `offset` on they are in a different order.
     Order {
         producer: NodeId,
         offset: i64,
         /// Whether the producer also sent the records in a different order.
         is_send_order_different: bool,
     },
-    /// The producer resent this record in this run, and the other run lost it.
+    /// In this run the producer resent the record. In the other run the record was lost.
     SentAgain(ResentRecord),
 }
 
@@ -119,30 +119,29 @@ pub struct RunDifference {
 pub struct Comparison {
     /// The metrics of run A and run B.
     pub metrics: [RunMetrics; 2],
-    /// The differences in chronological order. Of the facts about records, only the first of each kind is listed, because the later ones
-    /// are its consequences.
+    /// The differences in chronological order. For facts about records, only the first difference of each kind is listed, because later
+    /// ones follow from it.
     pub differences: Vec<RunDifference>,
-    /// Whether the change took effect so recently that its consequences are not reported as differences yet. The other run may still
-    /// produce the same facts.
+    /// Whether the change is too recent for its effects to be reported as differences. The other run may still produce the same facts.
     pub is_change_recent: bool,
 }
 
 /// The error for two recordings that have no topic in common. Holds the topics of each.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NothingInCommon(pub [Vec<Rc<str>>; 2]);
+pub struct NoCommonTopicError(pub [Vec<Rc<str>>; 2]);
 
 impl Comparison {
     /// Checks that two recordings share a topic, or that neither has any.
     ///
     /// # Errors
     /// Returns the topics of both recordings if they have no topic in common.
-    pub fn check_comparable(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
+    pub fn check_comparable(runs: [&Lab; 2]) -> Result<(), NoCommonTopicError> {
         let topics = runs.map(|run| {
             let topics = run.world().metadata().into_iter().flat_map(|image| image.topics.keys());
             topics.filter(|topic| !is_internal(topic)).cloned().collect::<Vec<Rc<str>>>()
         });
         let is_common = topics[0].iter().any(|topic| topics[1].contains(topic));
-        if is_common || topics.iter().all(Vec::is_empty) { Ok(()) } else { Err(NothingInCommon(topics)) }
+        if is_common || topics.iter().all(Vec::is_empty) { Ok(()) } else { Err(NoCommonTopicError(topics)) }
     }
 
     /// Compares the digests of two runs. `changed` holds the ids of each run's changed commands, which are not reported as differences.
@@ -175,7 +174,7 @@ struct Occurrence {
 #[derive(Clone, Debug, Default)]
 pub struct RunDigest {
     metrics: RunMetrics,
-    account: Account,
+    account: ClientAccounting,
     /// The occurrences of each fact, keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
     records: RecordIndex,
@@ -295,7 +294,7 @@ fn comparison_key(cluster: &Cluster, entry: &TraceEntry, records: &RecordIndex) 
         Some(FactSubject::Records(_, offsets)) if !matches!(fact, Fact::RecordAcknowledged { .. }) => Some(offsets),
         _ => None,
     };
-    // Omit the node for facts that another leader, controller or coordinator could equally have emitted.
+    // Leave the node out of the key if it doesn't matter which leader, controller or coordinator emitted the fact.
     let is_own = fact.subject().is_none()
         || entry.node.0 >= FIRST_CLIENT
         || matches!(fact, Fact::Truncated { .. } | Fact::DataLost { .. } | Fact::ReplicaFailed { .. });

@@ -1,7 +1,7 @@
 //! Builds the scenario of a new cluster from the values of a form.
 
 use crate::sim::SECOND;
-use crate::world::command::{Command, NewCluster, Placement, Rate, Send, SubscriptionSpec};
+use crate::world::command::{Command, NewCluster, Placement, Rate, SendSpec, SubscriptionSpec};
 use crate::world::grammar;
 use std::rc::Rc;
 
@@ -73,7 +73,7 @@ impl ClusterDraft {
         // Wait until the group is stable.
         commands.push(Command::Wait { duration: 8 * SECOND });
         for (producer, topic) in producers.into_iter().zip(names.iter().cycle()) {
-            let send = Send { topic: topic.clone(), partition: None, key: Some(KEYS.into()), value: None, count: None };
+            let send = SendSpec { topic: topic.clone(), partition: None, key: Some(KEYS.into()), value: None, count: None };
             commands.push(Command::Rate { producer, rate: Rate { count: 1, per: SECOND }, send });
         }
         commands.iter().map(|command| format!("{command}\n")).collect()

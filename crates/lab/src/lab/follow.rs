@@ -48,7 +48,7 @@ fn parse_instant(text: &str) -> Option<When> {
 
 impl Player {
     /// Creates a player that mirrors a remote run, given the run's scenario so far. The setup is simulated immediately, and the rest by
-    /// [`Lab::catch_up`].
+    /// `Lab::catch_up`.
     ///
     /// # Errors
     /// Returns the line number and the error if a line cannot be parsed or a setup command fails.
@@ -88,7 +88,7 @@ impl Lab {
         self.followed.is_some()
     }
 
-    /// Queues scenario lines that the remote process has recorded. [`Lab::catch_up`] simulates them.
+    /// Queues scenario lines that the remote process has recorded. `Lab::catch_up` simulates them.
     pub fn on_remote_lines(&mut self, lines: &str) {
         let Some(followed) = &mut self.followed else { return };
         match Script::parse(lines) {
@@ -121,7 +121,7 @@ impl Lab {
         let (at, run) = (at.min(self.playhead.world.now), &mut self.run);
         let Some(first) = run.snapshots.iter().rposition(|snapshot| snapshot.world.now <= at) else { return };
         let start = run.snapshots[first].clone();
-        // The stored world replaces the last dropped command.
+        // Replace all dropped commands with a single command that loads the stored world.
         let Some(gone) = start.applied.checked_sub(1).filter(|gone| *gone > 0) else { return };
         let world = Command::World(pack(&start.world.store()).into());
         run.commands.splice(..=gone, [RecordedCommand { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) }]);

@@ -19,7 +19,7 @@ pub enum GroupProtocol {
 
 impl GroupProtocol {
     /// The protocol of the group's newest member, or `None` if no consumer has ever subscribed.
-    pub fn of(world: &World, group: &str) -> Option<GroupProtocol> {
+    pub fn for_group(world: &World, group: &str) -> Option<GroupProtocol> {
         let member = members(world, group).last()?;
         let config = member.client.config();
         if config.uses_consumer_protocol {

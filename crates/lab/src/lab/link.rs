@@ -1,8 +1,8 @@
 //! Encodes a whole run in the fragment of a URL, as `1.PLAYHEAD.DATA` or `1.PLAYHEAD~VIEW.DATA`.
 //!
 //! - `1` is the format version.
-//! - PLAYHEAD is the time in microseconds since the start. A suffix such as `-2` means that only two of the steps and commands due at that
-//!   time have been executed.
+//! - PLAYHEAD is the time in microseconds since the start. Several steps and commands can be due at that time; a suffix such as `-2`
+//!   says how many of them have been executed.
 //! - VIEW is base64 and describes which parts of the page are open.
 //! - DATA is URL-safe base64. It holds a checksum of the scenario, a checksum of the final world, and the deflated scenario.
 //!
@@ -111,7 +111,7 @@ pub fn pack(text: &str, number: u16) -> String {
 /// Fails if the link cannot be decoded or its scenario cannot be run. A command that is rejected after the cluster was created only ends
 /// the run early.
 pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
-    let DecodedLink { scenario, playhead: place, view, end_state_checksum: linked } = read(link)?;
+    let DecodedLink { scenario, playhead: place, view, end_state_checksum: linked } = decode(link)?;
     let script = Script::parse(&scenario).map_err(LinkError::Scenario)?;
     let (mut player, ran) = Player::run(&script, MAX_LINK_STEPS);
     match &ran {
@@ -130,7 +130,7 @@ pub fn open(link: &str) -> Result<OpenedLink, LinkError> {
 ///
 /// # Errors
 /// Fails if the version is unknown, or if the link is damaged, truncated or too long.
-pub fn read(link: &str) -> Result<DecodedLink, LinkError> {
+pub fn decode(link: &str) -> Result<DecodedLink, LinkError> {
     let Some(rest) = link.strip_prefix("1.") else {
         return Err(LinkError::Version { found: link.split('.').next().unwrap_or_default().chars().take(20).collect() });
     };

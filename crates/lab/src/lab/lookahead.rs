@@ -8,7 +8,7 @@ use crate::world::trace::TraceEntry;
 /// How far ahead to search in simulated time. Kafka's longest relevant timers are five minutes.
 const MAX_LOOKAHEAD_DURATION: Micros = 600 * SECOND;
 
-/// The step limit and simulated-time limit of [`last_instant_before`], which must finish within one animation frame.
+/// The limits on how far [`last_instant_before`] looks ahead, in steps and in simulated time. It must finish within one animation frame.
 const MAX_STEPS_AT_ONCE: usize = 2_000;
 const MAX_DURATION_AT_ONCE: Micros = 10 * SECOND;
 
@@ -59,7 +59,7 @@ impl Lookahead {
     /// Searches at most `steps` further steps. Returns true if the search made progress.
     pub fn advance(&mut self, lab: &Lab, steps: usize) -> bool {
         let playhead = lab.playhead.position();
-        let commands = CommandPrefix::of(lab.commands());
+        let commands = CommandPrefix::from_commands(lab.commands());
         let is_ahead = |scout: &LookaheadFork| scout.from <= playhead && playhead < scout.at.position() + u64::from(!scout.is_found);
         let scout = match self.fork.take().filter(|scout| scout.commands == commands && is_ahead(scout)) {
             Some(scout) => self.fork.insert(scout),

@@ -29,7 +29,7 @@ pub struct TrackedMessage<T> {
     pub sent_at: Micros,
     /// The time at which the message arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// The time at which the message arrived or was lost, or else the time at which it was last seen in flight.
+    /// The time at which the message arrived or was lost. For a message in flight, the time at which it was last observed.
     pub seen_at: Micros,
     pub status: DeliveryStatus,
     /// The command or fact that caused the message to be sent.

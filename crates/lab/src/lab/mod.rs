@@ -68,7 +68,7 @@ struct RunHistory {
     commands: Vec<RecordedCommand>,
     /// How many leading commands are the setup.
     setup_len: usize,
-    /// How many of the first commands ran back to back, each as soon as the previous command had completed.
+    /// The number of leading commands that ran back to back, each starting when the previous one completed.
     sequential_len: usize,
     /// The indexes of the commands that are user actions; see [`is_user_action`].
     user_actions: Vec<usize>,
@@ -202,7 +202,7 @@ impl Lab {
         self.run.setup_len = opening.min(self.run.commands.len());
     }
 
-    /// How many of the first commands ran back to back, each as soon as the previous command had completed. These commands need no
+    /// The number of leading commands that ran back to back, each starting when the previous one completed. These commands need no
     /// timestamp in a scenario.
     pub fn sequential_len(&self) -> usize {
         self.run.sequential_len

@@ -4,8 +4,8 @@ use super::RecordedCommand;
 use crate::world::command::Command;
 use std::rc::Rc;
 
-/// Identifies the first commands of a run. Commands are compared by pointer, so commands from another branch of the run differ even if
-/// their text is the same.
+/// Identifies the first N commands of a run. Commands are compared by pointer, so two commands with the same text from different branches
+/// are not equal.
 #[derive(Clone, Debug)]
 pub struct CommandPrefix {
     count: usize,
@@ -14,7 +14,7 @@ pub struct CommandPrefix {
 }
 
 impl CommandPrefix {
-    pub fn of(commands: &[RecordedCommand]) -> CommandPrefix {
+    pub fn from_commands(commands: &[RecordedCommand]) -> CommandPrefix {
         CommandPrefix { count: commands.len(), last: commands.last().map(|recorded| recorded.command.clone()) }
     }
 
@@ -25,7 +25,7 @@ impl CommandPrefix {
 
     /// Whether `commands` begins with this prefix.
     pub fn is_prefix_of(&self, commands: &[RecordedCommand]) -> bool {
-        commands.get(..self.count).is_some_and(|first| CommandPrefix::of(first) == *self)
+        commands.get(..self.count).is_some_and(|first| CommandPrefix::from_commands(first) == *self)
     }
 }
 

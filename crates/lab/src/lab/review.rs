@@ -4,7 +4,7 @@ use super::why::WhyTarget;
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
-use crate::world::account::{Account, AccountReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::{Command, Promise};
 use crate::world::promise::PromiseVerdict;
 use crate::world::trace::TraceEntry;
@@ -12,31 +12,31 @@ use std::rc::Rc;
 
 /// The verdicts on a run's promises, and the report on its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Review {
+pub struct RunReview {
     /// The verdict on each promise, with broken promises first.
     pub verdicts: Vec<PromiseVerdict>,
-    pub report: AccountReport,
+    pub report: ClientImpactReport,
     /// The `on` commands that never fired. The faults that they would inject remain untested.
     pub never_fired: Vec<Rc<Command>>,
 }
 
-impl Review {
+impl RunReview {
     /// Checks `promises` against the run. If `promises` is empty, checks the default promises, which apply to every application.
-    pub fn new(promises: &[Promise], account: &Account, world: &World) -> Review {
+    pub fn new(promises: &[Promise], account: &ClientAccounting, world: &World) -> RunReview {
         let promises = if promises.is_empty() { &Promise::DEFAULTS } else { promises };
         let report = account.report(world);
         let mut verdicts: Vec<PromiseVerdict> = promises.iter().map(|promise| promise.evaluate(&report, world)).collect();
         verdicts.sort_by_cached_key(|verdict| verdict.is_kept);
-        Review { verdicts, report, never_fired: world.never_fired().cloned().collect() }
+        RunReview { verdicts, report, never_fired: world.never_fired().cloned().collect() }
     }
 
     /// Whether every promise was kept and every `on` command fired.
-    pub fn is_passed(&self) -> bool {
+    pub fn has_passed(&self) -> bool {
         self.verdicts.iter().all(|verdict| verdict.is_kept) && self.never_fired.is_empty()
     }
 
-    /// Returns the record or fact that the "Why?" panel should explain for a broken promise. The promise was broken between the worlds
-    /// `before` and `end`.
+    /// Returns the record or fact that the "Why?" panel should explain for a broken promise. `before` and `end` are the worlds at the start
+    /// and end of the reviewed period.
     pub fn why_target(&self, promise: &Promise, [before, end]: [&World; 2]) -> Option<WhyTarget> {
         let new = |(partition, position): (&TopicPartition, _)| {
             (!before.ledger.fate(partition, position).lost).then(|| WhyTarget::Record(partition.clone(), position))
@@ -48,7 +48,7 @@ impl Review {
         }
     }
 
-    /// The verdict of the first broken promise for which the time of the violation is known.
+    /// Returns the verdict of the first broken promise that has a known violation time.
     pub fn first_timed_violation(&self) -> Option<&PromiseVerdict> {
         self.verdicts.iter().filter(|verdict| !verdict.is_kept).find(|verdict| verdict.worst_case_time().is_some())
     }
@@ -62,18 +62,18 @@ pub fn promises(commands: &[RecordedCommand]) -> Vec<Promise> {
 }
 
 impl Lab {
-    pub fn review(&self) -> Review {
+    pub fn review(&self) -> RunReview {
         self.review_since(&World::new())
     }
 
     /// Reviews the part of the run after the earlier world `before`.
-    pub fn review_since(&self, before: &World) -> Review {
-        Review::new(&promises(self.commands()), &self.account_since(before), &self.world_at_end())
+    pub fn review_since(&self, before: &World) -> RunReview {
+        RunReview::new(&promises(self.commands()), &self.account_since(before), &self.world_at_end())
     }
 
-    /// The [`Account`] from the earlier world `before` to the end of the run.
-    pub fn account_since(&self, before: &World) -> Account {
-        let mut account = Account::begin(before);
+    /// Returns the client accounting for the part of the run after the earlier world `before`.
+    pub fn account_since(&self, before: &World) -> ClientAccounting {
+        let mut account = ClientAccounting::begin(before);
         let mut hear = |number: u64, entry: &Rc<TraceEntry>| {
             if number >= before.fact_count {
                 account.on_fact(number, entry);

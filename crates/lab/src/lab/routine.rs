@@ -102,7 +102,7 @@ impl<const N: usize> From<[Command; N]> for Routine {
 /// How many commands the `Display` output lists.
 const MAX_DISPLAYED_COMMANDS: usize = 6;
 
-/// Lists the first commands of the routine.
+/// Lists the routine's commands, at most `MAX_DISPLAYED_COMMANDS` of them.
 impl fmt::Display for Routine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let given = self.steps.iter().filter_map(|step| if let RoutineStep::Apply(command) = step { Some(command) } else { None });

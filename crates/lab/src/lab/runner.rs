@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 /// The default step budget of a run. Using it up takes seconds of real time, even in a browser.
 pub const DEFAULT_STEP_BUDGET: u64 = 10_000_000;
 
-/// How many steps of the budget are charged for each record that a command sends. Without this charge, one short command could send any
-/// number of records.
+/// The number of steps charged to the budget for each record that a command sends. Without this charge, one short command could send an
+/// unlimited number of records.
 const STEPS_PER_RECORD: u64 = 100;
 
 /// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.
@@ -74,7 +74,7 @@ impl ScenarioTarget for Lab {
 #[derive(Clone, Debug)]
 pub struct Runner<T> {
     pub target: T,
-    /// The output of each command, in order, up to the first command that has not completed.
+    /// The output of each command, in order. The list ends before the first command that has not completed.
     pub answers: Vec<Vec<String>>,
     /// The commands whose output has not been collected yet.
     waiting: VecDeque<CommandId>,
@@ -116,8 +116,8 @@ impl<T: ScenarioTarget> Runner<T> {
         Ok(())
     }
 
-    /// Simulates up to the time `when`, or until every command has completed if `when` is `None`. Does nothing if `when` has already
-    /// passed.
+    /// Simulates up to the position `when`, unless the run is already past it. If `when` is `None`, simulates until every command has
+    /// completed.
     pub fn run_until(&mut self, when: Option<When>) -> Result<(), LineError> {
         self.take_answers();
         if let Some(when) = when {
@@ -146,7 +146,7 @@ impl<T: ScenarioTarget> Runner<T> {
         if self.target.step() { Ok(()) } else { Err(LineError::NoAnswer { steps: self.step_budget }) }
     }
 
-    /// Charges the cost of one step or command, plus `steps`, to the budget.
+    /// Charges the budget for one simulation step or command, plus `steps` extra steps.
     fn spend(&mut self, steps: u64) -> Result<(), LineError> {
         // Each step or command scans all pending commands, so its cost grows with their number.
         let steps = steps + self.target.world().pending_command_count().max(1) as u64;

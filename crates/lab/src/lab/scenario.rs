@@ -4,7 +4,7 @@ use super::{Lab, RecordedCommand};
 use crate::world::command::Command;
 use std::fmt::Write;
 
-/// Prints recorded commands as a scenario. The first `in_turn` commands get no timestamp; see [`Lab::sequential_len`].
+/// Formats recorded commands as a scenario. The first N commands get no timestamp, where N is `in_turn`; see [`Lab::sequential_len`].
 pub fn format_scenario(commands: &[RecordedCommand], in_turn: usize) -> String {
     let mut text = String::new();
     for (index, RecordedCommand { when, command, .. }) in commands.iter().enumerate() {

@@ -175,8 +175,8 @@ impl Storm {
                 let unclean = self.allows_data_loss && self.rng.ratio(1, 3);
                 format!("elect {} t-{p}", if unclean { "unclean" } else { "preferred" })
             }
-            // Changing `min.insync.replicas` clears the ELR, so do it only in a healthy cluster. If the ISR then became empty, no clean
-            // election would be possible.
+            // Change `min.insync.replicas` only in a healthy cluster. The change clears the ELR, so no clean election would be possible if
+            // the ISR then became empty.
             20 if self.is_healthy() => {
                 let n = if self.allows_data_loss { 1 + self.below(3) } else { 2 + self.below(2) };
                 format!("config t min.insync.replicas={n}")
@@ -210,7 +210,7 @@ impl Storm {
                 3 => "commit tx".into(),
                 4 => "abort tx".into(),
                 5 => "offsets tx c1".into(),
-                // A producer with a fatal error can only be replaced.
+                // A producer cannot recover from a fatal error, so it has to be killed and reopened.
                 6 => "kill tx".into(),
                 7 => TRANSACTIONAL_PRODUCER.into(),
                 _ => format!("send tx t value=x count={}", 1 + self.below(4)),
@@ -218,8 +218,8 @@ impl Storm {
         }
     }
 
-    /// Generates a random `on` command. The command either injects `fault` when a request or fact occurs, or makes a request fail, get
-    /// dropped or be delayed.
+    /// Generates a random `on` command. Its action is either the command `fault`, or a fault that fails, drops or delays the triggering
+    /// request.
     fn random_trigger(&mut self, fault: &str) -> Option<String> {
         let rng = &mut self.trigger_rng;
         let all: Vec<&str> = trigger_names().collect();
@@ -300,7 +300,7 @@ impl Storm {
         for node in &nodes {
             self.run_command(&format!("start {node}"))?;
         }
-        // If the last ISR member came back with an empty disk, it is not elected until another broker is unfenced.
+        // The last ISR member may have come back with an empty disk. Such a broker is not elected until another broker is unfenced.
         for line in ["stop 1", "start 1", "wait 60s"] {
             self.run_command(line)?;
         }
@@ -322,7 +322,7 @@ const TRANSACTIONAL_PRODUCER: &str = "producer tx transactional.id=tx transactio
 pub struct StormStats {
     /// The number of steps executed and checked.
     pub steps: u64,
-    /// The number of acknowledged records that were required to survive, and did.
+    /// The number of acknowledged records whose durability was guaranteed. None of them was lost.
     pub promised: usize,
 }
 

@@ -29,7 +29,7 @@ pub enum TwinStopReason {
 #[derive(Clone, Debug)]
 pub struct Twin {
     pub change: Change,
-    /// The twin's recording. It equals the original run up to the first changed command.
+    /// The twin's recording. It is identical to the original run's recording up to the first changed command.
     pub lab: Lab,
     pub stopped: Option<TwinStopReason>,
     /// The ids of the changed commands, in the original run and in the twin.
@@ -46,12 +46,12 @@ pub struct Twin {
 }
 
 impl Twin {
-    /// Starts a twin just before the first changed command. Returns `None` if the run has not applied such a command yet.
+    /// Starts a twin just before the first command that `change` affects. Returns `None` if the run has not applied such a command yet.
     pub fn new(run: &Lab, change: Change) -> Option<Twin> {
         let first = change.first_affected(&run.commands()[..run.applied_count()])?;
         let knows = run.world().created.as_ref().is_some_and(|cluster| cluster.profile.has_consumer_protocol());
         let is_unknown = matches!(change, Change::Protocol { protocol: GroupProtocol::Consumer(_), .. }) && !knows;
-        let given = CommandPrefix::of(&run.commands()[..first]);
+        let given = CommandPrefix::from_commands(&run.commands()[..first]);
         let mut lab = run.clone();
         lab.seek_command(first);
         lab.branch();
@@ -107,7 +107,7 @@ impl Twin {
                 run.commands().get(self.replayed.count()).filter(|_| self.replayed.count() < run.applied_count() && self.awaited.is_none());
             match next {
                 Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.apply_next(run, recorded),
-                // Do not run an event that is due exactly at the playhead: a command at the same time may have to be applied first.
+                // Do not run an event that is due exactly at the playhead. A command with the same timestamp may have to be applied first.
                 None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
                     break;
@@ -123,8 +123,8 @@ impl Twin {
         is_changed
     }
 
-    /// Whether a newly created ZooKeeper cluster is ready, meaning that all brokers know each other. The `cluster` command completes only
-    /// seconds later, and waiting for that would delay the run's next commands.
+    /// Whether all brokers of a new ZooKeeper cluster know each other. The twin does not wait for the `cluster` command itself, because
+    /// that command completes seconds later and would delay the next commands.
     fn has_just_started(&self) -> bool {
         let world = self.lab.world();
         self.replayed.count() == 1
@@ -138,7 +138,7 @@ impl Twin {
         self.replayed.is_prefix_of(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
     }
 
-    /// Applies the run's next command, with the change if it is affected.
+    /// Applies the original run's next command to the twin. The command is modified first if the twin's change affects it.
     fn apply_next(&mut self, run: &Lab, recorded: &RecordedCommand) {
         let (command, index) = (&recorded.command, self.replayed.count());
         let sets_up = index < run.setup_len();
@@ -169,7 +169,7 @@ impl Twin {
         }
         // Do not wait for client commands to complete: the run's timestamps decide when the next command is applied.
         let makes_cluster = matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. });
-        self.replayed = CommandPrefix::of(&run.commands()[..=index]);
+        self.replayed = CommandPrefix::from_commands(&run.commands()[..=index]);
         self.awaited = self.awaited.filter(|_| makes_cluster && self.replayed.count() < run.setup_len());
         if sets_up {
             // The command belongs to the original run's setup, so it must not count as a user action in the twin.

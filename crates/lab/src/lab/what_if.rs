@@ -1,13 +1,13 @@
-//! "What if": the effect of a broker failure on each client. The failure is injected into a fork of the run, which keeps running until the
-//! cluster has recovered. An [`Account`] measures the impact.
+//! Answers "What if?": how would a broker failure affect each client? The failure is injected into a fork of the run, and the fork is
+//! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
-use crate::world::account::{Account, AccountReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::{Command, NodeName};
 use std::rc::Rc;
 
-/// The broker count from which a cluster is considered large. In a large cluster, a pair of brokers is examined only if they share a
+/// A cluster with at least this many brokers counts as large. In a large cluster, a pair of brokers is examined only if they share a
 /// partition.
 pub(crate) const LARGE_CLUSTER_BROKERS: usize = 13;
 /// The maximum time that a fork runs after the brokers have come back.
@@ -27,7 +27,7 @@ pub enum FailureMode {
     PowerLoss,
     /// Everything on the disk is lost.
     DiskLoss,
-    /// The brokers keep running, but can reach only one another.
+    /// The failing brokers keep running, but are cut off from all other nodes.
     CutOff,
 }
 
@@ -51,8 +51,8 @@ impl BrokerFailure {
         self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
     }
 
-    /// Returns the commands that inject this failure into `brokers` now. The commands that end the failure also start brokers that were
-    /// already down.
+    /// Returns the commands that inject this failure into `brokers` now. When the failure ends, all of these brokers are started, including
+    /// any that were already down.
     pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
         let node = |broker: i32| NodeName::Node(broker);
         let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_affect(world, *broker)).collect();
@@ -82,7 +82,7 @@ impl BrokerFailure {
 /// The impact of a failure, measured in a fork.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailureImpact {
-    pub report: AccountReport,
+    pub report: ClientImpactReport,
     /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
 }
@@ -120,22 +120,22 @@ pub struct WhatIfTable {
 #[derive(Clone, Debug)]
 pub struct Fork {
     pub(crate) world: World,
-    account: Account,
+    account: ClientAccounting,
     /// The time at which the failure ends, or `None` if it is permanent.
     back_at: Option<Micros>,
     ends_at: Micros,
     checked_at: Micros,
 }
 
-/// Drains the world's new facts into the account.
-fn drain_facts_into(account: &mut Account, world: &mut World) {
+/// Drains the world's new facts and passes them to `account`.
+fn drain_facts_into(account: &mut ClientAccounting, world: &mut World) {
     let facts = world.drain_facts();
     account.on_facts(world, &facts);
 }
 
 impl Fork {
     pub fn new(base: &World, failure: BrokerFailure, brokers: &[i32]) -> Fork {
-        let (mut world, mut account) = (base.clone(), Account::begin(base));
+        let (mut world, mut account) = (base.clone(), ClientAccounting::begin(base));
         for command in failure.commands(base, brokers) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
@@ -213,7 +213,8 @@ impl WhatIfTable {
         self.base.now
     }
 
-    /// Simulates at most `steps` steps for the first row in `wanted` that has no outcome yet. Returns false if there is no such row.
+    /// Finds the first row in `wanted` that has no outcome yet, and simulates it for at most `steps` steps. Returns false if there is no
+    /// such row.
     pub fn advance(&mut self, wanted: impl IntoIterator<Item = usize>, steps: usize) -> bool {
         let is_open = |at: &usize| self.rows.get(*at).is_some_and(|row| row.outcome.is_none());
         let Some(at) = wanted.into_iter().find(is_open) else { return false };

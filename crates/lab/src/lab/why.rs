@@ -1,4 +1,4 @@
-//! Answers "Why?": the chain of commands, timers and facts that led to something.
+//! Answers "Why?" by finding the chain of commands, timers and facts that led to an event or a state.
 
 mod question;
 
@@ -35,8 +35,7 @@ pub struct CauseStep {
     pub what: CauseKind,
     /// The producer's `acks` setting, if this step of the chain is a send or an acknowledgement.
     pub acks: Option<Rc<str>>,
-    /// The replicas that an unclean election skipped: they were unfenced, but the last known leader was elected without comparing their
-    /// logs.
+    /// The unfenced replicas that an unclean election skipped. The controller elected the last known leader without comparing logs.
     pub passed_over: Vec<i32>,
 }
 
@@ -97,7 +96,7 @@ pub enum CauseKind {
     Fact(Rc<TraceEntry>),
 }
 
-/// The sort key of a cause chain: the simulation step, then the command applied after that step, then [`Order`].
+/// The key that orders the entries of a cause chain. Its parts are the simulation step, the command applied after that step, and [`Order`].
 type SortKey = (u64, u64, Order);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -189,8 +188,8 @@ fn is_deferred(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
 }
 
-/// The time at which an acknowledged record was lost. This is the time at which a leader without the record took over, or the time of the
-/// append if an already deposed leader appended the record.
+/// The time at which an acknowledged record was lost. Usually this is the time at which a leader without the record took over. For a record
+/// that a deposed leader appended, it is the time of the append.
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
     let search = CauseSearch { lab, facts: lab.facts() };
     let (number, appended) = search.appended(partition, position)?;
@@ -234,7 +233,7 @@ fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
     }
 }
 
-/// The `acks` setting of a producer at `step`. The producer may have been reopened with another setting since.
+/// The `acks` setting that a producer had at the simulation step `step`. Its current setting may be different.
 fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
     let configs = lab.commands().iter().rev().skip_while(|recorded| recorded.step > step).find_map(|recorded| match &*recorded.command {
         Command::Producer { producer, configs } if **producer == *name => Some(configs),
@@ -370,7 +369,7 @@ impl<'a> CauseSearch<'a> {
         }
     }
 
-    /// The facts that explain why an external client gets no acknowledgements. For each partition, they are the failure and the leader's
+    /// The facts that explain why an external client gets no acknowledgements. Each partition contributes its failure and its leader's
     /// latest append.
     fn missing_acks(&self, node: NodeId) -> Vec<NumberedFact<'a>> {
         let (end, client) = (self.facts.next_number(), self.lab.world().outside_client(node));
@@ -406,7 +405,7 @@ impl<'a> CauseSearch<'a> {
         }
     }
 
-    /// The fault that kept a record sent with acks=0 from reaching the leader's log.
+    /// Finds the fault that prevented an acks=0 record from reaching the leader's log.
     fn unacked_loss_cause(&self, (sent, entry): NumberedFact, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         let leader = self.leader(sent, partition)?;
         let is_trouble = |e: &TraceEntry| match &e.fact {
@@ -443,7 +442,7 @@ impl<'a> CauseSearch<'a> {
         Some(self.replicas(partition).into_iter().filter(is_there).collect())
     }
 
-    /// The fact in which the producer sent the record.
+    /// Finds the fact that reports the sending of this record.
     fn sent(&self, before: u64, id: RecordId) -> Option<NumberedFact<'a>> {
         self.latest(before, |e| matches!(&e.fact, Fact::RecordSent { record, .. } if *record == id))
     }
@@ -476,7 +475,7 @@ impl<'a> CauseSearch<'a> {
         found
     }
 
-    /// The fact in which the new leader replicated the last acknowledged record before the old leader failed.
+    /// Finds the fact that shows the new leader replicating the last acknowledged record, before the old leader failed.
     fn replication_before_failover(&self, (elected, entry): NumberedFact, partition: &TopicPartition) -> Option<NumberedFact<'a>> {
         let Fact::LeaderElected { from: 0.., to, leader_epoch, .. } = entry.fact else { return None };
         let kept = self.lab.world().ledger.failover(partition, leader_epoch)?.kept?;
@@ -509,14 +508,14 @@ impl<'a> CauseSearch<'a> {
         }
     }
 
-    /// The fact in which a leader appended the record.
+    /// Finds the fact that reports the leader's append of this record.
     fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<NumberedFact<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
         self.latest_of(partition, self.facts.next_number(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
     }
 
-    /// The fact that reports the election of a leader that lacks the record. The election comes before the append if the old leader had not
-    /// learned of it yet.
+    /// Finds the election of a leader that lacks the record. This election can precede the append, because a deposed leader keeps appending
+    /// until it learns of the election.
     fn loss(
         &self,
         appended: u64,
@@ -533,7 +532,7 @@ impl<'a> CauseSearch<'a> {
         earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
     }
 
-    /// The history of a record. For a lost record, includes the election that lost it and the fact that removed its last copy.
+    /// The history of a record. For a lost record, the history includes the election that caused the loss and the removal of the last copy.
     fn record_history(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<NumberedFact<'a>> {
         let OffsetAndEpoch { epoch, offset } = position;
         let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
@@ -603,7 +602,7 @@ impl<'a> CauseSearch<'a> {
         if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
     }
 
-    /// The id of the command that sent a record, for a send that had to wait for metadata.
+    /// The id of the command that sent a record. This is needed if the send had to wait for metadata.
     fn sending_command(&self, entry: &TraceEntry) -> Option<u64> {
         let name = self.lab.world().name(entry.node);
         let is_it = |command: &Command| sender(command) == Some(&name);
@@ -611,8 +610,8 @@ impl<'a> CauseSearch<'a> {
         Some(sent.id.0)
     }
 
-    /// Finds the causes of a fact that did not arrive as a message. Such a cause is a fault that made a node unreachable, or an earlier
-    /// change that the node has only now noticed.
+    /// Finds the causes of a fact that no message led to directly. One example is a fault that made a node unreachable. Another is an
+    /// earlier change that the node has only now noticed.
     fn indirect_causes(&self, (number, entry): NumberedFact<'a>) -> Vec<NumberedFact<'a>> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
@@ -732,7 +731,7 @@ impl<'a> CauseSearch<'a> {
         self.latest(number, |e| id(e) == Some(own)).filter(|(_, e)| e.node != entry.node)
     }
 
-    /// The fact in which the consumer's group previously read `offset`.
+    /// Finds the fact that reports an earlier read of `offset` by the consumer's group.
     fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
         let group = self.lab.world().consumer(node)?.group.as_ref()?;
         let members = self.lab.members_since(group);
@@ -748,8 +747,8 @@ impl<'a> CauseSearch<'a> {
         })
     }
 
-    /// The cause of a state change of a share group's record. This is the stop or disconnection of the member that held the record, or else
-    /// the record's previous state change.
+    /// Finds why a record changed state in a share group. If the member holding the record stopped or disconnected, that is the cause.
+    /// Otherwise the cause is the record's previous state change.
     fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<NumberedFact<'a>> {
         let Fact::RecordsShared { group, partition, first_offset, member, change, .. } = fact else { return None };
         if let (ShareChange::MemberGone, Some(member)) = (change, member) {
@@ -767,7 +766,7 @@ impl<'a> CauseSearch<'a> {
         })
     }
 
-    /// The controller's decision about a broker that caused this partition change. Both facts are in the same simulation step.
+    /// Finds the controller decision that caused this partition change. The decision is about a broker, and is in the same simulation step.
     fn decision(&self, (number, entry): NumberedFact) -> Option<NumberedFact<'a>> {
         let is_same = |(_, e): &NumberedFact| (e.step, e.node) == (entry.step, entry.node);
         let earlier = self.before(number).take_while(is_same);

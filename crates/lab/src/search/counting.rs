@@ -1,4 +1,4 @@
-//! Answers "How likely is it?" for the page: counts losses over many runs of a plan, alternating between the current `acks` setting and the
+//! Answers "How likely is it?" by counting losses over many runs of a plan. The runs alternate between the current `acks` setting and the
 //! opposite one. The user can open any of the runs.
 
 use super::SearchError;
@@ -18,7 +18,8 @@ pub struct LossCount {
     /// The setting as text, such as `acks=all`. Empty if no producer is running.
     pub setting: String,
     pub runs: usize,
-    /// The time of the first loss in each run that lost an acknowledged record. The times are relative to the start of the run, and sorted.
+    /// The time of the first loss of an acknowledged record, with one entry per run that had a loss. The times are relative to the start of
+    /// the run, and sorted.
     pub lost_at: Vec<Micros>,
 }
 
@@ -32,8 +33,8 @@ pub struct LossCountJob {
     opened_runs: usize,
     /// The run to be shown next.
     run_to_open: Option<TrialOutcome>,
-    /// The index of the opened run's setting, and the bisection that locates the run's point of no return. `None` if no bisection is in
-    /// progress.
+    /// The bisection in progress, if any. It locates the point of no return of the opened run. The number is the index of that run's
+    /// setting.
     bisection: Option<(usize, PointOfNoReturn)>,
 }
 
@@ -66,7 +67,7 @@ impl LossCountJob {
         self.bisection = odds.start_bisection(outcome).map(|turn| (of, turn));
     }
 
-    /// Works for one time slice. Returns `None` once all runs are counted, or while counting is stopped.
+    /// Advances the job for one time slice. Returns `None` if all runs are counted or counting is stopped.
     pub(super) fn advance(&mut self, clock: &TimeSlice) -> Option<JobProgress> {
         if let Some(outcome) = self.run_to_open.take() {
             return Some(JobProgress::Opened(outcome));

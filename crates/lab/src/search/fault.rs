@@ -131,8 +131,8 @@ impl fmt::Display for CandidateFault {
 }
 
 impl CandidateFault {
-    /// Returns every fault of the given kinds that affects one of `nodes` or a network link between two of them. At least one end of such a
-    /// link must be a broker.
+    /// Returns all candidate faults of the given kinds. Each fault affects one of `nodes`, or a network link between two of them. Only
+    /// links with a broker at one or both ends are included.
     pub(crate) fn all(world: &World, kinds: &[FaultKind], nodes: &[NodeId]) -> Vec<CandidateFault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
@@ -189,9 +189,8 @@ impl CandidateFault {
         CandidateFault { kind, nodes: vec![a, b], begin, end, reaction_time: reaction_time(world, kind) }
     }
 
-    /// The interval between the injection times that are tried while messages can race with the fault. It is one message latency, or half
-    /// of that for a run's first fault: jitter can make the window for a loss shorter than one latency, and first faults are few enough to
-    /// try more often.
+    /// The interval between injection times while messages can race with the fault. It is one message latency. A run's first fault uses
+    /// half that interval, because jitter can shorten the window for a loss and first faults are few.
     pub(super) fn injection_spacing(&self, is_first: bool) -> Micros {
         (self.reaction_time / REACTION_HOPS / if is_first { 2 } else { 1 }).max(1)
     }

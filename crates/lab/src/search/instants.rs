@@ -9,8 +9,8 @@ use crate::world::command::When;
 use crate::world::trace::TraceEntry;
 use std::rc::Rc;
 
-/// If a node's state has been unchanged for longer than this, a fault is also tried just before the node's next state change. Timers may
-/// have had effects in the meantime that the node has not seen yet.
+/// A node counts as idle if its state is unchanged for longer than this. A fault is also tried just before an idle node's next state
+/// change, because timers may have had effects that the node has not seen yet.
 const LONG_IDLE_DURATION: Micros = SECOND;
 
 /// One case of the search: a fault and the instant at which it is injected.
@@ -41,8 +41,8 @@ pub(super) struct InstantRecorder {
     /// The nodes that can fail, each with the hash of its last seen state.
     nodes: Vec<(NodeId, u64)>,
     changes: Vec<StateChange>,
-    /// Whether every simulation step counts as a state change of every node. This slow mode verifies that the instants that are normally
-    /// skipped don't matter.
+    /// Whether every simulation step counts as a state change of every node. This slow mode verifies that the normal search skips no
+    /// relevant instant.
     every_step: bool,
 }
 
@@ -74,8 +74,8 @@ impl InstantRecorder {
         }
     }
 
-    /// Returns the cases that add one fault to this run. `last` is the index of the previous fault. Only faults with a higher index are
-    /// tried at the same instant as that fault, because the order of simultaneous faults makes no difference.
+    /// Returns the cases that add one fault to this run. `last` is the index of the previous fault. At that fault's instant, only faults
+    /// with a higher index are tried, because the order of simultaneous faults does not matter.
     pub(super) fn cases(&self, faults: &[Rc<CandidateFault>], last: Option<usize>) -> Vec<FaultAt> {
         let mut squares = Vec::new();
         for (fault, of) in faults.iter().enumerate() {

@@ -50,7 +50,7 @@ pub enum JobControl {
 
 /// An upper estimate of the cost of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Estimate {
+pub struct SearchCostEstimate {
     /// The number of cases with one fault, with two, and so on.
     pub cases: Vec<u64>,
     /// The wall-clock time that one case takes.
@@ -66,7 +66,7 @@ pub struct RemedyResult {
     pub outcome: Option<(u64, bool)>,
     /// The number of faults per run in the cases that `outcome` counts.
     pub faults: usize,
-    /// Whether the setting kept the promise under as many faults as it took to break the promise without the setting.
+    /// Whether the setting kept the promise with the same number of faults that broke it in the original search.
     pub has_held: bool,
     /// Whether the setting is still being tested with more faults.
     pub goes_on: bool,
@@ -77,7 +77,7 @@ pub struct RemedyResult {
 pub enum JobProgress {
     /// The job could not start. Holds the error message in English and in Korean.
     Refused([String; 2]),
-    Price(Estimate),
+    Price(SearchCostEstimate),
     Searched {
         report: Box<SearchReport>,
         goes_on: bool,
@@ -90,8 +90,8 @@ pub enum JobProgress {
     },
     /// The counted run that the user asked to open.
     Opened(TrialOutcome),
-    /// The point of no return of the opened run: the time after which its lost record could no longer be saved. It is relative to the start
-    /// of the run, and `None` while it is still being computed.
+    /// The opened run's point of no return, or `None` while it is being computed. After this time, the lost record could no longer be
+    /// saved. The time is relative to the start of the run.
     Decided(Option<Micros>),
 }
 
@@ -148,7 +148,7 @@ impl Job {
         }
     }
 
-    /// Works for one time slice, measured with the wall clock `now`. Returns `None` if there is nothing left to do.
+    /// Advances the job for one time slice. `now` reads the wall clock. Returns `None` if there is nothing left to do.
     pub fn advance(&mut self, now: impl Fn() -> Micros) -> Option<JobProgress> {
         let clock = TimeSlice { until: now() + TIME_SLICE_DURATION, now: &now };
         match self {
@@ -192,7 +192,7 @@ impl FaultSearchJob {
         }
     }
 
-    /// Works for one time slice. Returns `None` if there is nothing left to do.
+    /// Advances the job for one time slice. Returns `None` if there is nothing left to do.
     fn advance(&mut self, clock: &TimeSlice) -> Option<JobProgress> {
         if let Some(found) = self.case_to_open.take().and_then(|square| self.search.run_for_case(square)) {
             return Some(JobProgress::Run(found));
@@ -205,7 +205,7 @@ impl FaultSearchJob {
                 let began = (clock.now)();
                 self.search.estimate_cases(MAX_ESTIMATED_FAULTS);
                 self.stage = JobPhase::Done;
-                Some(JobProgress::Price(Estimate { cases, each: ((clock.now)() - began) / runs.max(1) }))
+                Some(JobProgress::Price(SearchCostEstimate { cases, each: ((clock.now)() - began) / runs.max(1) }))
             }
             JobPhase::Search => {
                 let mut goes_on = self.search.advance(STEPS_PER_CLOCK_CHECK);
@@ -225,8 +225,8 @@ impl FaultSearchJob {
         }
     }
 
-    /// Queues the remedies to test. Each remedy is tested against all cases with as many faults as it took to break the promise. If a
-    /// random run broke the promise, each remedy is tested against that run only.
+    /// Queues the remedies to test. A remedy is tested against all cases of the search level that broke the promise. If a random run broke
+    /// the promise, the remedy is tested against that run only.
     fn look_for_remedies(&mut self) {
         self.stage = JobPhase::Done;
         if let Some(found) = &self.search.report().found {
@@ -264,8 +264,8 @@ impl FaultSearchJob {
         true
     }
 
-    /// Records the outcome of the first queued remedy. `None` means that the remedy makes the scenario invalid. A remedy that keeps the
-    /// promise is queued again with one more fault, up to the spec's limit, so that it does not look safer than it is.
+    /// Records the outcome of the first queued remedy. `None` means that the remedy makes the scenario invalid. A successful remedy is
+    /// queued again with one more fault, up to the spec's limit. Otherwise it could look safer than it is.
     fn record_remedy_outcome(&mut self, outcome: Option<(u64, bool)>) {
         self.remedy_search = None;
         let Some((remedy, faults)) = self.remedies.pop_front() else { return };

@@ -1,5 +1,5 @@
-//! Answers "Can this lose my data?" by searching for the fewest and mildest faults that break a promise, trying each fault at every instant
-//! at which it can make a difference.
+//! Answers "Can this lose my data?" by searching for the fewest and mildest faults that break a promise. Each fault is tried at every
+//! instant where it can make a difference.
 //!
 //! The search proceeds in levels: first a run without faults, then all runs with one fault, then with two, and so on. Each finished level
 //! is a result on its own. Random runs can follow.
@@ -21,11 +21,11 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::player::Player;
 use crate::sim::{EPOCH, Micros};
 use crate::world::World;
-use crate::world::account::{self, Account};
+use crate::world::account::{self, ClientAccounting};
 use crate::world::command::{Command, Promise};
 use crate::world::error::{LineError, ScenarioError};
 use crate::world::fate::OffsetAndEpoch;
-use crate::world::grammar::{Expected, ParseError};
+use crate::world::grammar::{ExpectedSyntax, ParseError};
 use fault::{CandidateFault, NodeClass};
 use instants::{FaultAt, InstantRecorder, sort_key};
 use outline::Outline;
@@ -67,8 +67,8 @@ impl fmt::Display for SearchError {
 
 impl std::error::Error for SearchError {}
 
-/// A key that is equal for equivalent cases. It holds the number of earlier faults, and a hash that covers both the last fault and the
-/// cluster state at its injection.
+/// Identifies a set of equivalent cases. The first value is the number of earlier faults. The second is a hash of the last fault and of the
+/// cluster state when that fault was injected.
 type CaseKey = (usize, u64);
 
 /// The phases of a search, in their order.
@@ -149,8 +149,8 @@ impl FaultSearch {
         }
         let meanwhile = question.meanwhile.clone();
         let promise = question.promise.clone();
-        // Lost records can be detected from the final state, so that promise needs no account of the clients' history.
-        let account = (promise != Promise::NothingLost).then(|| Account::begin(&base));
+        // Lost records can be detected from the final state, so the `NothingLost` promise needs no client history.
+        let account = (promise != Promise::NothingLost).then(|| ClientAccounting::begin(&base));
         let all = CandidateFault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
         let faults: Vec<Rc<CandidateFault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
         let lasts = *question.lasts.get_or_insert(fault::default_duration(&base));
@@ -270,8 +270,8 @@ impl FaultSearch {
         self.faults.iter().position(|fault| *fault == last.fault)
     }
 
-    /// Runs a schedule to its end. Returns the run and the cases that add one more fault, or `None` if one of the faults cannot be
-    /// injected.
+    /// Runs a schedule to its end, and returns the run and the cases that add one more fault. Returns `None` if a fault of the schedule
+    /// cannot be injected.
     fn run_to_end(&self, schedule: &Schedule) -> Option<(SearchRun, Vec<FaultAt>)> {
         let mut run = schedule.run_to_last_fault(&self.base)?;
         let mut instants = InstantRecorder::new(&run.world, &self.faults, self.report.question.every_step);
@@ -279,8 +279,8 @@ impl FaultSearch {
         Some((run, instants.cases(&self.faults, self.last_fault_index(schedule))))
     }
 
-    /// Returns an example run that starts with the first fault at this index. It is a run that breaks the promise if there is one, and
-    /// otherwise the run with only that fault.
+    /// Returns an example run for the first-fault case with this index. A run that breaks the promise is preferred. If there is none, the
+    /// example contains only the first fault.
     pub(crate) fn run_for_case(&self, square: usize) -> Option<ReportedRun> {
         let alone = self.schedule_of(*self.first_faults.get(square)?);
         let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
@@ -361,7 +361,7 @@ impl FaultSearch {
         if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
             self.best = Some(schedule);
         }
-        // Of several equivalent states, the next level expands only the first. Reuse the case count of that first state.
+        // The next level expands only the first of several equivalent states, so reuse the case count of that state.
         let first = self.results.get(&key).filter(|_| !self.report.question.equal_states);
         let next = first.map_or(squares.len() as u64, |first| first.next);
         let tally = CaseTally { run: 1, same: 0, broken: u64::from(is_broken), next };
@@ -500,7 +500,7 @@ pub fn parse_promise(line: &str) -> Result<Promise, SearchError> {
         Ok(Command::Promise(promise)) => return Ok(promise),
         Ok(_) => {
             let found = line.split_whitespace().next().unwrap_or_default().to_owned();
-            ParseError { column: 1, found, expected: Expected::OneOf(vec!["promise"]), nearest: None }
+            ParseError { column: 1, found, expected: ExpectedSyntax::OneOf(vec!["promise"]), nearest: None }
         }
         Err(error) => error,
     };

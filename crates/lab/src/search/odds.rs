@@ -19,7 +19,7 @@ use std::fmt::Write;
 const MAX_OPERATOR_DELAY: Micros = SECOND;
 /// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
 const SETTLE_DURATION: Micros = 10 * SECOND;
-/// The number of random continuations that are tried from an instant, to decide whether a loss is already inevitable.
+/// How many random forks of a run are simulated from one instant, to decide whether a loss is already inevitable.
 pub const FORKS_PER_INSTANT: u64 = 20;
 
 /// The disruption that every run goes through.
@@ -73,7 +73,7 @@ struct Trial {
     rng: Rng,
     applied: Vec<(When, Command)>,
     waits_for: Option<CommandId>,
-    /// The time at which the next command is applied, or at which the run ends if no command is left.
+    /// The time at which the next command is applied. If no command is left, the run ends at this time.
     next_at: Micros,
     /// Whether all commands have been applied.
     is_done: bool,
@@ -131,8 +131,8 @@ impl OddsSampler {
         }
     }
 
-    /// Finds the point of no return of a run's first lost record: the time after which all `FORKS_PER_INSTANT` random continuations of the
-    /// run lose that record. The result is an estimate, and costs about as much as ten runs.
+    /// Estimates the point of no return of a run's first lost record. After this time, all `FORKS_PER_INSTANT` random forks of the run lose
+    /// the record. The estimate costs about as much as ten runs.
     pub fn point_of_no_return(&self, outcome: &TrialOutcome) -> Option<Micros> {
         let mut turn = self.start_bisection(outcome)?;
         while self.narrow(&mut turn) {}
@@ -167,7 +167,7 @@ impl OddsSampler {
         true
     }
 
-    /// Replays the first `after` steps of the run. Returns the time reached if every continuation from there loses the record, and `None`
+    /// Replays the run for `after` steps, and forks it there. Returns the time of that point if every fork loses the record, or `None`
     /// otherwise.
     fn time_if_inevitable(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
         let mut run = Trial::new(&self.base, &self.plan, turn.number);
@@ -183,15 +183,15 @@ impl OddsSampler {
     }
 }
 
-/// The state of the bisection for the instant after which a record could no longer be saved.
+/// The state of a bisection that finds the instant at which a record's loss became inevitable.
 #[derive(Clone, Debug)]
 pub(super) struct PointOfNoReturn {
     number: u64,
     lost_at: Micros,
     record: (TopicPartition, OffsetAndEpoch),
-    /// A number of steps into the run at which the record could still be saved.
+    /// The lower bound of the bisection. After this many steps, the record could still be saved.
     savable_step: usize,
-    /// A number of steps into the run at which the loss was inevitable. The field `at` holds the corresponding time.
+    /// The upper bound of the bisection. After this many steps, the loss was inevitable. The field `at` holds the corresponding time.
     inevitable_step: usize,
     pub(super) at: Micros,
 }

@@ -20,8 +20,8 @@ pub struct Remedy {
     pub scenario: String,
 }
 
-/// Returns one variant of the scenario for each safer setting that the scenario does not use yet. In each variant, the setting is changed
-/// in every command that accepts it.
+/// Returns one variant of the scenario for each safer setting that it does not use yet. Each variant applies its setting to every command
+/// that accepts the setting.
 pub fn remedies(scenario: &str) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
     let commands: Vec<&Command> = script.steps.iter().map(|step| &step.command).collect();
@@ -51,8 +51,8 @@ pub(crate) fn current_acks(world: &World) -> String {
     Vec::from_iter(settings).join(", ")
 }
 
-/// Returns the scenario with the opposite `acks` setting: `acks=1` if all running producers in `world` use `acks=all`, and `acks=all`
-/// otherwise. Returns `None` if no producer is running, or if a producer (such as a transactional one) cannot use the new setting.
+/// Returns the scenario with the opposite `acks` setting. The new setting is `acks=1` if all running producers use `acks=all`, and
+/// `acks=all` otherwise. Returns `None` if no producer is running, or if a producer cannot use the new setting.
 pub fn with_opposite_acks(scenario: &str, world: &World) -> Option<Remedy> {
     let script = Script::parse(scenario).ok()?;
     let setting = match &*current_acks(world) {

@@ -33,8 +33,8 @@ pub struct SearchSpec {
     pub faults: usize,
     /// The number of random runs after the exhaustive search.
     pub random: usize,
-    /// Whether to inject faults at every simulation step, and not only where a node's state changes. This slow mode verifies that the cases
-    /// that are normally skipped don't matter.
+    /// Whether to inject faults at every simulation step, and not only where a node's state changes. This slow mode verifies that the
+    /// normal search skips no relevant case.
     pub every_step: bool,
     /// Whether to run a case even if an equivalent case has already been run.
     pub equal_states: bool,
@@ -60,7 +60,7 @@ impl SearchSpec {
     }
 }
 
-/// One part of a search that is split into `of` equal parts, which can run in parallel.
+/// One part of a search. A search can be split into equal shards that run in parallel; the field `of` is the number of shards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Shard {
     /// The zero-based index of this shard.
@@ -92,7 +92,7 @@ pub struct CaseTally {
     pub(crate) same: u64,
     /// The simulated or skipped cases that break the promise.
     pub broken: u64,
-    /// The number of cases that result from adding one more fault to the cases counted here.
+    /// The number of cases at the next search level that extend the cases in this tally by one fault.
     pub(crate) next: u64,
 }
 
@@ -190,7 +190,7 @@ impl SearchReport {
                 None => self.levels.push(level),
             }
         }
-        // Drop the levels above the first one that breaks the promise.
+        // If a level breaks the promise, drop all later levels.
         if let Some(broken) = self.levels.iter().position(|level| level.tally.broken > 0) {
             self.levels.truncate(broken + 1);
         }

@@ -5,7 +5,7 @@ use super::fault::CandidateFault;
 use crate::kafka::record::RecordId;
 use crate::sim::{Micros, SECOND};
 use crate::world::World;
-use crate::world::account::Account;
+use crate::world::account::ClientAccounting;
 use crate::world::apply::Refusal;
 use crate::world::command::{Command, When};
 use crate::world::trace::TraceEntry;
@@ -18,7 +18,7 @@ const RECOVERY_TIMEOUT: Micros = 150 * SECOND;
 pub(super) struct SearchRun {
     pub(super) world: World,
     /// The clients' history, tracked only if the promise needs it.
-    pub(super) account: Option<Account>,
+    pub(super) account: Option<ClientAccounting>,
     /// The injected faults, each with its end time. Faults that have ended are removed at the next injection.
     pub(super) active_faults: Vec<(Rc<CandidateFault>, Micros)>,
     /// The time at which each `meanwhile` command takes effect.
@@ -36,7 +36,7 @@ pub(super) struct SearchRun {
 
 impl SearchRun {
     /// Creates a run that starts at the world's current time.
-    pub(super) fn new(world: World, account: Option<Account>) -> SearchRun {
+    pub(super) fn new(world: World, account: Option<ClientAccounting>) -> SearchRun {
         let (now, missing, idle) = (world.now, world.degradation(), idle_consumers(&world));
         SearchRun {
             world,
@@ -111,8 +111,8 @@ impl SearchRun {
         false
     }
 
-    /// Whether the run can end. It can end once the cluster is as healthy as before the first fault and every record that was pending at
-    /// the last check has an outcome. It also ends when the recovery timeout has passed.
+    /// Whether the run can end, because the cluster has recovered or the recovery timeout has passed. A recovered cluster is as healthy as
+    /// before the first fault, and every record in `awaited` has an outcome.
     fn is_over(&mut self) -> bool {
         let now = self.world.now;
         if now < self.calm_at {

@@ -3,24 +3,30 @@
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::command::{Command, Rate, Send};
+use crate::world::command::{Command, Rate, SendSpec};
 use crate::world::{ProducerNode, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// The delay between a producer's two default records: long enough to make two batches, and short enough for both to be in flight at once.
+/// The delay between the two records that a producer sends by default. It is long enough to make two batches, and short enough for both
+/// batches to be in flight at once.
 const SECOND_RECORD_DELAY: Micros = 10 * MILLISECOND;
 /// A producer writes to at most this many topics, because each topic adds injection times to try.
 const MAX_TOPICS_PER_PRODUCER: usize = 3;
 /// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const STREAM_KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
-/// Returns the `rate` commands that make each of the [`writing_producers`] send `count` records per second, spread over the partitions of
-/// its topic.
+/// Returns one `rate` command for each of the [`writing_producers`]. Each producer sends `count` records per second, spread over the
+/// partitions of its topic.
 pub fn stream_commands(world: &World, count: u32) -> Vec<Command> {
     let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
-        let send =
-            Send { topic: partitions.into_iter().next()?.topic, partition: None, key: Some(STREAM_KEYS.into()), value: None, count: None };
+        let send = SendSpec {
+            topic: partitions.into_iter().next()?.topic,
+            partition: None,
+            key: Some(STREAM_KEYS.into()),
+            value: None,
+            count: None,
+        };
         Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
     };
     writing_producers(world, None).into_iter().filter_map(stream).collect()
@@ -37,7 +43,8 @@ pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command
         // A compacted topic refuses records without a key.
         let key = world.is_compacted(&topic).then(|| Rc::<str>::from("a"));
         let send = |value: &str| {
-            let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
+            let send =
+                SendSpec { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
             Command::Send { producer: producer.clone(), send }
         };
         [send("record-1"), Command::After { delay: SECOND_RECORD_DELAY, command: Rc::new(send("record-2")) }]
@@ -46,9 +53,9 @@ pub(super) fn default_traffic(world: &World, topic: Option<&str>) -> Vec<Command
     each.flat_map(sends).collect()
 }
 
-/// Returns the producers that write during a search, each with its partitions. Only the first running producer with each `acks` value is
-/// used, because the others would lose records in the same way. Unless `topic` is given, a producer writes to the partition of its latest
-/// record or, if it has sent none, to the topics with the smallest ISRs.
+/// Returns the producers that write during a search, with their partitions. One running producer is chosen per `acks` value, because others
+/// would lose records in the same way. If `topic` is `None`, a producer writes to the partition of its latest record. A producer that has
+/// sent nothing writes to the topics with the smallest ISRs.
 pub fn writing_producers(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
     let mut known = BTreeSet::new();
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
@@ -89,11 +96,11 @@ fn least_replicated_partitions(world: &World) -> Vec<TopicPartition> {
 /// Returns the topics that neither the `meanwhile` commands nor a steady stream write to.
 pub(super) fn idle_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
-    let sends: Vec<&Send> = meanwhile.iter().filter_map(send_of).chain(streams).collect();
+    let sends: Vec<&SendSpec> = meanwhile.iter().filter_map(send_of).chain(streams).collect();
     user_topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
 }
 
-fn send_of(command: &Command) -> Option<&Send> {
+fn send_of(command: &Command) -> Option<&SendSpec> {
     match command {
         Command::Send { send, .. } | Command::Produce { send, .. } | Command::Rate { send, .. } => Some(send),
         Command::After { command, .. } => send_of(command),

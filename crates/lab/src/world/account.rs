@@ -1,8 +1,8 @@
 //! Measures the impact of a run on its clients: how long each client waited for acks or records, and which records were rejected, failed,
 //! lost, stored twice or read twice.
 //!
-//! An [`Account`] observes a world without changing it. It can start at any instant and receives all later facts. Every evaluation of a run
-//! is based on an `Account`.
+//! [`ClientAccounting`] observes a world without changing it. It can start at any instant and receives all later facts. Every evaluation of
+//! a run is based on it.
 
 mod history;
 mod holes;
@@ -11,7 +11,9 @@ mod leaders;
 mod report;
 
 pub use lane::ActivityTimeline;
-pub use report::{AccountReport, ClientErrorCount, ClientReport, ClientStats, ClientWait, ReportedClient, Reread, WorstCase, WorstCases};
+pub use report::{
+    ClientErrorCount, ClientImpactReport, ClientReport, ClientStats, ClientWait, ReportedClient, Reread, WorstCase, WorstCases,
+};
 
 use super::World;
 use super::command::SubscriptionSpec;
@@ -77,7 +79,8 @@ struct ReaderProgress {
     next: Option<i64>,
     /// One past the highest offset ever read.
     read_to: i64,
-    /// The time since which unread records have been available and none has been read. `None` if the reader is not waiting.
+    /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
+    /// reads none.
     waits_since: Option<Micros>,
     /// The group's committed offset.
     committed: i64,
@@ -107,14 +110,15 @@ impl ReaderProgress {
     }
 }
 
-/// Collects the client impact of a run from its facts. [`Account::report`] summarizes it.
+/// Collects the client impact of a run from its facts. [`ClientAccounting::report`] summarizes the impact.
 #[derive(Clone, Debug, Default)]
-pub struct Account {
+pub struct ClientAccounting {
     since: Micros,
     unacked: SortedMap<RecordId, UnackedRecord>,
     partitions: SortedMap<TopicPartition, PartitionAccount>,
     clients: SortedMap<ReportedClient, ClientStats>,
-    /// The groups of each consumer, most recently joined last. External clients that share a client id can be in several.
+    /// The groups of each consumer, most recently joined last. An external client can be in several groups if several programs share its
+    /// client id.
     groups: SortedMap<NodeId, Vec<Rc<str>>>,
     /// The external clients.
     outside: BTreeSet<NodeId>,
@@ -136,21 +140,27 @@ pub struct Account {
     /// For each reader, the highest record number read per producer and key.
     order: SortedMap<ReportedClient, BTreeMap<(i32, Rc<str>), u32>>,
     holes: Holes,
-    /// The acknowledged records that were already lost when the account began. Likewise, the next two fields hold the records that had
-    /// already been lost after a read, and the records that had already been stored twice.
+    /// The acknowledged records that were already lost when accounting began. `read_before` and `stored_before` are the same baseline for
+    /// records lost after a read and for duplicated records.
     lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     read_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     stored_before: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 
-impl Account {
-    /// Starts an account at the world's current instant, with all clients that are producing or consuming.
-    pub fn begin(world: &World) -> Account {
+impl ClientAccounting {
+    /// Starts accounting at the world's current time, for all clients that are producing or consuming.
+    pub fn begin(world: &World) -> ClientAccounting {
         let stored_before = world.ledger.extra_copies().map(|(partition, position)| (partition.clone(), position)).collect();
         let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
         let outside = world.outside_clients().map(|(node, _)| *node).collect();
-        let mut account =
-            Account { since: world.now, lost_before: find_lost_records(world), read_before, stored_before, outside, ..Account::default() };
+        let mut account = ClientAccounting {
+            since: world.now,
+            lost_before: find_lost_records(world),
+            read_before,
+            stored_before,
+            outside,
+            ..ClientAccounting::default()
+        };
         account.leaders = Leaders::begin(world);
         for (partition, _) in offline(world) {
             account.offline.insert(partition, FactAt { at: world.now, fact: world.fact_count });
@@ -247,7 +257,7 @@ impl Account {
         self.partitions.entry(partition.clone()).or_default()
     }
 
-    /// The readers that are credited when `consumer` reads from `offset`: the consumer itself and its group, if it has one.
+    /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
     fn readers_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> impl Iterator<Item = ReportedClient> + use<> {
         let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
         // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
@@ -275,7 +285,7 @@ impl Account {
         (first..).zip(facts).for_each(|(number, entry)| self.on_fact(number, entry));
     }
 
-    /// Processes the next fact of the run. `number` is its number in the run.
+    /// Processes the next fact of the run. `number` is the fact's sequence number.
     pub fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         let (at, node) = (entry.at, entry.node);
         self.holes.on_fact(number, entry);
@@ -326,7 +336,7 @@ impl Account {
             }
             Fact::ConnectionLost { to, .. } if self.outside.contains(&node) => {
                 self.count_error(node, ErrorCode::NetworkException.name());
-                let Account { writes, partitions, .. } = self;
+                let ClientAccounting { writes, partitions, .. } = self;
                 for ((_, partition), writes) in writes.iter_mut().filter(|((client, _), _)| *client == node) {
                     if partitions.get(partition).is_some_and(|of| of.leader == Some(*to)) {
                         writes.cut_off_at.get_or_insert(at);
@@ -562,8 +572,8 @@ impl Account {
             if is_group || !is_member {
                 of.tally.read += records;
             }
-            // Rereading below the committed offset means that the offsets were reset on purpose. For a share group, the leader counts
-            // redeliveries.
+            // A reread below the committed offset is not counted, because the offsets were reset on purpose. Share groups are skipped too,
+            // because the leader counts their redeliveries.
             let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
             if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
                 && committed <= first
@@ -664,12 +674,12 @@ impl Account {
     }
 
     /// The report up to the world's current time.
-    pub fn report(&self, world: &World) -> AccountReport {
+    pub fn report(&self, world: &World) -> ClientImpactReport {
         self.report_until(world, world.now)
     }
 
     /// The report up to `now`, assuming that nothing else happens before then. Ongoing waits are counted until `now`.
-    pub(crate) fn report_until(&self, world: &World, now: Micros) -> AccountReport {
+    pub(crate) fn report_until(&self, world: &World, now: Micros) -> ClientImpactReport {
         let (mut clients, mut acks) = (self.clients.clone(), self.acks.clone());
         let mut partitions: SortedMap<TopicPartition, ClientStats> =
             self.partitions.iter().map(|(partition, of)| (partition.clone(), of.tally.clone())).collect();
@@ -767,7 +777,7 @@ impl Account {
         };
         let mut errors: Vec<ClientErrorCount> = self.errors.iter().map(seen).collect();
         errors.sort_by(|one, other| (one.error, &one.client).cmp(&(other.error, &other.client)));
-        AccountReport {
+        ClientImpactReport {
             since: self.since,
             until: now,
             clients: clients.collect(),
@@ -783,8 +793,8 @@ impl Account {
         }
     }
 
-    /// Builds the `WorstCase` for a record. The closure `when` looks up the relevant fact in the partition's history. The case gets the
-    /// time of that fact, or `now` if there is none.
+    /// Builds the `WorstCase` for a record. Its time comes from the fact that the closure `when` returns. If the closure returns `None`,
+    /// the time is `now`.
     fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<FactAt>) -> WorstCase {
         let moment = self.partitions.get(partition).and_then(|of| when(&of.history));
         let at = moment.map_or(now, |moment| moment.at);
@@ -802,7 +812,8 @@ impl Account {
         !self.offline.is_empty()
     }
 
-    /// Whether any client has been waiting for an ack, or has had unread records, since before the time `at`.
+    /// Whether any client started waiting before the time `at` and is still waiting. A client waits if it lacks an ack or has unread
+    /// records.
     pub fn has_waited_since(&self, at: Micros) -> bool {
         self.unacked.values().any(|open| open.since < at)
             || self.partitions.values().flat_map(|of| of.readers.values()).any(|reader| reader.waits_since.is_some_and(|since| since < at))
@@ -828,8 +839,8 @@ fn offline(world: &World) -> impl Iterator<Item = (TopicPartition, &[i32])> {
     })
 }
 
-/// Returns the acknowledged records that are lost. A record is lost if the leader lacks it or, in an offline partition, if every replica
-/// lacks it.
+/// Returns the acknowledged records that are lost. A record is lost if the leader lacks it. In an offline partition, a record is lost if
+/// every replica lacks it.
 pub(crate) fn find_lost_records(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
     let mut lost: Vec<_> = world.ledger.lost_after_ack().map(|(partition, position)| (partition.clone(), position)).collect();
     for (partition, replicas) in offline(world) {

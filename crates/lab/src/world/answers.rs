@@ -2,7 +2,7 @@
 
 use super::cluster::Cluster;
 use super::cluster::apply::{CommandId, Refusal};
-use super::command::{Command, Send};
+use super::command::{Command, SendSpec};
 use super::later::DeferredCommands;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// How long the controller of a new ZooKeeper cluster takes to run its first preferred leader check. The cluster counts as ready after that
+/// The delay until a new ZooKeeper cluster's controller runs its first preferred leader check. The cluster counts as ready after that
 /// check.
 const FIRST_LEADER_BALANCE_DELAY: Micros = 6 * SECOND;
 /// How many records are kept per producer for a later `await`.
@@ -53,7 +53,7 @@ pub(super) enum PendingCommand {
     /// Waits until the admin client's call has completed.
     Admin { id: u64 },
     /// Sends `count` records one after another, and waits until each has an outcome.
-    Produce { node: NodeId, send: Send, count: u32, records: SendOutcomes },
+    Produce { node: NodeId, send: SendSpec, count: u32, records: SendOutcomes },
     /// Completes immediately. The records are kept for a later `await`.
     Sent { node: NodeId, records: SendOutcomes },
     /// Waits until all previously sent records have an outcome.

@@ -3,7 +3,7 @@
 use super::print::{DisplayDuration, FaultText};
 use super::trace::TraceEntry;
 use super::{ClientNode, Cluster, World, describe};
-use crate::kafka::fact::{Fact, PartitionChoice, ShareChange, TransactionEnd};
+use crate::kafka::fact::{Fact, PartitionChoice, ShareChange, TransactionEndReason};
 use crate::kafka::protocol::CallError;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{EPOCH, Micros, NodeId, SECOND};
@@ -12,9 +12,9 @@ use std::fmt::{self, Write};
 use std::rc::Rc;
 
 /// Displays an instant as seconds since the start of the run: `12.000345`.
-pub(crate) struct Instant(pub Micros);
+pub(crate) struct DisplayInstant(pub Micros);
 
-impl fmt::Display for Instant {
+impl fmt::Display for DisplayInstant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let since = (self.0 - EPOCH).max(0);
         write!(f, "{}.{:06}", since / SECOND, since % SECOND)
@@ -26,13 +26,13 @@ impl fmt::Display for Instant {
 /// `3.004512 broker-1 HighWatermarkAdvanced orders-0 from=0 to=1`
 pub fn format_entry(cluster: &Cluster, entry: &TraceEntry) -> String {
     let mut text = String::new();
-    write_line(cluster, entry, &mut text);
+    write_entry(cluster, entry, &mut text);
     text
 }
 
 /// Appends the output of [`format_entry`] to `text`.
-pub(crate) fn write_line(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
-    let _ = write!(text, "{} {} ", Instant(entry.at), cluster.name(entry.node));
+pub(crate) fn write_entry(cluster: &Cluster, entry: &TraceEntry, text: &mut String) {
+    let _ = write!(text, "{} {} ", DisplayInstant(entry.at), cluster.name(entry.node));
     write_fact(cluster, &entry.fact, text);
 }
 
@@ -77,7 +77,12 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::RecordAcknowledged { record: r, partition, offset, sent_at } => {
             let offset = offset.map_or("?".to_string(), |o| o.to_string());
-            write!(f, "RecordAcknowledged {partition} record={} offset={offset} sentAt={}", format_record_id(cluster, r), Instant(*sent_at))
+            write!(
+                f,
+                "RecordAcknowledged {partition} record={} offset={offset} sentAt={}",
+                format_record_id(cluster, r),
+                DisplayInstant(*sent_at)
+            )
         }
         Fact::RecordFailed { record: r, partition, error, .. } => {
             let _ = f.write_str("RecordFailed");
@@ -95,9 +100,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         }
         Fact::TransactionDecided { id, commit, by } => {
             let by = match by {
-                TransactionEnd::Asked => "asked",
-                TransactionEnd::Fenced => "fenced",
-                TransactionEnd::TimedOut => "timedOut",
+                TransactionEndReason::Asked => "asked",
+                TransactionEndReason::Fenced => "fenced",
+                TransactionEndReason::TimedOut => "timedOut",
             };
             write!(f, "TransactionDecided id={id} commit={commit} by={by}")
         }
@@ -259,9 +264,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
 
 /// The canonical text of a world: the output of [`format_state`], and the facts that have not been drained yet.
 pub(crate) fn format_world(world: &World) -> String {
-    let mut text = format!("step={} now={} stated={}\n{}", world.step, Instant(world.now), world.fact_count, format_state(world));
+    let mut text = format!("step={} now={} stated={}\n{}", world.step, DisplayInstant(world.now), world.fact_count, format_state(world));
     for entry in &world.facts {
-        write_line(world, entry, &mut text);
+        write_entry(world, entry, &mut text);
         text.push('\n');
     }
     text
@@ -276,11 +281,11 @@ pub fn format_state(world: &World) -> String {
             text.push('\n');
         }
     };
-    put(describe::describe(world, &super::command::Describe::Brokers));
-    put(describe::describe(world, &super::command::Describe::Quorum));
+    put(describe::describe(world, &super::command::DescribeTarget::Brokers));
+    put(describe::describe(world, &super::command::DescribeTarget::Quorum));
     if let Some(image) = world.metadata() {
         for (topic, image) in &image.topics {
-            put(describe::describe(world, &super::command::Describe::Topic(topic.clone())));
+            put(describe::describe(world, &super::command::DescribeTarget::Topic(topic.clone())));
             for partition in 0..image.partitions.len() as i32 {
                 // Do not decode the records of stock clients, because recordings omit most of them.
                 put(describe::describe_log(world, &TopicPartition::new(topic, partition), false));
@@ -289,7 +294,7 @@ pub fn format_state(world: &World) -> String {
     }
     let groups: BTreeSet<&Rc<str>> = world.clients.values().filter_map(ClientNode::group).collect();
     for group in groups {
-        put(describe::describe(world, &super::command::Describe::Group(group.clone())));
+        put(describe::describe(world, &super::command::DescribeTarget::Group(group.clone())));
     }
     for ((from, to), link) in world.network.changed_links() {
         let (latency, jitter) = (DisplayDuration(link.latency), DisplayDuration(link.jitter));
@@ -304,7 +309,7 @@ pub fn format_state(world: &World) -> String {
     text
 }
 
-/// A hash of the output of [`format_world`]. Equal runs have the same fingerprint in every build, native or wasm.
+/// A hash of the output of `format_world`. Equal runs have the same fingerprint in every build, native or wasm.
 pub fn fingerprint(world: &World) -> u64 {
     fnv1a(format_world(world).as_bytes())
 }

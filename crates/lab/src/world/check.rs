@@ -41,19 +41,20 @@ pub(crate) enum Invariant {
     HasLeader,
     /// After all faults have ended, every replica is in sync and has the same log as the leader.
     ReplicasAgree,
-    /// Under the conditions of `CommittedPrefix`, every record acknowledged with acks=all is still in the log at its acknowledged offset.
+    /// Every record acknowledged with acks=all is still in the log at its acknowledged offset. This requires clean elections and
+    /// `min.insync.replicas` of at least 2.
     AcknowledgedIsThere,
     /// A record of an idempotent producer is in the log only once.
     Once,
     /// A partition has at most one owner in a group.
     OneOwner,
-    /// A member of a group never commits an offset that no consumer could have reached.
+    /// A group member never commits an offset beyond the highest high watermark that the partition has had.
     OffsetWithinLog,
     /// The records of an idempotent producer appear in the log in the order in which they were sent.
     InOrder,
     /// A consumer with `read_committed` gets every record of committed transactions, and none of an aborted or undecided one.
     OnlyCommitted,
-    /// The last stable offset is never held back by a transaction that no coordinator knows.
+    /// Every open transaction that holds back the last stable offset is known to a coordinator.
     NoHangingTransaction,
     /// A leader never lets two members of a share group hold the same record at the same time.
     OneMemberPerRecord,
@@ -71,7 +72,7 @@ pub struct Violation {
     pub(crate) found: String,
     /// The simulation step at which the violation was found.
     pub(crate) step: u64,
-    /// The canonical line of the fact that caused the violation, or empty if the violation was not found by checking a fact.
+    /// The fact that caused the violation, as a line of text. Empty if the violation is not tied to a fact.
     pub(crate) event: String,
 }
 
@@ -89,7 +90,7 @@ struct PartitionCheckState {
     partition_epoch: i32,
     /// For each leader epoch, the leader's id and its highest high watermark.
     leaders: SortedMap<i32, (i32, i64)>,
-    /// All batches below `committed_to`, which is the highest high watermark that any leader has reached.
+    /// All committed batches. They end at `committed_to`, the highest high watermark that any leader has reached.
     committed: Vec<Rc<RecordBatch>>,
     committed_to: i64,
     /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
@@ -268,7 +269,7 @@ impl Checker {
         }
     }
 
-    /// Handles a registration, from which the controller learns that the broker's previous incarnation may have lost data.
+    /// Handles a broker registration. The registration tells the controller that the broker's previous incarnation may have lost data.
     fn note_registration(&mut self, cluster: &Cluster, broker: i32) {
         let Some(registered) = cluster.metadata().and_then(|m| m.brokers.get(&broker)) else { return };
         for (_, memory) in &mut self.partitions {

@@ -1,6 +1,6 @@
 //! The commands that a world accepts. Each command prints as one canonical line of text, which the `grammar` module can parse.
 
-use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, ON_OFF, REQUEST_BASE64};
+use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS_KEYWORD, ELECTIONS, ON_OFF, REQUEST_BASE64};
 use super::print::{
     DisplayDuration, FaultText, Positional, QuoteIfNeeded, joined, keyword_for, partition_arg, write_configs, write_option,
 };
@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::rc::Rc;
 
-pub use crate::kafka::broker::truncation::Truncation;
+pub use crate::kafka::broker::truncation::TruncationProtocol;
 pub use crate::kafka::clients::library::Library;
 pub use crate::kafka::config::Configs;
 pub use crate::kafka::fault::{CallPart, RequestFault};
@@ -28,7 +28,7 @@ pub use crate::sim::Micros;
 pub struct When {
     /// The simulated time.
     pub at: Micros,
-    /// The number of simulation steps at the time `at` that precede this position. `None` means that all steps due at that time precede it.
+    /// How many simulation steps have already run at the time `at`. `None` means all steps that are due at that time.
     pub steps: Option<u64>,
 }
 
@@ -101,7 +101,7 @@ impl Profile {
         self == Profile::Kafka34Kraft
     }
 
-    /// The broker configuration defaults of this version that differ from those of current Kafka (KIP-537 changed them in 2.5).
+    /// The broker defaults that this version does not share with current Kafka. KIP-537 changed them in 2.5.
     pub(crate) fn default_overrides(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Profile::Kafka23Zk => &[("replica.lag.time.max.ms", "10000"), ("zookeeper.session.timeout.ms", "6000")],
@@ -135,7 +135,7 @@ pub struct NewCluster {
     pub(crate) ids: Vec<i32>,
     /// The number of controllers. Their ids begin at 3001. Ignored in ZooKeeper profiles.
     pub controllers: i32,
-    /// The brokers' racks in order, repeated if there are more brokers. An empty name means no rack.
+    /// The rack of each broker, in order. The list repeats if there are more brokers than entries. An empty name means no rack.
     pub(crate) racks: Vec<Rc<str>>,
     pub profile: Profile,
     /// The seed of all random numbers.
@@ -143,9 +143,9 @@ pub struct NewCluster {
     /// Whether to have eligible leader replicas; `None` for the profile's default.
     pub elr: Option<bool>,
     /// How followers truncate their logs.
-    pub truncate: Truncation,
-    /// The wall-clock time at which the run starts for external clients, in milliseconds since 1970. It does not affect the cluster's own
-    /// clock, whose start time is fixed.
+    pub truncate: TruncationProtocol,
+    /// The start time of the run on the clocks of external clients, in milliseconds since 1970. The cluster's own clock always starts at a
+    /// fixed time.
     pub start_ms: Option<i64>,
     /// How long a message takes between brokers or controllers.
     pub latency: Option<Micros>,
@@ -169,13 +169,13 @@ impl NewCluster {
 
 /// The records that a `send`, `produce` or `rate` command sends.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Send {
+pub struct SendSpec {
     pub topic: Rc<str>,
     /// The target partition, or `None` to let the partitioner choose.
     pub partition: Option<i32>,
     pub key: Option<Rc<str>>,
-    /// The record's value, or `None` for a tombstone. If `count` is set, this is the prefix of each value, and `None` means an empty
-    /// prefix.
+    /// The record's value, or `None` for a tombstone. If `count` is set, this field is instead a prefix for the numbered values, and `None`
+    /// means no prefix.
     pub value: Option<Rc<str>>,
     /// The number of records to send. Their values are `value` followed by 0, 1, 2 and so on.
     pub count: Option<u32>,
@@ -192,7 +192,7 @@ pub enum SubscriptionSpec {
 
 /// The subject of a `describe` command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Describe {
+pub enum DescribeTarget {
     /// Leaders, replicas and ISRs of a topic's partitions.
     Topic(Rc<str>),
     /// The log of a partition on each of its replicas.
@@ -219,14 +219,14 @@ pub enum Promise {
     StoredOnce,
     /// The records of a key are stored and read in the order in which they were sent, and none is missing in between.
     KeyOrder,
-    /// Each group, and each consumer without a group, reads every record within this time after it was stored.
+    /// Every record is read within this time of being stored. This applies to each group and to each consumer without a group.
     ReadWithin(Micros),
     /// Every partition that loses its leader has a new one within this time.
     OnlineWithin(Micros),
     /// A group never reads a record twice. Records that it reads again because its offsets were reset do not count.
     ReadOnce,
     /// At the end of the run, `describe` prints these lines. `*` matches any text within a line.
-    Answer { what: Describe, answer: Vec<String> },
+    Answer { what: DescribeTarget, answer: Vec<String> },
 }
 
 /// An input from an external client, such as a stock Kafka client. The caller assigns the connection ids.
@@ -251,11 +251,11 @@ pub struct Trigger {
     pub(crate) from: Option<NodeName>,
     /// The node that receives the request.
     pub(crate) to: Option<NodeName>,
-    /// Which match fires the trigger, counting from 1.
+    /// The trigger fires on the Nth matching request or fact, counting from 1.
     pub(crate) nth: u32,
 }
 
-/// Selects a request that a client has sent and that has no response yet.
+/// Selects one of a client's in-flight requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestSelector {
     pub(crate) client: NodeName,
@@ -266,7 +266,7 @@ pub struct RequestSelector {
 
 type PartitionListAccessor = fn(&mut PartitionRegistration) -> &mut Vec<i32>;
 
-/// The lists that make up a partition's state, by the names that `describe topic` gives them.
+/// The broker lists of a partition, such as its replicas and its ISR. Each list is paired with its name in the output of `describe topic`.
 pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
     ("replicas", |p| &mut p.replicas),
     ("isr", |p| &mut p.isr),
@@ -337,13 +337,13 @@ pub enum Command {
     /// Starts a producer.
     Producer { producer: Rc<str>, configs: Configs },
     /// Sends records one at a time, each after the previous one has completed, and waits for all outcomes.
-    Produce { producer: Rc<str>, send: Send },
+    Produce { producer: Rc<str>, send: SendSpec },
     /// Sends records without waiting.
-    Send { producer: Rc<str>, send: Send },
+    Send { producer: Rc<str>, send: SendSpec },
     /// Waits for the outcomes of all records sent so far.
     Await { producer: Rc<str> },
     /// Keeps sending records at a steady rate. `send.count` is always `None` here.
-    Rate { producer: Rc<str>, rate: Rate, send: Send },
+    Rate { producer: Rc<str>, rate: Rate, send: SendSpec },
     /// Stops sending at a steady rate.
     RateOff { producer: Rc<str> },
     /// Begins a transaction.
@@ -358,7 +358,7 @@ pub enum Command {
     Consumer { consumer: Rc<str>, subscription: SubscriptionSpec, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
     /// Changes a consumer's subscription.
     Subscribe { consumer: Rc<str>, topics: Vec<Rc<str>> },
-    /// Stops or resumes the application's calls to `poll()`. The consumer's heartbeats do not depend on them.
+    /// Stops or resumes the application's calls to `poll()`. The consumer keeps sending heartbeats either way.
     Poll { consumer: Rc<str>, on: bool },
     /// Starts a member of a share group, which keeps polling.
     Share { consumer: Rc<str>, topics: Vec<Rc<str>>, group: Rc<str>, configs: Configs },
@@ -393,7 +393,7 @@ pub enum Command {
     LoseDisk { node: NodeName },
     /// Fails one log directory of a running broker.
     LoseDir { node: NodeName, dir: Rc<str> },
-    /// Drops all packets from one node to another, and back unless `one_way`.
+    /// Drops all packets between two nodes. If `one_way` is set, only packets sent by `from` are dropped.
     Cut { from: NodeName, to: NodeName, one_way: bool },
     /// Heals the link between two nodes, or all links.
     Heal { between: Option<(NodeName, NodeName)> },
@@ -410,7 +410,7 @@ pub enum Command {
     Reassign { partition: TopicPartition, replicas: Option<Vec<i32>> },
     /// Applies another command after a delay, regardless of what happens in between.
     After { delay: Micros, command: Rc<Command> },
-    /// Applies another command when the trigger occurs, up to `times` times, or every time if `times` is `None`.
+    /// Applies another command each time the trigger occurs. `times` limits the number of repetitions; `None` means no limit.
     On { occurrence: Trigger, times: Option<u32>, command: Rc<Command> },
     /// Cancels every `On` with this trigger, or all of them if `None`.
     Off(Option<Trigger>),
@@ -419,11 +419,11 @@ pub enum Command {
     Fault { fault: RequestFault, call: Option<RequestSelector> },
     /// Lets time pass.
     Wait { duration: Micros },
-    /// Lets time pass until the trigger occurs. Without a trigger, waits until every `On` command with a `times` limit has reached that
-    /// limit.
+    /// Lets time pass until the trigger occurs. Without a trigger, waits until all `On` commands have reached their `times` limit. Commands
+    /// without a limit are ignored.
     WaitOn(Option<Trigger>),
     /// Prints part of the cluster's state.
-    Describe(Describe),
+    Describe(DescribeTarget),
     /// Declares a guarantee to check at the end of the run. It does not affect the cluster.
     Promise(Promise),
     /// Applies an input from an external client.
@@ -577,7 +577,7 @@ impl fmt::Display for Command {
                 match times {
                     Some(1) => {}
                     Some(times) => write!(f, " times={times}")?,
-                    None => write!(f, " times={ALWAYS}")?,
+                    None => write!(f, " times={ALWAYS_KEYWORD}")?,
                 }
                 write!(f, " {command}")
             }

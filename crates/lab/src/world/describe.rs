@@ -1,6 +1,6 @@
 //! The output of `describe` and `read`, one canonical line per item.
 
-use super::command::Describe;
+use super::command::DescribeTarget;
 use super::fate::{OffsetAndEpoch, SendStatus};
 use super::{ClientNode, Cluster, World};
 use crate::kafka::clients::consumer::ConsumedRecord;
@@ -20,14 +20,14 @@ const UNKNOWN: &str = "UNKNOWN_TOPIC_OR_PARTITION";
 const MAX_LISTED_RECORDS: usize = 20;
 
 /// The output lines of a `describe` command.
-pub fn describe(world: &World, what: &Describe) -> Vec<String> {
+pub fn describe(world: &World, what: &DescribeTarget) -> Vec<String> {
     match what {
-        Describe::Topic(topic) => describe_topic(world, topic),
-        Describe::Log(partition) => describe_log(world, partition, true),
-        Describe::Group(group) => describe_group(world, group),
-        Describe::Brokers => describe_brokers(world),
-        Describe::Quorum => describe_quorum(world),
-        Describe::Records { all } => {
+        DescribeTarget::Topic(topic) => describe_topic(world, topic),
+        DescribeTarget::Log(partition) => describe_log(world, partition, true),
+        DescribeTarget::Group(group) => describe_group(world, group),
+        DescribeTarget::Brokers => describe_brokers(world),
+        DescribeTarget::Quorum => describe_quorum(world),
+        DescribeTarget::Records { all } => {
             let mut lines = describe_records(world);
             if !all && lines.len() > MAX_LISTED_RECORDS {
                 let more = lines.split_off(MAX_LISTED_RECORDS).len();

@@ -1,7 +1,7 @@
 //! The errors of commands and scenarios, with their English messages. The page has its own texts for them, also in Korean.
 
 use super::apply::{Refusal, Requirement};
-use super::grammar::{Expected, ParseError};
+use super::grammar::{ExpectedSyntax, ParseError};
 use super::store::LoadWorldError;
 use std::error::Error;
 use std::fmt;
@@ -79,50 +79,52 @@ impl fmt::Display for ParseError {
     }
 }
 
-impl fmt::Display for Expected {
+impl fmt::Display for ExpectedSyntax {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |words: &[&str]| Code(&words.join(", ")).to_string();
         let text = match self {
-            Expected::Command => "a command",
-            Expected::Delayed => r#"a command that can be scheduled, such as "start broker-1""#,
-            Expected::Occurrence => r#"a request such as "Produce", or an event such as "LeaderElected""#,
-            Expected::Once => "a name not used yet",
-            Expected::Topic => "a topic name",
-            Expected::Group => "a group name",
-            Expected::Directory => "the name of a log directory",
-            Expected::Request => "a request as a server recorded it",
-            Expected::World => "a stored cluster",
-            Expected::OfThisRun => "a command of this run, written exactly as it is there",
-            Expected::Change => r#"a setting of this run, such as "acks=all", or "without" and one of its commands"#,
-            Expected::Partition => r#"a partition, such as "orders-0""#,
-            Expected::Record => r#"a partition and an offset, such as "orders-0@3""#,
-            Expected::Kept => r#"a partition and how many records it keeps, such as "orders-0:3""#,
-            Expected::Broker => "a broker id from 0 to 3000",
-            Expected::Brokers => r#"broker ids, such as "1,2,3""#,
-            Expected::Node => r#"a node or client, such as "broker-1""#,
-            Expected::Client => r#"a client name, such as "p1""#,
-            Expected::Duration => r#"a duration with its unit, such as "250ms""#,
-            Expected::Rate => r#"a rate, such as "5/s""#,
-            Expected::Fraction => r#"a fraction up to 1, such as "1/10""#,
-            Expected::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,
-            Expected::StringEnd => "a complete JSON string",
-            Expected::End => "the end of the line",
-            Expected::Then(options) => &format!(r#"an option ({}), or the command to run then, such as "kill broker-1""#, list(options)),
-            Expected::OneOf(words) => &format!("one of {}", list(words)),
-            Expected::Option(options) => &format!("an option ({})", list(options)),
-            Expected::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.label()),
-            Expected::Configuration(options, scope) => {
+            ExpectedSyntax::Command => "a command",
+            ExpectedSyntax::Delayed => r#"a command that can be scheduled, such as "start broker-1""#,
+            ExpectedSyntax::Occurrence => r#"a request such as "Produce", or an event such as "LeaderElected""#,
+            ExpectedSyntax::Once => "a name not used yet",
+            ExpectedSyntax::Topic => "a topic name",
+            ExpectedSyntax::Group => "a group name",
+            ExpectedSyntax::Directory => "the name of a log directory",
+            ExpectedSyntax::Request => "a request as a server recorded it",
+            ExpectedSyntax::World => "a stored cluster",
+            ExpectedSyntax::OfThisRun => "a command of this run, written exactly as it is there",
+            ExpectedSyntax::Change => r#"a setting of this run, such as "acks=all", or "without" and one of its commands"#,
+            ExpectedSyntax::Partition => r#"a partition, such as "orders-0""#,
+            ExpectedSyntax::Record => r#"a partition and an offset, such as "orders-0@3""#,
+            ExpectedSyntax::Kept => r#"a partition and how many records it keeps, such as "orders-0:3""#,
+            ExpectedSyntax::Broker => "a broker id from 0 to 3000",
+            ExpectedSyntax::Brokers => r#"broker ids, such as "1,2,3""#,
+            ExpectedSyntax::Node => r#"a node or client, such as "broker-1""#,
+            ExpectedSyntax::Client => r#"a client name, such as "p1""#,
+            ExpectedSyntax::Duration => r#"a duration with its unit, such as "250ms""#,
+            ExpectedSyntax::Rate => r#"a rate, such as "5/s""#,
+            ExpectedSyntax::Fraction => r#"a fraction up to 1, such as "1/10""#,
+            ExpectedSyntax::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,
+            ExpectedSyntax::StringEnd => "a complete JSON string",
+            ExpectedSyntax::End => "the end of the line",
+            ExpectedSyntax::Then(options) => {
+                &format!(r#"an option ({}), or the command to run then, such as "kill broker-1""#, list(options))
+            }
+            ExpectedSyntax::OneOf(words) => &format!("one of {}", list(words)),
+            ExpectedSyntax::Option(options) => &format!("an option ({})", list(options)),
+            ExpectedSyntax::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.label()),
+            ExpectedSyntax::Configuration(options, scope) => {
                 &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.label())
             }
-            Expected::Given(option) => &format!("the option {}", Code(option)),
-            Expected::Without(option) => &format!("an option that goes with {}", Code(option)),
-            Expected::Ids(count) => &format!("{count} different broker ids from 0 to 3000"),
-            Expected::ForEach(count) => {
+            ExpectedSyntax::Given(option) => &format!("the option {}", Code(option)),
+            ExpectedSyntax::Without(option) => &format!("an option that goes with {}", Code(option)),
+            ExpectedSyntax::Ids(count) => &format!("{count} different broker ids from 0 to 3000"),
+            ExpectedSyntax::ForEach(count) => {
                 let plural = if *count == 1 { "" } else { "s" };
                 &format!(r#"replica ids for each of {count} partition{plural}, separated by "/", and leaders that are in sync"#)
             }
-            Expected::Number(low, high) => &format!("a whole number from {low} to {high}"),
-            Expected::Since(when) => &format!(r#"a time no earlier than "{when}""#),
+            ExpectedSyntax::Number(low, high) => &format!("a whole number from {low} to {high}"),
+            ExpectedSyntax::Since(when) => &format!(r#"a time no earlier than "{when}""#),
         };
         f.write_str(text)
     }

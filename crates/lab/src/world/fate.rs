@@ -116,15 +116,15 @@ impl Fate {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failover {
     pub leader_epoch: i32,
-    /// The partition's leader epoch at the controller when this leader took over.
+    /// The controller's leader epoch for the partition at the time this leader took over.
     elected_in: i32,
-    /// The number of acknowledged records that the new leader's log lacks and that were not already lost.
+    /// The number of acknowledged records that the new leader lacks. Records that were lost earlier are not counted.
     pub lost: usize,
     /// The lost record with the lowest offset.
     pub first_lost: Option<OffsetAndEpoch>,
     /// The latest acknowledged record that the new leader's log had.
     pub kept: Option<OffsetAndEpoch>,
-    /// Whether a record was acknowledged before it was committed (acks=1) and still reached the new leader.
+    /// Whether the new leader has a record that was acknowledged before being committed (acks=1).
     pub early_ack_survived: bool,
 }
 
@@ -349,7 +349,8 @@ impl RecordLedger {
                     let Some(sent) = self.sent_mut(*record) else { continue };
                     let before = sent.appended.filter(|before| log.is_some_and(|log| has(log, *before)));
                     let has_failed = matches!(sent.status, SendStatus::Failed { .. });
-                    // A request delayed by a cut link can be appended after a later attempt has completed, or by a deposed leader.
+                    // An old request can be appended late if a cut link delayed it. By then a retry may have completed, or the leader may
+                    // have been deposed.
                     let is_late = sent.appended.is_some_and(|known| sent.is_complete() || known.epoch > position.epoch);
                     if !is_late {
                         sent.appended = Some(position);
@@ -517,7 +518,7 @@ impl RecordLedger {
         self.all(|records| &records.extra_copies).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
-    /// Records that an external client retried, and that were therefore stored after its later records.
+    /// The records that were stored out of order because an external client retried them.
     pub(crate) fn reordered_records(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
@@ -548,8 +549,7 @@ impl RecordLedger {
         logs.fold(records.acknowledged.clone().without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
     }
 
-    /// The effect of the election that started this leader epoch. Returns `None` unless this is the latest epoch in which a leader took
-    /// over.
+    /// The effect of the election that started this leader epoch. Only the latest election is kept, so any other epoch gives `None`.
     pub fn failover(&self, partition: &TopicPartition, leader_epoch: i32) -> Option<Failover> {
         let failover = self.partitions.get(partition).map(|records| records.failover)?;
         (failover.leader_epoch == leader_epoch).then_some(failover)
@@ -616,8 +616,7 @@ impl PartitionLedger {
         let before = std::mem::replace(&mut self.lost, self.appended.missing_in(log).without(&self.aborted));
         let lucky = self.early.take().is_some_and(|position| has(log, position));
         let kept = self.acknowledged.clone().without(&self.lost).0.last().map(OffsetRange::last);
-        // In ZooKeeper mode, the end of a reassignment bumps the leader epoch twice. The leader takes over in both epochs, but this counts
-        // as one election.
+        // In ZooKeeper mode, the end of a reassignment bumps the leader epoch twice. Count the two bumps as one election.
         let same = Some(self.failover).filter(|failover| failover.elected_in == elected_in).unwrap_or_default();
         self.failover = Failover { leader_epoch, elected_in, early_ack_survived: lucky || same.early_ack_survived, kept, ..same };
         self.failover.lose(&self.lost.intersection(&self.acknowledged).without(&before));
@@ -628,7 +627,7 @@ impl PartitionLedger {
     }
 }
 
-/// The log and high watermark of a partition's leader, once that broker knows that it leads.
+/// The log and high watermark of a partition's leader. Returns `None` until that broker has learned that it is the leader.
 fn leader_log<'a>(cluster: &'a Cluster, partition: &TopicPartition) -> Option<(&'a Log, i64)> {
     let registration = cluster.metadata()?.partition(partition)?;
     let replica = cluster.brokers.get(&registration.leader)?.replicas.get(partition)?;

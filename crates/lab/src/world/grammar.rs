@@ -13,14 +13,14 @@ use crate::kafka::protocol::Api;
 use std::rc::Rc;
 
 use super::command::{
-    Acknowledgement, Command, ConfigResource, Configs, Describe, ElectionType, Fraction, Micros, NewCluster, NodeName, Profile, Rate, Send,
-    SubscriptionSpec, TopicPartition, Truncation, When,
+    Acknowledgement, Command, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NewCluster, NodeName, Profile, Rate,
+    SendSpec, SubscriptionSpec, TopicPartition, TruncationProtocol, When,
 };
-use crate::kafka::config::nearest::nearest;
+use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::config::{self, Scope};
 use crate::sim::{EPOCH, SECOND};
 pub use on::trigger_names;
-pub(super) use on::{ALWAYS, PARTS, starts_action};
+pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
 pub(super) use outside::{REQUEST_BASE64, client_name};
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
@@ -122,8 +122,12 @@ pub(crate) const PROFILES: &[(&str, Profile)] = &[
     ("2.3-zk", Profile::Kafka23Zk),
 ];
 /// The follower log truncation modes, by name.
-pub(crate) const TRUNCATIONS: &[(&str, Truncation)] =
-    &[("hw", Truncation::HighWatermark), ("kip101", Truncation::Kip101), ("kip279", Truncation::Kip279), ("kip320", Truncation::Kip320)];
+pub(crate) const TRUNCATIONS: &[(&str, TruncationProtocol)] = &[
+    ("hw", TruncationProtocol::HighWatermark),
+    ("kip101", TruncationProtocol::Kip101),
+    ("kip279", TruncationProtocol::Kip279),
+    ("kip320", TruncationProtocol::Kip320),
+];
 pub(super) const ELECTIONS: &[(&str, ElectionType)] = &[("preferred", ElectionType::Preferred), ("unclean", ElectionType::Unclean)];
 pub(super) const ON_OFF: &[(&str, bool)] = &[("on", true), ("off", false)];
 pub(super) const ACKNOWLEDGEMENTS: &[(&str, Acknowledgement)] = &[
@@ -143,7 +147,7 @@ const MAX_RECORDS_PER_COMMAND: i64 = 10_000;
 
 /// The input that the parser expected at the position of a [`ParseError`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Expected {
+pub enum ExpectedSyntax {
     Command,
     /// A command that can be deferred with `after` or `on`.
     Delayed,
@@ -165,7 +169,7 @@ pub enum Expected {
     Topic,
     Group,
     Directory,
-    /// A request of a stock client, as a server records it.
+    /// A stock client's request, in the encoding that the server uses for recordings.
     Request,
     /// A stored world.
     World,
@@ -213,7 +217,7 @@ pub struct ParseError {
     pub column: usize,
     /// The word at that column; empty at the end of the line.
     pub found: String,
-    pub expected: Expected,
+    pub expected: ExpectedSyntax,
     /// A suggested correction: the most similar valid word.
     pub nearest: Option<String>,
 }
@@ -230,7 +234,7 @@ struct Word {
 }
 
 impl Word {
-    fn error(&self, expected: Expected) -> ParseError {
+    fn error(&self, expected: ExpectedSyntax) -> ParseError {
         ParseError { column: self.column, found: self.raw.clone(), expected, nearest: None }
     }
 
@@ -241,14 +245,14 @@ impl Word {
     fn choice<T: Copy>(&self, choices: &[(&'static str, T)]) -> Parsed<T> {
         choices.iter().find(|(word, _)| *word == self.text).map(|(_, choice)| *choice).ok_or_else(|| {
             let words: Vec<&'static str> = choices.iter().map(|(word, _)| *word).collect();
-            let nearest = nearest(&self.text, words.iter().copied());
+            let nearest = nearest_word(&self.text, words.iter().copied());
             let nearest = nearest.map(|word| self.name.as_ref().map_or(word.to_owned(), |name| format!("{name}={word}")));
-            ParseError { nearest, ..self.error(Expected::OneOf(words)) }
+            ParseError { nearest, ..self.error(ExpectedSyntax::OneOf(words)) }
         })
     }
 
     fn number(&self, low: i64, high: i64) -> Parsed<i64> {
-        integer(&self.text).filter(|n| (low..=high).contains(n)).ok_or_else(|| self.error(Expected::Number(low, high)))
+        integer(&self.text).filter(|n| (low..=high).contains(n)).ok_or_else(|| self.error(ExpectedSyntax::Number(low, high)))
     }
 
     fn int(&self) -> Parsed<i32> {
@@ -256,11 +260,11 @@ impl Word {
     }
 
     fn broker(&self) -> Parsed<i32> {
-        node_id(&self.text).filter(|id| (0..=MAX_BROKER_ID).contains(id)).ok_or_else(|| self.error(Expected::Broker))
+        node_id(&self.text).filter(|id| (0..=MAX_BROKER_ID).contains(id)).ok_or_else(|| self.error(ExpectedSyntax::Broker))
     }
 
     fn client(&self) -> Parsed<Rc<str>> {
-        if is_client(&self.text) { Ok(self.value()) } else { Err(self.error(Expected::Client)) }
+        if is_client(&self.text) { Ok(self.value()) } else { Err(self.error(ExpectedSyntax::Client)) }
     }
 
     fn node(&self) -> Parsed<NodeName> {
@@ -268,30 +272,30 @@ impl Word {
             Some(id) if id >= 0 => Ok(NodeName::Node(id)),
             _ if is_zookeeper(&self.text) => Ok(NodeName::Zk),
             _ if is_client(&self.text) => Ok(NodeName::Client(self.value())),
-            _ => Err(self.error(Expected::Node)),
+            _ => Err(self.error(ExpectedSyntax::Node)),
         }
     }
 
     fn partition(&self) -> Parsed<TopicPartition> {
-        partition(&self.text).ok_or_else(|| self.error(Expected::Partition))
+        partition(&self.text).ok_or_else(|| self.error(ExpectedSyntax::Partition))
     }
 
     /// Parses a partition and an offset, such as `orders-0@3`.
     fn record(&self, text: &str) -> Parsed<(TopicPartition, i64)> {
         let record = text.rsplit_once('@').and_then(|(name, offset)| Some((partition(name)?, integer(offset)?)));
-        record.ok_or_else(|| self.error(Expected::Record))
+        record.ok_or_else(|| self.error(ExpectedSyntax::Record))
     }
 
     fn brokers(&self) -> Parsed<Vec<i32>> {
-        brokers(&self.text).ok_or_else(|| self.error(Expected::Brokers))
+        brokers(&self.text).ok_or_else(|| self.error(ExpectedSyntax::Brokers))
     }
 
     fn duration(&self) -> Parsed<Micros> {
-        duration(&self.text).ok_or_else(|| self.error(Expected::Duration))
+        duration(&self.text).ok_or_else(|| self.error(ExpectedSyntax::Duration))
     }
 
     fn when(&self) -> Parsed<When> {
-        when(&self.text).ok_or_else(|| self.error(Expected::Instant))
+        when(&self.text).ok_or_else(|| self.error(ExpectedSyntax::Instant))
     }
 
     fn rate(&self) -> Parsed<Rate> {
@@ -303,7 +307,7 @@ impl Word {
             };
             Some(Rate { count, per })
         });
-        rate.ok_or_else(|| self.error(Expected::Rate))
+        rate.ok_or_else(|| self.error(ExpectedSyntax::Rate))
     }
 
     fn fraction(&self) -> Parsed<Fraction> {
@@ -311,7 +315,7 @@ impl Word {
             let (part, of) = (u32::try_from(integer(part)?).ok()?, u32::try_from(integer(of)?).ok()?);
             (of > 0 && part <= of).then_some(Fraction { part, of })
         });
-        fraction.ok_or_else(|| self.error(Expected::Fraction))
+        fraction.ok_or_else(|| self.error(ExpectedSyntax::Fraction))
     }
 
     fn names(&self) -> Vec<Rc<str>> {
@@ -399,7 +403,7 @@ fn words(line: &str) -> Parsed<(Vec<Word>, usize)> {
                     let broken = |at: usize| ParseError {
                         column: begin + 1,
                         found: letters[begin..at.min(letters.len())].iter().collect(),
-                        expected: Expected::StringEnd,
+                        expected: ExpectedSyntax::StringEnd,
                         nearest: None,
                     };
                     let (string, after) = json_string(&letters, at).ok_or_else(|| broken(letters.len()))?;
@@ -469,7 +473,7 @@ fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
 struct LineParser {
     words: std::vec::IntoIter<Word>,
     end: usize,
-    /// The API of the triggering request while the action of an `on` command is being parsed. `None` if the trigger is not a request.
+    /// The API of the request that triggers the `on` command being parsed. `None` if there is no such request.
     request: Option<Api>,
     /// How deeply deferred commands are nested in this line so far.
     nesting_depth: usize,
@@ -494,7 +498,7 @@ impl LineParser {
     }
 
     /// The next word, which must not be `name=value`.
-    fn next(&mut self, expected: Expected) -> Parsed<Word> {
+    fn next(&mut self, expected: ExpectedSyntax) -> Parsed<Word> {
         match self.words.next() {
             Some(word) if word.name.is_none() => Ok(word),
             Some(word) => Err(word.error(expected)),
@@ -509,32 +513,32 @@ impl LineParser {
     }
 
     fn choice<T: Copy>(&mut self, choices: &[(&'static str, T)]) -> Parsed<T> {
-        self.next(Expected::OneOf(choices.iter().map(|(word, _)| *word).collect()))?.choice(choices)
+        self.next(ExpectedSyntax::OneOf(choices.iter().map(|(word, _)| *word).collect()))?.choice(choices)
     }
 
     fn topic(&mut self) -> Parsed<Rc<str>> {
-        Ok(self.next(Expected::Topic)?.value())
+        Ok(self.next(ExpectedSyntax::Topic)?.value())
     }
 
     fn client(&mut self) -> Parsed<Rc<str>> {
-        self.next(Expected::Client)?.client()
+        self.next(ExpectedSyntax::Client)?.client()
     }
 
     fn node(&mut self) -> Parsed<NodeName> {
-        self.next(Expected::Node)?.node()
+        self.next(ExpectedSyntax::Node)?.node()
     }
 
     fn partition(&mut self) -> Parsed<TopicPartition> {
-        self.next(Expected::Partition)?.partition()
+        self.next(ExpectedSyntax::Partition)?.partition()
     }
 
     fn offset(&mut self) -> Parsed<i64> {
-        self.next(Expected::Number(i64::MIN, i64::MAX))?.number(i64::MIN, i64::MAX)
+        self.next(ExpectedSyntax::Number(i64::MIN, i64::MAX))?.number(i64::MIN, i64::MAX)
     }
 
     fn end(&mut self) -> Parsed<()> {
         match self.words.next() {
-            Some(word) => Err(word.error(Expected::End)),
+            Some(word) => Err(word.error(ExpectedSyntax::End)),
             None => Ok(()),
         }
     }
@@ -542,8 +546,8 @@ impl LineParser {
     /// Parses the rest of the line: the options in `known` and, if `scope` is set, Kafka configurations.
     fn options(&mut self, known: &'static [&'static str], scope: Option<Scope>) -> Parsed<Options> {
         let expected = || match scope {
-            Some(scope) => Expected::Configuration(known, scope),
-            None => Expected::Option(known),
+            Some(scope) => ExpectedSyntax::Configuration(known, scope),
+            None => ExpectedSyntax::Option(known),
         };
         let mut options = Options { given: Vec::new(), configs: Vec::new(), end: self.end };
         for word in self.words.by_ref() {
@@ -552,11 +556,11 @@ impl LineParser {
             let is_config = !is_option && scope.is_some_and(|scope| accepts(scope, name));
             if word.name.is_none() || !(is_option || is_config) {
                 let value = word.raw.split_once('=').map_or("", |(_, value)| value);
-                let nearest = nearest(name, known.iter().copied()).or_else(|| config::nearest_name(scope?, name));
+                let nearest = nearest_word(name, known.iter().copied()).or_else(|| config::nearest_name(scope?, name));
                 return Err(ParseError { nearest: nearest.map(|name| format!("{name}={value}")), ..word.error(expected()) });
             }
             if options.given.iter().any(|other| other.name == word.name) || options.configs.iter().any(|(other, _)| **other == *name) {
-                return Err(word.error(Expected::Once));
+                return Err(word.error(ExpectedSyntax::Once));
             }
             if is_option {
                 options.given.push(word);
@@ -568,9 +572,9 @@ impl LineParser {
     }
 }
 
-/// Whether the parser accepts a configuration name. It accepts any topic configuration with a dot in its name, because brokers reject
-/// unknown topic configurations themselves (INVALID_CONFIG). It reports unknown client and broker configurations as typos, because Kafka
-/// would silently ignore them.
+/// Whether the parser accepts a configuration name. Any topic configuration with a dot in its name passes, because brokers reject unknown
+/// names themselves (INVALID_CONFIG). Unknown client and broker configurations are reported as typos, because Kafka would silently ignore
+/// them.
 fn accepts(scope: Scope, name: &str) -> bool {
     config::lookup(scope, name).is_some() || (scope == Scope::Topic && name.contains('.'))
 }
@@ -587,10 +591,10 @@ impl Options {
 
     /// Takes the required `topics` option.
     fn topics(&mut self) -> Parsed<Vec<Rc<str>>> {
-        self.take("topics").map(|topics| topics.names()).ok_or_else(|| self.missing(Expected::Given("topics")))
+        self.take("topics").map(|topics| topics.names()).ok_or_else(|| self.missing(ExpectedSyntax::Given("topics")))
     }
 
-    fn missing(&self, expected: Expected) -> ParseError {
+    fn missing(&self, expected: ExpectedSyntax) -> ParseError {
         ParseError { column: self.end, found: String::new(), expected, nearest: None }
     }
 }
@@ -602,7 +606,7 @@ impl Command {
     /// Fails if the line is malformed, empty or only a comment.
     pub fn parse(line: &str) -> Result<Command, ParseError> {
         let end = line.trim_end().chars().count() + 1;
-        let none = ParseError { column: end, found: String::new(), expected: Expected::Command, nearest: None };
+        let none = ParseError { column: end, found: String::new(), expected: ExpectedSyntax::Command, nearest: None };
         Command::parse_line(line)?.ok_or(none)
     }
 
@@ -621,7 +625,7 @@ pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When
     let Some(word) = line.next_if(|word| word.text.starts_with('@')) else { return Ok((None, line.command()?)) };
     let when = word.when()?;
     match last.filter(|last| when.at < last.at) {
-        Some(last) => Err(word.error(Expected::Since(last))),
+        Some(last) => Err(word.error(ExpectedSyntax::Since(last))),
         None => Ok((Some(when), line.command()?)),
     }
 }
@@ -630,25 +634,25 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
     let request = line.request.take();
     let unknown = || {
         let faults = request.map(|_| "error");
-        let nearest = nearest(&word.text, COMMANDS.iter().map(|(command, _)| *command).chain(faults)).map(str::to_owned);
-        ParseError { nearest, ..word.error(Expected::Command) }
+        let nearest = nearest_word(&word.text, COMMANDS.iter().map(|(command, _)| *command).chain(faults)).map(str::to_owned);
+        ParseError { nearest, ..word.error(ExpectedSyntax::Command) }
     };
     if word.name.is_some() || COMMANDS.iter().all(|(command, _)| *command != word.text) {
         return Err(unknown());
     }
     let command = match word.text.as_str() {
         "cluster" => cluster(line)?,
-        "world" => Command::World(line.next(Expected::World)?.value()),
+        "world" => Command::World(line.next(ExpectedSyntax::World)?.value()),
         "broker" => {
-            let broker = line.next(Expected::Broker)?.broker()?;
+            let broker = line.next(ExpectedSyntax::Broker)?.broker()?;
             let mut options = line.options(&["rack"], None)?;
             Command::Broker { broker, rack: options.take("rack").map(|rack| rack.value()) }
         }
-        "unregister" => Command::Unregister { broker: line.next(Expected::Broker)?.broker()? },
+        "unregister" => Command::Unregister { broker: line.next(ExpectedSyntax::Broker)?.broker()? },
         "topic" => topic::parse_topic(line)?,
         "partitions" => {
             let topic = line.topic()?;
-            Command::Partitions { topic, count: line.next(Expected::Number(i32::MIN.into(), i32::MAX.into()))?.int()? }
+            Command::Partitions { topic, count: line.next(ExpectedSyntax::Number(i32::MIN.into(), i32::MAX.into()))?.int()? }
         }
         "config" => {
             let named = |name: &str| line.words.as_slice().first().filter(|word| word.name.as_deref() == Some(name));
@@ -666,7 +670,7 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             };
             let options = line.options(&[], Some(scope))?;
             if options.configs.is_empty() {
-                return Err(options.missing(Expected::Configuration(&[], scope)));
+                return Err(options.missing(ExpectedSyntax::Configuration(&[], scope)));
             }
             Command::Config { resource, configs: options.configs }
         }
@@ -697,19 +701,19 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             let consumer = line.client()?;
             let mut options = line.options(&["topics", "group"], Some(Scope::Consumer))?;
             let group = options.take("group").map(|group| group.value());
-            let group = group.ok_or_else(|| options.missing(Expected::Given("group")))?;
+            let group = group.ok_or_else(|| options.missing(ExpectedSyntax::Given("group")))?;
             Command::Share { consumer, topics: options.topics()?, group, configs: options.configs }
         }
         "acknowledge" => {
             let consumer = line.client()?;
-            let held = line.next(Expected::Record)?;
+            let held = line.next(ExpectedSyntax::Record)?;
             let records =
                 if held.text == "all" { None } else { Some(held.text.split(',').map(|r| held.record(r)).collect::<Parsed<_>>()?) };
             Command::Acknowledge { consumer, records, answer: line.choice(ACKNOWLEDGEMENTS)? }
         }
         "reset" => {
-            let group = line.next(Expected::Group)?.value();
-            let word = line.next(Expected::Record)?;
+            let group = line.next(ExpectedSyntax::Group)?.value();
+            let word = line.next(ExpectedSyntax::Record)?;
             let (partition, offset) = word.record(&word.text)?;
             Command::Reset { group, partition, offset }
         }
@@ -732,7 +736,7 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             Command::PowerLoss { node, keep }
         }
         "lose-disk" => Command::LoseDisk { node: line.node()? },
-        "lose-dir" => Command::LoseDir { node: line.node()?, dir: line.next(Expected::Directory)?.value() },
+        "lose-dir" => Command::LoseDir { node: line.node()?, dir: line.next(ExpectedSyntax::Directory)?.value() },
         "cut" => {
             let from = line.node()?;
             let one_way = line.next_if(|word| word.text == "->").is_some();
@@ -746,34 +750,34 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             let (from, to) = (line.node()?, line.node()?);
             let mut options = line.options(&["latency", "jitter", "loss"], None)?;
             let latency = options.read("latency", Word::duration)?;
-            let latency = latency.ok_or_else(|| options.missing(Expected::Given("latency")))?;
+            let latency = latency.ok_or_else(|| options.missing(ExpectedSyntax::Given("latency")))?;
             let jitter = options.read("jitter", Word::duration)?.unwrap_or(0);
             Command::Slow { from, to, latency, jitter, loss: options.read("loss", Word::fraction)? }
         }
-        "fail" => Command::Fail { broker: line.next(Expected::Broker)?.broker()?, partition: line.partition()? },
+        "fail" => Command::Fail { broker: line.next(ExpectedSyntax::Broker)?.broker()?, partition: line.partition()? },
         "disk" => {
             let node = line.node()?;
             let mut options = line.options(&["latency"], None)?;
             let latency = options.read("latency", Word::duration)?;
-            Command::Disk { node, latency: latency.ok_or_else(|| options.missing(Expected::Given("latency")))? }
+            Command::Disk { node, latency: latency.ok_or_else(|| options.missing(ExpectedSyntax::Given("latency")))? }
         }
         "elect" => Command::Elect { election: line.choice(ELECTIONS)?, partition: line.partition()? },
         "reassign" => match line.next_if(|word| word.text == "cancel") {
             Some(_) => Command::Reassign { partition: line.partition()?, replicas: None },
             None => {
                 let partition = line.partition()?;
-                Command::Reassign { partition, replicas: Some(line.next(Expected::Brokers)?.brokers()?) }
+                Command::Reassign { partition, replicas: Some(line.next(ExpectedSyntax::Brokers)?.brokers()?) }
             }
         },
         "after" => {
-            let delay = line.next(Expected::Duration)?.duration()?;
+            let delay = line.next(ExpectedSyntax::Duration)?.duration()?;
             Command::After { delay, command: deferred_command(line)? }
         }
         "on" => on::parse_on(line)?,
         "delay" | "lose" => on::parse_request_fault(word, request, line)?,
         "wait" => match line.next_if(|word| word.text == "on") {
             Some(_) => Command::WaitOn(on::parse_wait_trigger(line)?),
-            None => Command::Wait { duration: line.next(Expected::Duration)?.duration()? },
+            None => Command::Wait { duration: line.next(ExpectedSyntax::Duration)?.duration()? },
         },
         "describe" => Command::Describe(describe(line)?),
         "promise" => Command::Promise(promise::parse_promise(line)?),
@@ -789,7 +793,7 @@ const MAX_NESTING_DEPTH: usize = 8;
 
 /// Parses the command that `after` or `on` defers.
 fn deferred_command(line: &mut LineParser) -> Parsed<Rc<Command>> {
-    let word = line.next(Expected::Delayed)?;
+    let word = line.next(ExpectedSyntax::Delayed)?;
     line.nesting_depth += 1;
     if line.nesting_depth <= MAX_NESTING_DEPTH {
         let command = command(&word, line)?;
@@ -797,18 +801,18 @@ fn deferred_command(line: &mut LineParser) -> Parsed<Rc<Command>> {
             return Ok(Rc::new(command));
         }
     }
-    Err(word.error(Expected::Delayed))
+    Err(word.error(ExpectedSyntax::Delayed))
 }
 
 fn cluster(line: &mut LineParser) -> Parsed<Command> {
     let mut options = line.options(CLUSTER_OPTIONS, Some(Scope::Broker))?;
     let brokers = options.read("brokers", |word| word.number(1, MAX_BROKERS))?;
-    let brokers = brokers.ok_or_else(|| options.missing(Expected::Given("brokers")))? as i32;
+    let brokers = brokers.ok_or_else(|| options.missing(ExpectedSyntax::Given("brokers")))? as i32;
     let ids = options.read("ids", |word| {
         let given = word.brokers()?;
         let are_good =
             (1..given.len()).all(|at| !given[..at].contains(&given[at])) && given.iter().all(|id| (0..=MAX_BROKER_ID).contains(id));
-        if are_good && given.len() as i32 == brokers { Ok(given) } else { Err(word.error(Expected::Ids(brokers))) }
+        if are_good && given.len() as i32 == brokers { Ok(given) } else { Err(word.error(ExpectedSyntax::Ids(brokers))) }
     })?;
     Ok(Command::Cluster(NewCluster {
         brokers,
@@ -826,23 +830,23 @@ fn cluster(line: &mut LineParser) -> Parsed<Command> {
     }))
 }
 
-fn describe(line: &mut LineParser) -> Parsed<Describe> {
+fn describe(line: &mut LineParser) -> Parsed<DescribeTarget> {
     let known = [("topic", 't'), ("log", 'l'), ("group", 'g'), ("brokers", 'b'), ("quorum", 'q'), ("records", 'r')];
     Ok(match line.choice(&known)? {
-        't' => Describe::Topic(line.topic()?),
-        'l' => Describe::Log(line.partition()?),
-        'g' => Describe::Group(line.next(Expected::Group)?.value()),
-        'b' => Describe::Brokers,
-        'q' => Describe::Quorum,
-        _ => Describe::Records { all: line.next_if(|word| word.text == "all").is_some() },
+        't' => DescribeTarget::Topic(line.topic()?),
+        'l' => DescribeTarget::Log(line.partition()?),
+        'g' => DescribeTarget::Group(line.next(ExpectedSyntax::Group)?.value()),
+        'b' => DescribeTarget::Brokers,
+        'q' => DescribeTarget::Quorum,
+        _ => DescribeTarget::Records { all: line.next_if(|word| word.text == "all").is_some() },
     })
 }
 
-fn send(line: &mut LineParser, counted: bool) -> Parsed<Send> {
+fn send(line: &mut LineParser, counted: bool) -> Parsed<SendSpec> {
     let topic = line.topic()?;
     let known: &[&str] = if counted { &["partition", "key", "value", "count"] } else { &["partition", "key", "value"] };
     let mut options = line.options(known, None)?;
-    Ok(Send {
+    Ok(SendSpec {
         topic,
         partition: options.read("partition", Word::int)?,
         key: options.take("key").map(|key| key.value()),
@@ -853,12 +857,12 @@ fn send(line: &mut LineParser, counted: bool) -> Parsed<Send> {
 
 fn rate(line: &mut LineParser) -> Parsed<Command> {
     let producer = line.client()?;
-    let topic = line.next(Expected::Topic)?;
+    let topic = line.next(ExpectedSyntax::Topic)?;
     // A final `off` stops the stream. If a rate follows, `off` is a topic name.
     if topic.text == "off" && line.words.as_slice().is_empty() {
         return Ok(Command::RateOff { producer });
     }
-    let rate = line.next(Expected::Rate)?.rate()?;
+    let rate = line.next(ExpectedSyntax::Rate)?.rate()?;
     let rest: Vec<Word> = std::iter::once(topic).chain(line.words.by_ref()).collect();
     line.words = rest.into_iter();
     Ok(Command::Rate { producer, rate, send: send(line, false)? })
@@ -868,17 +872,17 @@ fn consumer(line: &mut LineParser) -> Parsed<Command> {
     let consumer = line.client()?;
     let mut options = line.options(&["topics", "assign", "group", "group.id", "process"], Some(Scope::Consumer))?;
     let subscription = match (options.take("topics"), options.take("assign")) {
-        (Some(_), Some(assign)) => return Err(assign.error(Expected::Without("topics"))),
+        (Some(_), Some(assign)) => return Err(assign.error(ExpectedSyntax::Without("topics"))),
         (Some(topics), None) => SubscriptionSpec::Topics(topics.names()),
         (None, Some(assign)) => {
             let partitions = assign.names().iter().map(|name| partition(name)).collect::<Option<Vec<_>>>();
-            SubscriptionSpec::Partitions(partitions.ok_or_else(|| assign.error(Expected::Partition))?)
+            SubscriptionSpec::Partitions(partitions.ok_or_else(|| assign.error(ExpectedSyntax::Partition))?)
         }
-        (None, None) => return Err(options.missing(Expected::Given("topics"))),
+        (None, None) => return Err(options.missing(ExpectedSyntax::Given("topics"))),
     };
     // `group` and `group.id` are synonyms.
     let group = match (options.take("group"), options.take("group.id")) {
-        (Some(_), Some(id)) => return Err(id.error(Expected::Without("group"))),
+        (Some(_), Some(id)) => return Err(id.error(ExpectedSyntax::Without("group"))),
         (group, id) => group.or(id).map(|group| group.value()),
     };
     let process = options.take("process").map(|process| process.duration()).transpose()?;
@@ -890,5 +894,5 @@ fn kept_records(word: &Word) -> Parsed<Vec<(TopicPartition, i64)>> {
         let (name, records) = item.rsplit_once(':')?;
         Some((partition(name)?, integer(records).filter(|n| *n >= 0)?))
     };
-    word.names().iter().map(one).collect::<Option<_>>().ok_or_else(|| word.error(Expected::Kept))
+    word.names().iter().map(one).collect::<Option<_>>().ok_or_else(|| word.error(ExpectedSyntax::Kept))
 }

@@ -198,8 +198,8 @@ impl DeferredCommands {
 /// Whether a request has the trigger's API, sender and receiver.
 fn matches_request(occurrence: &Trigger, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
     let is_node = |name: &NodeName, node: NodeId| cluster.node_name(node) == *name;
-    // Follower fetches and forwarded admin requests use the same APIs as client requests. They match only if the trigger's `from` names the
-    // sending broker or controller.
+    // Follower fetches and forwarded admin requests use the same APIs as client requests. Such a request matches only if the trigger names
+    // its sender in `from`.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
     let is_server = || cluster.brokers.contains_key(&from.0) || cluster.controllers.contains_key(&from.0);
     request.api().name() == occurrence.name

@@ -50,8 +50,8 @@ pub struct World {
     later: DeferredCommands,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<TraceEntry>,
-    /// Loads the stored world of a `world` command. This is a function pointer so that the linker can drop the state deserializers from a
-    /// program that only uses [`World::without_loader`]. They make up a tenth of the code.
+    /// Loads the stored world of a `world` command. Using a function pointer lets the linker drop the state deserializers if a program only
+    /// calls [`World::without_loader`]. The deserializers are a tenth of the code.
     load: fn(&str) -> Result<World, LoadWorldError>,
 }
 
@@ -164,8 +164,8 @@ impl World {
         self.answers.take_output(id)
     }
 
-    /// Takes the replies that the last step or command produced for external clients. Replies that are not taken are discarded by the next
-    /// step or command, because a replay has no clients to send them to.
+    /// Takes the replies for external clients from the last step or command. The next step or command discards any remaining replies,
+    /// because a replay has no clients to receive them.
     pub fn take_replies(&mut self) -> Vec<OutsideReply> {
         std::mem::take(&mut self.cluster.replies)
     }
@@ -263,8 +263,8 @@ impl World {
         self.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.has_sent(record)) && self.answers.has_sent(record)
     }
 
-    /// Whether a record sent with acks=0 is lost: the current leader does not have it, and no request in flight carries it. The producer is
-    /// never notified.
+    /// Whether a record sent with acks=0 is lost. It is lost if neither the current leader nor any in-flight request has it. The producer
+    /// is never notified of the loss.
     pub fn is_silently_lost(&self, sent: &LedgerSend) -> bool {
         if sent.status != SendStatus::NoAckRequested {
             return false;

@@ -1,14 +1,15 @@
 //! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe` and `kafka-metadata-quorum.sh describe`. Every line is
 //! either understood or reported as an error, and an error affects only its own line.
 //!
-//! The formats are those of `TopicCommand`, `ConfigCommand` and `MetadataQuorumCommand` in 4.1.1, and older ones where they differ.
+//! The parser follows the output formats of `TopicCommand`, `ConfigCommand` and `MetadataQuorumCommand` in Kafka 4.1.1. It also accepts
+//! older formats.
 
 mod build;
 
 use super::command::Configs;
 use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
-use crate::kafka::config::nearest::{edit_distance, nearest};
-use crate::kafka::config::{self, ConfigError, Expectation, Scope, ValidValues};
+use crate::kafka::config::nearest::{edit_distance, nearest_word};
+use crate::kafka::config::{self, ConfigError, ConfigRequirement, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::borrow::Cow;
 use std::rc::Rc;
@@ -40,7 +41,7 @@ pub enum PasteExpected {
     FewerPartitions,
     /// A number of brokers within the limit.
     FewerBrokers,
-    /// A preceding line `All configs for … are:`.
+    /// A section header, `All configs for … are:`, before this line.
     Section,
     /// A configuration entry of the form `name=value sensitive=… synonyms={…}`.
     Config,
@@ -120,12 +121,12 @@ impl PastedTopic {
 
 /// A note about the import that is not an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Remark {
+pub enum ImportNote {
     /// The partition's leader is not its preferred replica.
     NotPreferred { partition: String, leader: i32, preferred: i32, is_in_isr: bool },
     /// These brokers are running but are not in the partition's ISR. In the simulation they will not fetch the partition.
     OutOfIsr { partition: String, brokers: Vec<i32> },
-    /// This broker is not in the ISR of any partition that has a leader, so it will be stopped.
+    /// This broker will be stopped, because no online partition has it in its ISR.
     Stopped { broker: i32 },
     /// Some broker ids exceed the simulation's maximum, so all brokers are renumbered.
     Renumbered { ids: Vec<i32> },
@@ -149,7 +150,7 @@ pub enum Remark {
 
 /// The cluster description parsed from pasted tool output.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Paste {
+pub struct PastedCluster {
     pub lines: Vec<PastedLine>,
     /// The brokers, ordered by id.
     pub brokers: Vec<PastedBroker>,
@@ -161,11 +162,11 @@ pub struct Paste {
     pub configs: Configs,
     /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
     pub(crate) has_elr: bool,
-    /// The brokers that are known to be running even if they are in no ISR. This information does not come from the tools' output.
+    /// The brokers that are known to be running, even if no ISR contains them. The tools' output does not provide this information.
     pub(crate) running: Vec<i32>,
     /// The quorum's observers: brokers and non-voting controllers that replicate the metadata log.
     pub(crate) observers: Vec<i32>,
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<ImportNote>,
 }
 
 type PasteResult<T> = Result<T, PasteError>;
@@ -283,11 +284,11 @@ fn words(line: &str) -> Vec<Part<'_>> {
     words
 }
 
-/// Returns the known word that `word` is probably a misspelling of. Only close matches count, so that a name from another Kafka version is
+/// Returns the known word that is closest to the misspelled `word`. Only close matches count, so that a name from another Kafka version is
 /// not mistaken for a typo.
 fn typo<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     const EDITS: usize = 2;
-    nearest(word, known).filter(|near| edit_distance(&word.to_ascii_lowercase(), &near.to_ascii_lowercase()) <= EDITS)
+    nearest_word(word, known).filter(|near| edit_distance(&word.to_ascii_lowercase(), &near.to_ascii_lowercase()) <= EDITS)
 }
 
 /// Splits a line into fields and their values. A field name ends the previous value even without whitespace, because many web pages drop
@@ -373,9 +374,9 @@ fn is_noise(line: &str) -> bool {
     BEGINNINGS.iter().any(|beginning| line.starts_with(beginning)) || TOOLS.iter().any(|tool| line.contains(tool))
 }
 
-/// Parses pasted tool output. Errors are reported per line, in [`Paste::lines`].
-pub fn parse_tool_output(text: &str) -> Paste {
-    let mut paste = Paste::default();
+/// Parses pasted tool output. Errors are reported per line, in [`PastedCluster::lines`].
+pub fn parse_tool_output(text: &str) -> PastedCluster {
+    let mut paste = PastedCluster::default();
     let mut section = Section::None;
     for line in text.lines() {
         let verdict = paste.line(line, &mut section).unwrap_or_else(LineStatus::Wrong);
@@ -385,7 +386,7 @@ pub fn parse_tool_output(text: &str) -> Paste {
     paste
 }
 
-impl Paste {
+impl PastedCluster {
     /// The number of lines with an error.
     pub fn error_count(&self) -> usize {
         self.lines.iter().filter(|line| matches!(line.status, LineStatus::Wrong(_))).count()
@@ -568,17 +569,17 @@ impl Paste {
     fn value(&mut self, scope: Scope, piece: Part<'_>, name: &str, value: &str) -> PasteResult<Option<Rc<str>>> {
         let Err(error) = config::check(scope, name, value) else { return Ok(Some(value.into())) };
         match error.expected {
-            Expectation::Name { .. } => match typo(name, config::keys(scope).map(|key| key.name)) {
+            ConfigRequirement::Name { .. } => match typo(name, config::keys(scope).map(|key| key.name)) {
                 Some(near) => Err(Part { at: piece.at, text: name }.error(PasteExpected::Valid(Box::new(error)), Some(near.to_owned()))),
                 None => {
-                    self.remark(Remark::UnknownConfig { name: name.to_owned() });
+                    self.remark(ImportNote::UnknownConfig { name: name.to_owned() });
                     Ok(None)
                 }
             },
-            Expectation::Valid(ValidValues::Range { low, high, .. }) => {
+            ConfigRequirement::Valid(ValidValues::Range { low, high, .. }) => {
                 let is_below = |bound: &str| value.parse::<i64>().ok() < bound.parse::<i64>().ok();
                 let taken = if is_below(&low) { low } else { high.unwrap_or(low) };
-                self.remark(Remark::OutOfRange { name: name.to_owned(), value: value.to_owned(), taken: taken.clone() });
+                self.remark(ImportNote::OutOfRange { name: name.to_owned(), value: value.to_owned(), taken: taken.clone() });
                 Ok(Some((&*taken).into()))
             }
             _ => Err(piece.error(PasteExpected::Valid(Box::new(error)), None)),
@@ -606,7 +607,7 @@ impl Paste {
             text if text.bytes().all(|b| b.is_ascii_digit()) && !text.is_empty() => leader_part.broker()?,
             text => {
                 let digits = nearest_ids(text).filter(|id| !id.contains(','));
-                return Err(leader_part.error(PasteExpected::Leader, digits.or_else(|| nearest(text, ["none"]).map(str::to_owned))));
+                return Err(leader_part.error(PasteExpected::Leader, digits.or_else(|| nearest_word(text, ["none"]).map(str::to_owned))));
             }
         };
         if leader >= 0 && !isr.contains(&leader) {
@@ -625,7 +626,7 @@ impl Paste {
         if observers.iter().any(|id| !isr.contains(id)) {
             replicas.retain(|id| isr.contains(id) || !observers.contains(id));
             let partition = format!("{}-{}", self.topics[topic].name, self.topics[topic].partitions[at].number);
-            self.remark(Remark::Observers { partition, brokers: observers });
+            self.remark(ImportNote::Observers { partition, brokers: observers });
         }
         self.has_elr |= elr.is_some();
         let elr = elr.unwrap_or_default();
@@ -708,7 +709,7 @@ impl Paste {
         Ok(LineStatus::Understood)
     }
 
-    /// Keeps a broker's configuration if it is simulated and not specific to one host.
+    /// Keeps a broker configuration if the simulation supports it. Host-specific configurations are skipped.
     fn broker_config(&mut self, piece: Part<'_>, name: &str, value: &str) -> PasteResult<()> {
         let is_read = config::lookup(Scope::Broker, name).is_some_and(|key| key.simulated);
         if !is_read || matches!(name, "node.id" | "broker.id" | "log.dirs" | "log.dir") {
@@ -717,7 +718,7 @@ impl Paste {
         let Some(value) = self.value(Scope::Broker, piece, name, value)? else { return Ok(()) };
         match self.configs.iter().find(|(other, _)| **other == *name) {
             Some((_, other)) if *other == value => {}
-            Some(_) => self.remark(Remark::Differs { name: name.to_owned() }),
+            Some(_) => self.remark(ImportNote::Differs { name: name.to_owned() }),
             None => self.configs.push((name.into(), value)),
         }
         Ok(())
@@ -763,7 +764,7 @@ impl Paste {
             "Leader" | "Follower" => true,
             "Observer" => false,
             other => {
-                return Err(status.error(PasteExpected::Status, nearest(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
+                return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
             }
         };
         self.node(*id, is_voter)
@@ -781,7 +782,7 @@ impl Paste {
 
     // ---- the whole text
 
-    fn remark(&mut self, remark: Remark) {
+    fn remark(&mut self, remark: ImportNote) {
         if !self.remarks.contains(&remark) {
             self.remarks.push(remark);
         }
@@ -789,7 +790,7 @@ impl Paste {
 
     /// Completes the result after the last line: decides which observers are brokers, and adds the remaining remarks.
     fn finish(&mut self) {
-        // If all voters have higher ids than all brokers, an observer with an id in the voters' range is a controller too.
+        // Voters may all have higher ids than brokers. In that case, treat an observer with an id in the voters' range as a controller.
         let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
         let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
             && (!self.brokers.is_empty() || self.observers.iter().any(|id| *id < first_voter));
@@ -801,19 +802,19 @@ impl Paste {
         for topic in &self.topics {
             let described = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
             let remark = match topic.partition_count().saturating_sub(described) {
-                _ if described == 0 => Remark::NoPartitions { topic: topic.name.clone() },
+                _ if described == 0 => ImportNote::NoPartitions { topic: topic.name.clone() },
                 0 => continue,
-                partitions => Remark::Undescribed { topic: topic.name.clone(), partitions },
+                partitions => ImportNote::Undescribed { topic: topic.name.clone(), partitions },
             };
             self.remarks.push(remark);
         }
         if self.brokers.iter().any(|broker| broker.id > MAX_BROKER_ID) {
-            self.remark(Remark::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
+            self.remark(ImportNote::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
         }
         self.add_partition_remarks();
         if self.voters.iter().enumerate().any(|(at, id)| *id != super::FIRST_CONTROLLER + at as i32) {
             let ids = self.voters.clone();
-            self.remark(Remark::Voters { ids });
+            self.remark(ImportNote::Voters { ids });
         }
     }
 }

@@ -3,9 +3,10 @@
 use std::fmt::{self, Write};
 
 use super::command::{
-    Configs, Describe, Fraction, Micros, NewCluster, NodeName, Profile, Rate, RequestFault, Send, TopicPartition, Trigger, Truncation, When,
+    Configs, DescribeTarget, Fraction, Micros, NewCluster, NodeName, Profile, Rate, RequestFault, SendSpec, TopicPartition, Trigger,
+    TruncationProtocol, When,
 };
-use super::grammar::{DURATION_UNITS, ON_OFF, PARTS, PROFILES, TRUNCATIONS, starts_action};
+use super::grammar::{CALL_PARTS, DURATION_UNITS, ON_OFF, PROFILES, TRUNCATIONS, starts_action};
 use crate::sim::{EPOCH, SECOND};
 
 /// Displays a word or value, quoted as a JSON string if it would not parse correctly otherwise.
@@ -134,7 +135,7 @@ impl fmt::Display for NewCluster {
         }
         write_option(f, "seed", &self.seed)?;
         write_option(f, "elr", &self.elr.map(|elr| keyword_for(ON_OFF, &elr)))?;
-        if self.truncate != Truncation::default() {
+        if self.truncate != TruncationProtocol::default() {
             write!(f, " truncate={}", keyword_for(TRUNCATIONS, &self.truncate))?;
         }
         write_option(f, "start", &self.start_ms)?;
@@ -144,7 +145,7 @@ impl fmt::Display for NewCluster {
     }
 }
 
-impl fmt::Display for Send {
+impl fmt::Display for SendSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_option(f, "partition", &self.partition)?;
         write_option(f, "key", &self.key.as_deref().map(QuoteIfNeeded))?;
@@ -160,8 +161,8 @@ impl fmt::Display for FaultText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             RequestFault::Error(error) => write!(f, "error {error}"),
-            RequestFault::Delay(part, by) => write!(f, "delay {} {}", keyword_for(PARTS, part), DisplayDuration(*by)),
-            RequestFault::Lose(part) => write!(f, "lose {}", keyword_for(PARTS, part)),
+            RequestFault::Delay(part, by) => write!(f, "delay {} {}", keyword_for(CALL_PARTS, part), DisplayDuration(*by)),
+            RequestFault::Lose(part) => write!(f, "lose {}", keyword_for(CALL_PARTS, part)),
         }
     }
 }
@@ -192,15 +193,15 @@ pub(super) fn write_configs(f: &mut fmt::Formatter<'_>, configs: &Configs) -> fm
     configs.iter().try_for_each(|(name, value)| write!(f, " {name}={}", QuoteIfNeeded(value)))
 }
 
-impl fmt::Display for Describe {
+impl fmt::Display for DescribeTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Describe::Topic(topic) => write!(f, "describe topic {}", Positional(topic)),
-            Describe::Log(partition) => write!(f, "describe log {}", partition_arg(partition)),
-            Describe::Group(group) => write!(f, "describe group {}", Positional(group)),
-            Describe::Brokers => f.write_str("describe brokers"),
-            Describe::Quorum => f.write_str("describe quorum"),
-            Describe::Records { all } => f.write_str(if *all { "describe records all" } else { "describe records" }),
+            DescribeTarget::Topic(topic) => write!(f, "describe topic {}", Positional(topic)),
+            DescribeTarget::Log(partition) => write!(f, "describe log {}", partition_arg(partition)),
+            DescribeTarget::Group(group) => write!(f, "describe group {}", Positional(group)),
+            DescribeTarget::Brokers => f.write_str("describe brokers"),
+            DescribeTarget::Quorum => f.write_str("describe quorum"),
+            DescribeTarget::Records { all } => f.write_str(if *all { "describe records all" } else { "describe records" }),
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Evaluates a run's promises from its `Account`. Each verdict says whether the promise was kept, with the evidence and its time.
+//! Evaluates a run's promises from its `ClientAccounting`. Each verdict says whether the promise was kept, with the evidence and its time.
 //!
 //! This module returns data and no text, because test reports, the page and the fault search all share it.
 
-use super::account::{AccountReport, ReportedClient, Reread, WorstCase};
+use super::account::{ClientImpactReport, ReportedClient, Reread, WorstCase};
 use super::command::Promise;
 use super::{World, describe};
 use crate::sim::{Micros, SECOND};
@@ -17,8 +17,8 @@ pub struct PromiseVerdict {
     pub records: u64,
     /// The worst case, which may be set even if the promise was kept.
     pub worst: Option<WorstCase>,
-    /// Whether `records` counts holes: failed records that are missing although later records were acknowledged. If so, `worst` is the
-    /// record after the first hole.
+    /// Whether `records` counts holes. A hole is a failed record that is missing although later records were acknowledged. If this flag is
+    /// set, `worst` is the record after the first hole.
     pub has_holes: bool,
     /// The largest range of records that was read twice.
     pub again: Option<Reread>,
@@ -39,11 +39,11 @@ impl PromiseVerdict {
 }
 
 impl Promise {
-    /// The promises that apply to every application that relies on Kafka's guarantees. They are checked if a run declares no promises.
+    /// The promises that are checked if a run declares none. They cover the Kafka guarantees that every application relies on.
     pub(crate) const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
 
     /// Evaluates the promise against a run's report and its final world.
-    pub(crate) fn evaluate(&self, report: &AccountReport, world: &World) -> PromiseVerdict {
+    pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
         let worst = &report.worst;
         let acknowledged = || report.total(|tally| tally.acknowledged);
         let verdict = |wrong: u64, judged: u64, worst: &Option<WorstCase>| {

@@ -22,7 +22,7 @@ pub struct ScriptStep {
     pub command: Command,
     /// The lines of the expected output, if the file has any.
     pub expected: Option<Vec<String>>,
-    /// The source text between the end of the previous command and the start of this command's expected output.
+    /// The source text from the end of the previous command up to this command's expected output.
     text: String,
 }
 

@@ -4,7 +4,8 @@
 //! The options are those of 4.1.1. `$B` stands for the bootstrap servers.
 
 use super::command::{
-    Command, ConfigResource, Configs, Describe, ElectionType, NewCluster, NodeName, Placement, Send, SubscriptionSpec, TopicPartition,
+    Command, ConfigResource, Configs, DescribeTarget, ElectionType, NewCluster, NodeName, Placement, SendSpec, SubscriptionSpec,
+    TopicPartition,
 };
 use crate::sim::{MILLISECOND, Micros};
 use std::rc::Rc;
@@ -297,27 +298,27 @@ impl ShellScripts {
                 ExportNote::None
             }
             Command::Reassign { partition, replicas } => self.reassign(partition, replicas.as_deref()),
-            Command::Describe(Describe::Topic(topic)) => self.topics("--describe", &[format!("--topic {}", quoted(topic))]),
-            Command::Describe(Describe::Group(group)) => {
+            Command::Describe(DescribeTarget::Topic(topic)) => self.topics("--describe", &[format!("--topic {}", quoted(topic))]),
+            Command::Describe(DescribeTarget::Group(group)) => {
                 let options = [BOOTSTRAP_OPTION.to_owned(), "--describe".to_owned(), format!("--group {}", quoted(group))];
                 self.script("kafka-consumer-groups.sh", &options);
                 ExportNote::None
             }
-            Command::Describe(Describe::Quorum) => {
+            Command::Describe(DescribeTarget::Quorum) => {
                 for what in ["--status", "--replication"] {
                     self.end_line();
                     self.script("kafka-metadata-quorum.sh", &[BOOTSTRAP_OPTION.to_owned(), "describe".to_owned(), what.to_owned()]);
                 }
                 ExportNote::None
             }
-            Command::Describe(Describe::Brokers) => {
+            Command::Describe(DescribeTarget::Brokers) => {
                 self.script(
                     "kafka-cluster.sh",
                     &["list-endpoints".to_owned(), BOOTSTRAP_OPTION.to_owned(), "--include-fenced-brokers".to_owned()],
                 );
                 ExportNote::None
             }
-            Command::Describe(Describe::Log(partition)) => {
+            Command::Describe(DescribeTarget::Log(partition)) => {
                 self.plain("bin/kafka-dump-log.sh --print-data-log --files \\\n  ");
                 self.placeholder("LOG_DIR");
                 self.plain(&format!("/{partition}/00000000000000000000.log"));
@@ -434,7 +435,7 @@ impl ShellScripts {
 
     // ---- clients
 
-    fn produce(&mut self, command: &Command, producer: &Rc<str>, send: &Send, waits: bool) -> ExportNote {
+    fn produce(&mut self, command: &Command, producer: &Rc<str>, send: &SendSpec, waits: bool) -> ExportNote {
         // The console producer can't choose a partition, and reads one record per line.
         let has_ends = |text: &Option<Rc<str>>| text.as_deref().is_some_and(|text| text.contains('\n'));
         if send.partition.is_some() || has_ends(&send.key) || has_ends(&send.value) {
@@ -460,7 +461,7 @@ impl ShellScripts {
         ExportNote::None
     }
 
-    fn rate(&mut self, command: &Command, producer: &Rc<str>, send: &Send, pause: &str) -> ExportNote {
+    fn rate(&mut self, command: &Command, producer: &Rc<str>, send: &SendSpec, pause: &str) -> ExportNote {
         if send.partition.is_some() {
             return self.scenario(command);
         }
@@ -483,7 +484,7 @@ impl ShellScripts {
         ExportNote::AtClient(producer.clone())
     }
 
-    fn console_producer(&mut self, producer: &Rc<str>, send: &Send, separator: char, more: Vec<String>) {
+    fn console_producer(&mut self, producer: &Rc<str>, send: &SendSpec, separator: char, more: Vec<String>) {
         let mut options = vec![BOOTSTRAP_OPTION.to_owned(), format!("--topic {}", quoted(&send.topic))];
         let configs = self.producers.iter().find(|(name, _)| name == producer).map(|(_, configs)| configs.clone()).unwrap_or_default();
         for (name, value) in &configs {
@@ -535,7 +536,7 @@ impl ShellScripts {
 }
 
 /// The separator between key and value: `=`, unless the key contains it.
-fn separator(send: &Send) -> char {
+fn separator(send: &SendSpec) -> char {
     let key = send.key.as_deref().unwrap_or("");
     ['=', ':', '|', '~', '\t'].into_iter().find(|c| !key.contains(*c)).unwrap_or('=')
 }

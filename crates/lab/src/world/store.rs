@@ -1,5 +1,5 @@
-//! Serializes a world as text. A run can begin with that text instead of a `cluster` command, so a recording does not have to include the
-//! cluster's whole history.
+//! Serializes a world as text. A run can begin with this text instead of a `cluster` command, so a recording can omit the cluster's earlier
+//! history.
 //!
 //! A checksum detects corruption, but the state is not validated. A hand-crafted world can be in a state that no cluster reaches, and may
 //! then fail an assertion.

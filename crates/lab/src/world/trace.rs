@@ -23,8 +23,8 @@ pub struct TraceEntry {
     pub at: Micros,
     pub node: NodeId,
     pub cause: TraceCause,
-    /// The command or earlier fact that led to this fact. The origin is carried along through nodes that handled a message without emitting
-    /// a fact.
+    /// The command or earlier fact that led to this fact. A node that handles a message without emitting a fact passes the origin on
+    /// unchanged.
     pub origin: Origin,
     pub fact: Fact,
 }

@@ -7,7 +7,7 @@ use crate::app::act::RailPage;
 use crate::app::browser::frames::run_within_budget;
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use comparison::Comparison;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::text::twin::group_alternatives;
@@ -53,7 +53,7 @@ impl AlternativesState {
         }
         let Some(all) = &self.all else { return };
         let view = AlternativesView {
-            at: clock_at(all.run().now()).into(),
+            at: format_run_time(all.run().now()).into(),
             outcome: *all.metrics(),
             rows: group_alternatives(screen.ui.lang, &all.rows),
             is_stale: all.run().now() != screen.run.session.borrow().player.lab.now(),

@@ -2,7 +2,7 @@
 
 pub(crate) mod view;
 
-use crate::app::act::{Act, Tab};
+use crate::app::act::{Act, SheetTab};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
 use crate::app::session::AppliedLine;
@@ -23,7 +23,7 @@ const MAX_HISTORY_LINES: usize = 30;
 pub(crate) struct ConsoleState {
     lines: Rc<Vec<ConsoleLine>>,
     last: u64,
-    /// The number of the console line whose `twin` command is still waiting for its comparison result.
+    /// The number of the console line that ran a `twin` command and is still waiting for the comparison result.
     pending_comparison: Option<u64>,
 }
 
@@ -31,7 +31,7 @@ impl ConsoleState {
     /// Executes a line that the user entered.
     pub(crate) fn submit_line(&mut self, line: &str, screen: &mut Screen) {
         // On a phone, the sheet must be open for the output to be visible.
-        screen.open.show_tab(Tab::Console);
+        screen.open.show_tab(SheetTab::Console);
         if let Some(answer) = help(screen.ui.lang, line) {
             screen.run.refused = None;
             let number = self.push_line(line);
@@ -50,8 +50,8 @@ impl ConsoleState {
         match screen.run.record_result(given, line) {
             Some(AppliedLine::Command(answer)) => {
                 let (number, on) = (self.push_line(line), screen.ui.on.clone());
-                // A local command gets no result once the user leaves its run. In a live run, a missing result means that the server is
-                // unreachable.
+                // A command can end without a result for two reasons: the user switched away from a local run, or the server of a live run
+                // is unreachable.
                 let is_live = screen.run.session.borrow().player.is_live();
                 let silence = is_live.then(|| vec![screen.ui.translate(Word::ClusterSilent).to_owned()]);
                 spawn_local(async move { on.emit(Act::ConsoleOutput(number, answer.await.ok().or(silence))) });

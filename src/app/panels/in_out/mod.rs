@@ -6,13 +6,13 @@ mod shell_scripts;
 pub(crate) mod view;
 
 use crate::app::screen::Screen;
-use crate::app::session::runs::Source;
+use crate::app::session::runs::RunSource;
 use crate::app::ui::{Ui, focus};
 use kafka_playground::lab::{Lab, is_complete_scenario};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::describe_line_error;
 use kafka_playground::world::error::ScenarioError;
-use kafka_playground::world::paste::{self, Paste};
+use kafka_playground::world::paste::{self, PastedCluster};
 use kafka_playground::world::shell_scripts::ShellScripts;
 use std::rc::Rc;
 use view::InOut;
@@ -23,7 +23,7 @@ pub(crate) struct InOutState {
     text: AttrValue,
     /// Whether the pasted text is already a complete scenario.
     is_scenario: bool,
-    paste: Rc<Paste>,
+    paste: Rc<PastedCluster>,
     error: Option<Rc<str>>,
     field: NodeRef,
 }
@@ -31,7 +31,7 @@ pub(crate) struct InOutState {
 impl InOutState {
     pub(crate) fn paste(&mut self, text: &str) {
         let is_scenario = is_complete_scenario(text);
-        let paste = if is_scenario { Paste::default() } else { paste::parse_tool_output(text) };
+        let paste = if is_scenario { PastedCluster::default() } else { paste::parse_tool_output(text) };
         let field = self.field.clone();
         *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), error: None, field };
     }
@@ -45,7 +45,7 @@ impl InOutState {
     /// Starts a new run from the pasted text, if that is a scenario or a cluster description without parse errors.
     pub(crate) fn load(&mut self, screen: &mut Screen) {
         let scenario = if self.is_scenario { Some(self.text.to_string()) } else { self.paste.scenario() };
-        let started = scenario.map(|scenario| screen.start(&scenario, Source::Cluster));
+        let started = scenario.map(|scenario| screen.start(&scenario, RunSource::Cluster));
         match started {
             // Start paused: without traffic, minutes pass in seconds, and the controller would move leaders before the user saw them.
             Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,

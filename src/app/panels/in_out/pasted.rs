@@ -3,14 +3,14 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, aria_bool, icon, rich};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{LineStatus, Paste, PasteError, PastedLine};
+use kafka_playground::world::paste::{LineStatus, PasteError, PastedCluster, PastedLine};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-/// The most valid lines that are shown. More would only slow down rendering.
+/// The maximum number of valid lines that are shown. More would only slow down rendering.
 const MAX_SHOWN_LINES: usize = 240;
-/// The most summary entries shown per category.
+/// The maximum number of summary entries shown per category.
 const MAX_REMARKS: usize = 12;
 
 const EXAMPLE: &str = "Topic: orders  PartitionCount: 4  ReplicationFactor: 3  Configs: min.insync.replicas=2";
@@ -40,7 +40,7 @@ pub(super) fn paste_field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
 }
 
 /// Renders every invalid line with its error, and the other lines up to `MAX_SHOWN_LINES`.
-pub(super) fn parsed_lines(ui: &Ui, paste: &Paste) -> Html {
+pub(super) fn parsed_lines(ui: &Ui, paste: &PastedCluster) -> Html {
     let mut rows = Vec::new();
     let mut left = 0;
     for (at, line) in paste.lines.iter().enumerate() {
@@ -102,7 +102,7 @@ fn problem_row(ui: &Ui, at: usize, problem: &PasteError) -> Html {
 }
 
 /// Renders the summary: the parsed brokers and topics, how the simulation will differ, and the partitions that failed to parse.
-pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
+pub(super) fn summary(ui: &Ui, paste: &PastedCluster) -> Html {
     let lang = ui.lang;
     let brokers = (!paste.brokers.is_empty()).then(|| in_out::describe_brokers(lang, &paste.brokers));
     let voters = (!paste.voters.is_empty()).then(|| in_out::describe_voters(lang, paste.voters.len()));
@@ -119,7 +119,7 @@ pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
                 <li>{ icon("check") }<span>{ rich(&said) }</span></li>
             }
             for remark in paste.remarks.iter().take(MAX_REMARKS) {
-                <li><i>{ "i" }</i><span>{ rich(&in_out::describe_remark(lang, remark)) }</span></li>
+                <li><i>{ "i" }</i><span>{ rich(&in_out::describe_import_note(lang, remark)) }</span></li>
             }
             if paste.remarks.len() > MAX_REMARKS {
                 <li><i /><span>{ in_out::and_more_label(lang, paste.remarks.len() - MAX_REMARKS) }</span></li>
@@ -131,7 +131,7 @@ pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
     }
 }
 
-pub(super) fn load_button(ui: &Ui, paste: &Paste, is_scenario: bool, refused: Option<&str>) -> Html {
+pub(super) fn load_button(ui: &Ui, paste: &PastedCluster, is_scenario: bool, refused: Option<&str>) -> Html {
     let why = if is_scenario && refused.is_none() {
         html! { ui.translate(Word::WholeScenario) }
     } else {

@@ -3,10 +3,10 @@
 use crate::app::ui::Ui;
 use kafka_playground::scene::measure::{FontFace, truncate_to_width};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::{Paste, PastedBroker, PastedPartition, PastedTopic};
+use kafka_playground::world::paste::{PastedBroker, PastedCluster, PastedPartition, PastedTopic};
 use yew::prelude::*;
 
-/// The most partitions that are drawn. More would only slow down rendering.
+/// The maximum number of partitions that are drawn. More would only slow down rendering.
 const MAX_COLUMNS: usize = 160;
 /// The x position of the first column. The broker names are to its left.
 const LEFT_MARGIN_PX: usize = 123;
@@ -14,7 +14,7 @@ const ROW_HEIGHT_PX: usize = 30;
 /// Columns at least this wide are labelled with their partition's name. Narrower columns share their topic's label.
 const MIN_LABELLED_COLUMN_PX: usize = 54;
 
-pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
+pub(super) fn picture(ui: &Ui, paste: &PastedCluster) -> Html {
     let brokers = &paste.brokers;
     let count = paste.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>();
     let shown = count.min(MAX_COLUMNS);

@@ -2,11 +2,11 @@
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
-use kafka_playground::text::{Word, clock_short, in_out};
+use kafka_playground::text::{Word, format_clock_short, in_out};
 use kafka_playground::world::shell_scripts::ShellBlock;
 use yew::prelude::*;
 
-/// The most scripts that are shown. More would only slow down rendering.
+/// The maximum number of scripts that are shown. More would only slow down rendering.
 const MAX_SHOWN_BLOCKS: usize = 120;
 
 pub(super) fn scripts(ui: &Ui, blocks: &[ShellBlock]) -> Html {
@@ -27,7 +27,7 @@ fn script(ui: &Ui, at: usize, block: &ShellBlock) -> Html {
     html! {
         <li key={at} class="script">
             <div class="script-head">
-                <time class="num">{ clock_short(block.at) }</time>
+                <time class="num">{ format_clock_short(block.at) }</time>
                 <span class="script-note">{ in_out::describe_export_note(ui.lang, &block.note) }</span>
                 { copy_button(ui, "", Word::Copy) }
             </div>

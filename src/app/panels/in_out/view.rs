@@ -6,7 +6,7 @@ use super::shell_scripts::{copy_button, scripts};
 use crate::app::act::{Act, MainView};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, in_out};
-use kafka_playground::world::paste::Paste;
+use kafka_playground::world::paste::PastedCluster;
 use kafka_playground::world::shell_scripts::ShellBlock;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -19,7 +19,7 @@ pub(crate) struct InOutProps {
     /// Whether the pasted text is a complete scenario.
     pub(crate) is_scenario: bool,
     /// The pasted text, parsed as a cluster description.
-    pub(crate) paste: Rc<Paste>,
+    pub(crate) paste: Rc<PastedCluster>,
     /// Why the last load failed.
     pub(crate) refused: Option<Rc<str>>,
     /// The text area for pasting.

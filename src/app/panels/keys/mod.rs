@@ -5,7 +5,7 @@ mod moves;
 mod table;
 pub(crate) mod view;
 
-use crate::app::act::{KeyFilter, KeysAct, MainView, RailPage, Tab};
+use crate::app::act::{KeyFilter, KeysAct, MainView, RailPage, SheetTab};
 use crate::app::browser::window_width;
 use crate::app::screen::Screen;
 use crate::app::ui::{Ui, set_if_changed};
@@ -16,7 +16,7 @@ use std::rc::Rc;
 use view::{KeyDetail, KeysMain, KeysView};
 use yew::{AttrValue, Html, html};
 
-/// How many keys are rendered initially, because rendering all keys would be slow. The "more" button adds a multiple of this number.
+/// How many keys are rendered initially, because rendering all keys would be slow. The "more" button shows further keys.
 const INITIAL_ROWS: usize = 100;
 
 pub(crate) struct KeysState {
@@ -51,11 +51,11 @@ impl Default for KeysState {
 }
 
 impl KeysState {
-    pub(crate) fn act(&mut self, act: KeysAct, screen: &mut Screen) {
+    pub(crate) fn handle_action(&mut self, act: KeysAct, screen: &mut Screen) {
         if matches!(act, KeysAct::Select(Some(_))) {
             screen.select(None);
             screen.open.show_page(RailPage::None);
-            screen.open.show_tab(Tab::Selected);
+            screen.open.show_tab(SheetTab::Selected);
         }
         match act {
             KeysAct::Paste(text) => self.read(&text),

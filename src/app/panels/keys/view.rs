@@ -18,7 +18,8 @@ pub(crate) struct KeysView {
     pub(super) keys: Rc<KeyCounts>,
     /// The two compared clients, as indexes into `CLIENTS`.
     pub(super) clients: [usize; 2],
-    /// For each client, the number of keys that it sends to the same partition as the first compared client.
+    /// For each client, the number of keys on which it agrees with the first compared client. Two clients agree if they choose the same
+    /// partition.
     pub(super) agree: Vec<usize>,
     pub(super) topics: Vec<Rc<str>>,
     pub(super) topic: Option<Rc<str>>,

@@ -1,7 +1,7 @@
 //! Handles the user's actions on questions: fetches a question's files, switches to its run, and restores the previous run afterwards.
 
 use super::{QuestionEvent, QuestionPhase, QuestionsState};
-use crate::app::act::{Act, MainView, QuestionAct, RailPage, Sheet, TimeAct};
+use crate::app::act::{Act, MainView, QuestionAct, RailPage, SheetSize, TimeAct};
 use crate::app::browser::fetch;
 use crate::app::screen::Screen;
 use kafka_playground::question::{FILE_NAMES, QuestionFiles};
@@ -11,7 +11,7 @@ use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 
 impl QuestionsState {
-    pub(crate) fn act(&mut self, act: QuestionAct, screen: &mut Screen) {
+    pub(crate) fn handle_action(&mut self, act: QuestionAct, screen: &mut Screen) {
         match act {
             QuestionAct::Open(name) => open(name, &screen.ui.on),
             QuestionAct::IndexFetched(text) => self.on_index_fetched(text.as_deref()),
@@ -59,7 +59,7 @@ impl QuestionsState {
             });
         }
         if screen.run.scene.layout.mode == LayoutMode::Narrow {
-            screen.open.sheet = Sheet::Full;
+            screen.open.sheet = SheetSize::Full;
         }
     }
 
@@ -77,7 +77,7 @@ impl QuestionsState {
             self.on_broker_failed(broker, &mut screen.run.session.borrow_mut());
             if self.is_asking_own() {
                 // Collapse the rail, because it would cover the answer options in narrow layouts.
-                screen.open.sheet = Sheet::Peek;
+                screen.open.sheet = SheetSize::Peek;
             }
             self.present(screen);
         }
@@ -87,8 +87,9 @@ impl QuestionsState {
                 screen.open.show_page(RailPage::Question);
                 let has_trials = self.asked.as_ref().is_some_and(|asked| !asked.question.axes().is_empty());
                 if !has_trials || screen.run.scene.layout.mode != LayoutMode::Wide {
-                    // The answer is shown below the scene. The rail opens automatically only for "Try it", and only in the wide layout.
-                    screen.open.sheet = Sheet::Peek;
+                    // The answer is shown below the scene, so keep the rail collapsed. The rail opens automatically only for "Try it" in
+                    // the wide layout.
+                    screen.open.sheet = SheetSize::Peek;
                 }
                 screen.run.on_seek();
                 self.present(screen);
@@ -119,7 +120,7 @@ impl QuestionsState {
     fn show_asking(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
         screen.open.show_page(RailPage::Question);
-        screen.open.sheet = Sheet::Peek;
+        screen.open.sheet = SheetSize::Peek;
         screen.run.inside.open(None);
         screen.run.on_seek();
         self.present(screen);
@@ -144,7 +145,7 @@ pub(crate) fn open(name: Rc<str>, on: &Callback<Act>) {
     spawn_local(async move {
         let texts = match name.rsplit_once('/') {
             // If the lesson has no such question, parsing the lesson reports the error later.
-            Some((link, number)) => Some(number.parse().ok().and_then(|number| QuestionFiles::of_link(link, number)).unwrap_or_default()),
+            Some((link, number)) => Some(number.parse().ok().and_then(|number| QuestionFiles::from_link(link, number)).unwrap_or_default()),
             // Validate the name: it may come from an untrusted link.
             None if name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-') => {
                 let file = async |file: &str| fetch::text(&format!("questions/{name}/{file}")).await;

@@ -3,7 +3,7 @@
 
 use super::QuestionPhase;
 use super::panel::QuestionView;
-use crate::app::act::{Act, QuestionAct, RailPage, Sheet, TimeAct};
+use crate::app::act::{Act, QuestionAct, RailPage, SheetSize, TimeAct};
 use crate::app::ui::{Ui, focus, icon, rich, rich_with_tooltips};
 use kafka_playground::text::{Rich, Word, question_number_label};
 use std::rc::Rc;
@@ -122,7 +122,7 @@ fn links(ui: &Ui, view: &QuestionView) -> Html {
                 { link(None, Word::WithoutGuess, Act::Time(TimeAct::Toggle)) }
             }
             if view.number > 0 && (view.phase == QuestionPhase::Decided || view.phase == QuestionPhase::Asking && !view.steps.is_empty()) {
-                { link(Some("question-more"), Word::LookCloser, Act::Sheet(Sheet::Half)) }
+                { link(Some("question-more"), Word::LookCloser, Act::Sheet(SheetSize::Half)) }
             }
             if view.phase != QuestionPhase::Decided || view.has_next {
                 { link(None, Word::LeaveForNow, Act::Questions(QuestionAct::Leave)) }

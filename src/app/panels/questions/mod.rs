@@ -12,7 +12,7 @@ use crate::app::act::Selected;
 use crate::app::panels::selection::names::to_selected;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
-use crate::app::session::runs::{RunId, Source};
+use crate::app::session::runs::{RunId, RunSource};
 use crate::app::stage::Hint;
 use crate::app::stage::narration::Narration;
 use crate::app::stage::targets::AnswerTargets;
@@ -28,11 +28,11 @@ use kafka_playground::lab::{CommandPrefix, Lab};
 use kafka_playground::question::index::{self, IndexEntry, IndexSection, titles};
 use kafka_playground::question::{AxisChoice, Question, QuestionError, QuestionFiles, QuestionRun, SceneObject};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Lang, Rich, question_number_label, result_announcement};
+use kafka_playground::text::{Lang, Rich, Word, question_number_label, result_announcement};
 use kafka_playground::world::World;
 use own::OwnRunQuestion;
 use panel::{QuestionPanel, QuestionView};
-use progress::{Progress, QuestionStatus};
+use progress::{QuestionProgress, QuestionStatus};
 use std::rc::Rc;
 use trials::{Trials, TrialsView};
 use yew::{AttrValue, Html, html};
@@ -88,22 +88,22 @@ pub(crate) struct QuestionsState {
     shelf: Rc<Vec<IndexSection>>,
     /// The lesson that was opened last.
     lesson: Rc<Vec<IndexSection>>,
-    progress: Rc<Progress>,
+    progress: Rc<QuestionProgress>,
     /// The error from the last question or question list that failed to load. An empty string means that the fetch failed.
     error: Option<Rc<str>>,
     asked: Option<OpenQuestion>,
-    /// The open question about the user's own run, if any. It is asked only once: see `has_asked_own`.
+    /// The open question about the user's own run, if any. The user is asked this question only once (see `has_asked_own`).
     own: Option<OwnRunQuestion>,
     has_asked_own: bool,
     view: Rc<QuestionView>,
-    /// The last instant at which the question's own caption applies, or `None` if the question has no caption for the current instant.
+    /// The time until which the question's custom caption is shown, or `None` if there is no custom caption at the playhead.
     custom_caption_until: Option<Micros>,
 }
 
 impl QuestionsState {
     /// Creates the state with the progress that earlier visits saved in the browser.
     pub(crate) fn load() -> QuestionsState {
-        QuestionsState { progress: Rc::new(Progress::load()), ..QuestionsState::default() }
+        QuestionsState { progress: Rc::new(QuestionProgress::load()), ..QuestionsState::default() }
     }
 
     // ---- the list
@@ -118,7 +118,7 @@ impl QuestionsState {
     }
 
     fn on_index_fetched(&mut self, text: Option<&str>) {
-        match text.map(index::parse) {
+        match text.map(index::parse_index) {
             Some(Ok(shelf)) => {
                 self.error.take_if(|trouble| trouble.is_empty());
                 Rc::make_mut(&mut self.progress)
@@ -177,7 +177,7 @@ impl QuestionsState {
             question.run().map(|run| (question, run))
         };
         let Some((link, _)) = name.rsplit_once('/') else { return read() };
-        self.lesson = Rc::new(vec![IndexSection::of_lesson(link)?]);
+        self.lesson = Rc::new(vec![IndexSection::from_lesson_link(link)?]);
         read().map_err(QuestionError::without_file_name)
     }
 
@@ -197,7 +197,7 @@ impl QuestionsState {
         (self.error, self.own) = (None, None);
         let before = self.close(session).unwrap_or((session.runs.current_id(), session.player.playing));
         let shown = run.lab.clone();
-        let source = Source::Question { folder: folder.to_string(), title: titles(&question), shared: shown.commands().len() };
+        let source = RunSource::Question { folder: folder.to_string(), title: titles(&question), shared: shown.commands().len() };
         session.open(Player::from_lab(shown.clone()), source);
         let (trials, choice) = (Trials::for_question(&question), question.default_choice());
         // Save the status as paused now, so that it is correct if the user closes the page before seeing the outcome.
@@ -219,8 +219,8 @@ impl QuestionsState {
         true
     }
 
-    /// Called when the user takes down a broker. The first time, asks which broker will lead next, unless the user has already opened the
-    /// questions.
+    /// Called when the user takes down a broker. On the first such failure, asks the user which broker will lead next. Users who have
+    /// already opened the questions are not asked.
     fn on_broker_failed(&mut self, broker: i32, session: &mut Session) {
         // A live run can't pause for a guess, because real applications keep running.
         let can_wait = !session.player.lab.is_remote();
@@ -249,7 +249,8 @@ impl QuestionsState {
         }
     }
 
-    /// Shows a "Try it" run at its end, or the question's original run at the deciding instant.
+    /// Shows the run for the "Try it" values in `choice`, with the playhead at the end. The question's original run is shown at the instant
+    /// that decides the answer.
     fn show(&mut self, choice: AxisChoice, session: &mut Session) {
         let Some(asked) = &mut self.asked else { return };
         if choice == asked.question.default_choice() {
@@ -380,7 +381,7 @@ impl QuestionsState {
         })
     }
 
-    /// A neutral name for the open question's run, used while the title is hidden because it could reveal the answer.
+    /// A neutral name for the open question's run. It replaces the question's title while the title could reveal the answer.
     fn alias(&self, lang: Lang) -> Option<String> {
         self.asked.as_ref().filter(|asked| !asked.shows_title(lang))?;
         let (number, total) = self.position();
@@ -402,8 +403,8 @@ impl QuestionsState {
             Some(_) => Some(Hint::None),
             None => self.is_asking_own().then_some(Hint::Guess),
         };
-        // The question pauses the run while it waits for a guess or shows the answer, so the narrator need not wait for its caption to be
-        // read.
+        // The narrator need not pause for its caption to be read: the run is already paused while the question waits for a guess or shows
+        // the answer.
         let has_stopped = self.view().is_some_and(|view| view.phase != QuestionPhase::Playing);
         if has_stopped {
             run.narration.narrator.skip();
@@ -430,8 +431,8 @@ impl QuestionsState {
             QuestionPhase::Playing => {
                 let (said, until) = asked.run.caption_at(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
                 self.custom_caption_until = until;
-                // While nothing happens, repeat the question, which is more useful than a caption about the idle cluster.
-                said.unwrap_or_else(|| if narration.is_idle { text("ask") } else { narrated() })
+                // A remark about the idle cluster would distract from the question.
+                said.unwrap_or_else(|| if narration.is_idle { Rich::plain(Word::TimePasses.of(lang)) } else { narrated() })
             }
             QuestionPhase::Decided => text("why"),
         };
@@ -456,7 +457,7 @@ impl QuestionsState {
                 steps(lang, lab)
             }),
             has_next: self.next().is_some(),
-            trials: is_decided.then(|| TrialsView::of(lang, &asked.question, &asked.trials, asked.choice)).flatten(),
+            trials: is_decided.then(|| TrialsView::build(lang, &asked.question, &asked.trials, asked.choice)).flatten(),
             twin: asked.run.twin.clone().filter(|_| is_decided && asked.choice == asked.question.default_choice()),
             is_own_run: asked.choice == asked.question.default_choice(),
         };
@@ -517,7 +518,7 @@ impl OpenQuestion {
 
 /// Whether `lab` still holds the recorded run, possibly played further.
 fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
-    CommandPrefix::of(lab.commands()) == CommandPrefix::of(recorded.commands()) && lab.end_at() >= recorded.end_at()
+    CommandPrefix::from_commands(lab.commands()) == CommandPrefix::from_commands(recorded.commands()) && lab.end_at() >= recorded.end_at()
 }
 
 fn steps(lang: Lang, lab: &Lab) -> Vec<ChainLine> {

@@ -10,7 +10,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::question::SceneObject;
 use kafka_playground::scene::caption::{self, Caption};
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{self, Arg, Lang, Rich, describe_election, fill, next_leader_question};
+use kafka_playground::text::{self, Arg, Lang, Rich, describe_election, fill_template, next_leader_question};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::TraceCause;
 
@@ -74,9 +74,9 @@ impl OwnRunQuestion {
         let world = player.lab.world();
         let Some(leader) = leader(world, &self.partition) else { return false };
         match self.phase {
-            QuestionPhase::Decided => return !player.playing,
             // The question no longer applies if the failed broker is back, or if a candidate for leader has failed too.
             _ if world.is_up(NodeId(self.failed)) || self.candidates.iter().any(|id| !world.is_up(NodeId(*id))) => return false,
+            QuestionPhase::Decided => return !player.playing,
             _ if leader != self.failed && has_taken_over(world, &self.partition, leader) => {
                 (self.phase, self.leader, self.loss) = (QuestionPhase::Decided, leader, caption::loss_caption(world));
                 player.playing = false;
@@ -96,7 +96,7 @@ impl OwnRunQuestion {
             } else {
                 next_leader_question(lang, self.failed, &partition, &self.replicas)
             },
-            options: self.candidates.iter().map(|id| fill("%0", &[Arg::Broker(*id)])).collect(),
+            options: self.candidates.iter().map(|id| fill_template("%0", &[Arg::Broker(*id)])).collect(),
             phase: self.phase,
             guess: self.guess,
             right: self.candidates.iter().position(|id| is_decided && *id == self.leader),

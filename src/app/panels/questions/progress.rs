@@ -15,16 +15,16 @@ pub(crate) enum QuestionStatus {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Progress {
+pub(crate) struct QuestionProgress {
     /// The number of questions, or 0 if the list has never been opened.
     pub(crate) total: usize,
     statuses: BTreeMap<Rc<str>, QuestionStatus>,
 }
 
-impl Progress {
+impl QuestionProgress {
     /// Loads the progress from browser storage. The stored text is the total number of questions followed by question names, such as `20
     /// record-kept partitions acks?`. A `?` marks a paused question.
-    pub(crate) fn load() -> Progress {
+    pub(crate) fn load() -> QuestionProgress {
         let text = storage::get("questions").unwrap_or_default();
         let mut words = text.split(' ');
         let total = words.next().and_then(|total| total.parse().ok()).unwrap_or(0);
@@ -32,7 +32,7 @@ impl Progress {
             Some(folder) => (folder.into(), QuestionStatus::Paused),
             None => (word.into(), QuestionStatus::Answered),
         };
-        Progress { total, statuses: words.map(standing).collect() }
+        QuestionProgress { total, statuses: words.map(standing).collect() }
     }
 
     fn save(&self) {

@@ -1,7 +1,7 @@
-//! The list of questions, each with a thumbnail of the instant that it asks about.
+//! The list of questions. Each entry has a thumbnail of the cluster at the time of the question.
 
 use super::QuestionsState;
-use super::progress::{Progress, QuestionStatus};
+use super::progress::{QuestionProgress, QuestionStatus};
 use crate::app::act::{Act, QuestionAct};
 use crate::app::ui::{Ui, icon};
 use kafka_playground::question::index::{IndexEntry, IndexSection, ThumbnailCell};
@@ -15,7 +15,7 @@ pub(crate) struct QuestionListProps {
     ui: Ui,
     lesson: Rc<Vec<IndexSection>>,
     sections: Rc<Vec<IndexSection>>,
-    progress: Rc<Progress>,
+    progress: Rc<QuestionProgress>,
     next: Option<Rc<str>>,
     trouble: Option<Rc<str>>,
 }
@@ -60,7 +60,7 @@ fn is_next(entry: &IndexEntry, next: &Option<Rc<str>>) -> bool {
     next.as_deref() == Some(&*entry.folder)
 }
 
-fn row(ui: &Ui, entry: &IndexEntry, progress: &Progress, is_next: bool) -> Html {
+fn row(ui: &Ui, entry: &IndexEntry, progress: &QuestionProgress, is_next: bool) -> Html {
     let standing = progress.status(&entry.folder);
     let class = if standing == Some(QuestionStatus::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
     let state = match standing {

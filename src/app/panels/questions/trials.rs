@@ -8,7 +8,7 @@ use kafka_playground::text::{Lang, Rich, Word, variant_name};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The most cases that are shown as a list with their correct answers. More cases are shown as a grid.
+/// The maximum number of cases in a list. Any larger number of cases is shown as a grid.
 const MAX_LISTED_CASES: usize = 4;
 
 /// Each combination of values, with its result once it has been run.
@@ -61,7 +61,7 @@ pub(crate) struct TrialsView {
 }
 
 impl TrialsView {
-    pub(super) fn of(lang: Lang, question: &Question, trials: &Trials, shown: AxisChoice) -> Option<TrialsView> {
+    pub(super) fn build(lang: Lang, question: &Question, trials: &Trials, shown: AxisChoice) -> Option<TrialsView> {
         let values = |axis: usize| question.axes().get(axis).map(|axis| &axis.values[..]).unwrap_or_default();
         let words = |key: &str| question.wording(lang).get(key);
         let square = |(choice, square): &(AxisChoice, Option<VariantRun>)| {

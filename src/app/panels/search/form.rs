@@ -5,7 +5,7 @@ use crate::app::stage::rings::CandidateRing;
 use crate::app::ui::{FormFields, Ui, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::{FaultKind, NodeClass};
-use kafka_playground::search::job::{Estimate, MAX_ESTIMATED_FAULTS};
+use kafka_playground::search::job::{MAX_ESTIMATED_FAULTS, SearchCostEstimate};
 use kafka_playground::search::parse_promise;
 use kafka_playground::search::traffic::{has_something_to_lose, user_topics, writing_producers};
 use kafka_playground::sim::Micros;
@@ -27,10 +27,10 @@ pub(super) struct FormView {
     /// Why the search is invalid.
     error: Option<AttrValue>,
     /// The estimated cost of the search, or `None` until it is known.
-    estimate: Option<Estimate>,
+    estimate: Option<SearchCostEstimate>,
     /// Whether the estimate was computed for the displayed instant. Even so, an estimate for more than one fault is approximate.
     pub(super) is_estimate_exact: bool,
-    /// The warning about a client that the search needs but the cluster lacks, and the label of the button that adds the client.
+    /// A warning that the cluster lacks a client that the search needs, and the label of the button that adds the client.
     missing_client: Option<(Word, Word)>,
     pub(super) nodes: Vec<CandidateRing>,
     topics: Vec<Rc<str>>,
@@ -38,7 +38,7 @@ pub(super) struct FormView {
 }
 
 impl FormView {
-    pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Estimate>) -> FormView {
+    pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<SearchCostEstimate>) -> FormView {
         let ring = |node| {
             let name = world.name(node);
             CandidateRing { node, is_excluded: asked.spared.iter().any(|spared| **spared == *name), name }

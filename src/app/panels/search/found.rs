@@ -13,7 +13,7 @@ use kafka_playground::world::command::{Command, Promise};
 use std::rc::Rc;
 
 pub(super) struct FoundRun {
-    /// The run's player, with the playhead at the time at which the search began.
+    /// The run's player. Its playhead is at the search's start time.
     pub(super) player: Player,
     pub(super) name: String,
     pub(super) view: Rc<FoundView>,
@@ -37,8 +37,8 @@ impl FoundRun {
         let question = review.why_target(promise, [&before, lab.world()]);
         let mut moments: Vec<CauseStep> =
             question.into_iter().flat_map(|question| cause_chain(lab, &question)).map(without_delay).collect();
-        // Add the search's commands that the chain of causes omits. The chain may be empty, or may lack a fault that only enabled another
-        // fault.
+        // Add any commands from the search that are missing from the chain of causes. The chain may be empty, or may omit a fault that only
+        // enabled another fault.
         let others = commands_from(lab, first).into_iter().map(without_delay).filter(|moment| match &moment.what {
             CauseKind::Command(command) => {
                 moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what)
@@ -73,7 +73,7 @@ fn commands_from(lab: &Lab, first: usize) -> Vec<CauseStep> {
     moments
 }
 
-/// Unwraps an `after` command. The chain lists it at the time when it takes effect, so the delay is redundant.
+/// Unwraps an `after` command. The delay is redundant, because the chain of causes lists the command at the time at which it takes effect.
 fn without_delay(moment: CauseStep) -> CauseStep {
     let CauseKind::Command(given) = &moment.what else { return moment };
     let Command::After { command, .. } = &**given else { return moment };

@@ -10,8 +10,8 @@ use kafka_playground::text::search::case_aria_label;
 use kafka_playground::world::command::Promise;
 use yew::prelude::*;
 
-/// The most rows shown, which matters for clusters with many brokers. Once a violation is found, only rows that break the promise are
-/// shown.
+/// The maximum number of rows shown. Only clusters with many brokers reach it. Once a violation is found, only rows that break the promise
+/// are shown.
 const MAX_ROWS: usize = 40;
 
 pub(super) fn grid(ui: &Ui, promised: &Promise, report: &SearchReport) -> Html {

@@ -10,18 +10,18 @@ mod view;
 mod work;
 
 use super::runs;
-use crate::app::act::{Act, RailPage, SearchAct, SearchForm, Sheet, TimeAct};
+use crate::app::act::{Act, RailPage, SearchAct, SearchForm, SheetSize, TimeAct};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::stage::Hint;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use form::FormView;
 use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::NodeSelector;
-use kafka_playground::search::job::{Estimate, JobControl, JobProgress, JobRequest, RemedyResult};
+use kafka_playground::search::job::{JobControl, JobProgress, JobRequest, RemedyResult, SearchCostEstimate};
 use kafka_playground::search::remedy::{ACKS_1, with_opposite_acks};
 use kafka_playground::search::report::{SearchReport, SearchSpec};
 use kafka_playground::search::schedule::ReportedRun;
@@ -43,7 +43,7 @@ pub(crate) struct SearchState {
     form: SearchForm,
     /// Why the search is invalid, in English and Korean.
     error: Option<[String; 2]>,
-    estimate: Option<Estimate>,
+    estimate: Option<SearchCostEstimate>,
     /// The instant for which the estimate was computed.
     estimated_at: Micros,
     /// The worker that is estimating the cost or running the search.
@@ -58,7 +58,7 @@ struct SearchStart {
     /// The instant from which faults are injected.
     at: Micros,
     commands: usize,
-    /// The run's scenario with `acks=1`, if its producers use `acks=all`.
+    /// A copy of the run's scenario, changed to `acks=1`. `None` unless the run's producers use `acks=all`.
     with_acks_1: Option<String>,
 }
 
@@ -81,15 +81,14 @@ struct StartedSearch {
 }
 
 impl SearchState {
-    /// Called when the panel opens. Immediately starts a search with one fault, which takes only seconds, unless there already is a result
-    /// for the displayed run.
+    /// Called when the panel opens. If the displayed run has no result yet, starts a single-fault search, which takes only seconds.
     pub(crate) fn open(&mut self, screen: &mut Screen) {
         if self.form.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.matches_screen(screen) && !begun.has_random_runs()) {
             self.begin_at_playhead(screen);
         }
     }
 
-    pub(crate) fn act(&mut self, act: &SearchAct, screen: &mut Screen) {
+    pub(crate) fn handle_action(&mut self, act: &SearchAct, screen: &mut Screen) {
         if matches!(act, SearchAct::Begin | SearchAct::Next(_) | SearchAct::TryAcks1 | SearchAct::AskAgain) {
             screen.open.scroll_to_top();
         }
@@ -107,7 +106,7 @@ impl SearchState {
                     Some(at) => _ = asked.spared.remove(at),
                     None => asked.spared.push(name.to_string()),
                 }
-                self.act(&SearchAct::Choose(asked), screen);
+                self.handle_action(&SearchAct::Choose(asked), screen);
             }
             SearchAct::Begin if self.search.as_ref().is_none_or(|begun| begun.is_outdated) => self.begin_at_playhead(screen),
             SearchAct::Begin => {}
@@ -123,7 +122,7 @@ impl SearchState {
             SearchAct::Open(square) => self.send_control(JobControl::Open(*square)),
             SearchAct::CopyLink => {
                 if let Some((begun, found)) = self.search.as_ref().and_then(|begun| Some((begun, begun.found.as_ref()?))) {
-                    runs::copy_link(&found.link(), clock_at(begun.start.at), screen);
+                    runs::copy_link(&found.link(), format_run_time(begun.start.at), screen);
                 }
             }
         }
@@ -234,7 +233,7 @@ impl SearchState {
             match news {
                 Some(JobProgress::Price(price)) => self.estimate = Some(price.clone()),
                 Some(JobProgress::Refused(why)) => self.error = Some(why.clone()),
-                _ => self.estimate = Some(Estimate::default()),
+                _ => self.estimate = Some(SearchCostEstimate::default()),
             }
             self.worker = None;
             return;
@@ -298,7 +297,7 @@ impl SearchState {
         let (lang, run) = (screen.ui.lang, &mut screen.run);
         let mut form = FormView::default();
         if is_open && self.search.is_none() {
-            let refused = self.error.as_ref().map(|why| lang.of(why).to_owned().into());
+            let refused = self.error.as_ref().map(|why| lang.select(why).to_owned().into());
             form = FormView::new(run.session.borrow().player.lab.world(), &self.form, refused, self.estimate.clone());
             form.is_estimate_exact = self.estimated_at == now;
         }
@@ -339,7 +338,7 @@ fn open_run(player: &Player, name: &str, screen: &mut Screen) {
     screen.run.session.borrow_mut().open_link(player, name);
     screen.on_run_replaced();
     // Collapse the rail, because in narrow layouts it would cover the scene.
-    screen.open.sheet = Sheet::Peek;
+    screen.open.sheet = SheetSize::Peek;
 }
 
 impl StartedSearch {
@@ -413,7 +412,7 @@ impl StartedSearch {
     fn result_view(&self, screen: &Screen) -> SearchResultView {
         SearchResultView {
             promise: self.promise.clone(),
-            at: clock_at(self.start.at),
+            at: format_run_time(self.start.at),
             is_shown: self.is_shown(screen),
             can_try_acks_1: self.start.with_acks_1.is_some() && self.promise == Promise::NothingLost,
             report: self.report.clone(),

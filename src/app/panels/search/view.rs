@@ -17,13 +17,13 @@ use kafka_playground::text::search::{
     found_in_copy_note, max_faults_label, more_untried_topics_label, node_class_label, time_left_label, untested_topics_warning,
     untried_faults_label, untried_topic_label,
 };
-use kafka_playground::text::{Word, clock, list};
+use kafka_playground::text::{Word, format_clock, format_list};
 use kafka_playground::world::command::{Command, Promise};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The most "search this topic" buttons that are shown for topics that the search did not cover.
+/// The maximum number of "search this topic" buttons. Each button offers a topic that the search did not cover.
 const MAX_TOPIC_BUTTONS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
@@ -161,8 +161,8 @@ fn result_section(ui: &Ui, asked: &SearchForm, answer: &SearchResultView) -> Htm
     }
 }
 
-/// Whether the search found a violation and finished all cases with that number of faults, so that the "Tried" section is accurate. False
-/// if the search stopped earlier, or if a random run found the violation.
+/// Whether the last search level (number of faults) both found a violation and tried all its cases. Only then is the "Tried" section
+/// accurate.
 fn is_found_in_whole_level(report: &SearchReport) -> bool {
     report.levels.last().is_some_and(|level| level.is_done && level.faults > 0 && level.tally.broken > 0)
 }
@@ -286,7 +286,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
     // The search stops at the smallest number of faults that breaks the promise.
     let most = report.levels.last().map_or(0, |level| level.faults);
     let times: BTreeSet<Micros> = report.squares.iter().map(|square| square.at).collect();
-    let ends = [times.first(), times.last()].map(|at| clock(at.copied().unwrap_or_default()));
+    let ends = [times.first(), times.last()].map(|at| format_clock(at.copied().unwrap_or_default()));
     let pair = |word: Word, value: Html| html! { <div><dt>{ ui.translate(word) }</dt><dd>{ value }</dd></div> };
     let next = |words: String, act: SearchAct| {
         html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.callback(Act::Search(act))}>{ words }</button></li> }
@@ -306,7 +306,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
             <h3>{ ui.translate(Word::Tried) }</h3>
             <dl class="search-tried">
                 { pair(Word::SearchFaults, html! { describe_tried_faults(ui.lang, &question.kinds, question.lasts.unwrap_or_default()) }) }
-                { pair(Word::SearchWho, html! { list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
+                { pair(Word::SearchWho, html! { format_list(asked.roles.iter().map(|of| node_class_label(ui.lang, *of))) }) }
                 { pair(Word::SearchMany, html! { max_faults_label(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { describe_fault_times(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
                 { pair(Word::SearchMeanwhile, meanwhile) }
@@ -318,7 +318,7 @@ fn coverage(ui: &Ui, asked: &SearchForm, report: &SearchReport, goes_on: bool) -
                     { next(untried_faults_label(ui.lang, node_class_label(ui.lang, *of)), more(&|asked| asked.roles.push(*of))) }
                 }
                 if !question.spared.is_empty() {
-                    { next(untried_faults_label(ui.lang, &list(&question.spared)), more(&|asked| asked.spared.clear())) }
+                    { next(untried_faults_label(ui.lang, &format_list(&question.spared)), more(&|asked| asked.spared.clear())) }
                 }
                 for topic in report.other_topics.iter().take(MAX_TOPIC_BUTTONS) {
                     { next(untried_topic_label(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }

@@ -11,7 +11,7 @@ use kafka_playground::lab::routine::{DEFAULT_OUTAGE_DURATION, Routine};
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView};
 use kafka_playground::search::odds::Disruption;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId};
-use kafka_playground::text::{Lang, Word, span};
+use kafka_playground::text::{Lang, Word, format_duration_us};
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, NodeName};
 use kafka_playground::world::print::DisplayDuration;
@@ -67,7 +67,7 @@ pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, id: i
         rack_outage: rack.map(|rack| Routine::rack_outage(world, rack, DEFAULT_OUTAGE_DURATION)),
         view,
         epoch: (broker.epoch >= 0).then_some(broker.epoch),
-        session: world.session_ends_at(id).filter(|at| *at > world.now).map(|at| span(lang, at - world.now)),
+        session: world.session_ends_at(id).filter(|at| *at > world.now).map(|at| format_duration_us(lang, at - world.now)),
         metadata_offset: world.is_up(node).then_some(broker.image.end_offset - 1),
         follows: follows.map(|r| r.partition.clone()).collect(),
         directories: broker.disk.directories.iter().filter(|d| d.online).map(|d| d.name.clone()).collect(),

@@ -13,7 +13,8 @@ use kafka_playground::scene::control::{ControlView, MetadataReaderView, SessionV
 use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{
-    Lang, Rich, Term, Word, clock, controller_state_label, describe_fencing_window, session_time_left_label, span, zookeeper_vs_kraft_rows,
+    Lang, Rich, Term, Word, controller_state_label, describe_fencing_window, format_clock, format_duration_us, session_time_left_label,
+    zookeeper_vs_kraft_rows,
 };
 use kafka_playground::world::command::NodeName;
 use std::rc::Rc;
@@ -34,9 +35,9 @@ pub(crate) struct ControllerPanel {
 pub(super) fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, id: i32) -> Option<ControllerPanel> {
     let world = lab.world();
     let control = control_view(world, cluster);
-    let every = span(lang, control.session_timeout / 8);
+    let every = format_duration_us(lang, control.session_timeout / 8);
     let next = next_fencing(world, cluster)
-        .map(|(broker, from, to)| describe_fencing_window(lang, broker, &clock(from - EPOCH), &clock(to - EPOCH), &every));
+        .map(|(broker, from, to)| describe_fencing_window(lang, broker, &format_clock(from - EPOCH), &format_clock(to - EPOCH), &every));
     let decisions = lab.facts().since(0).rev().filter(|(_, entry)| entry.fact.kind() == FactKind::Decision).take(MAX_DECISIONS);
     Some(ControllerPanel {
         view: cluster.controllers.iter().find(|controller| controller.id == id)?.clone(),
@@ -210,7 +211,7 @@ fn session(ui: &Ui, session: &SessionView, timeout: Micros) -> Html {
                 <rect class="session" x=".5" y="1.5" width="111" height="5" rx="2.5" />
                 <rect class="session-passed" x=".5" y="1.5" width={width.to_string()} height="5" rx="2.5" />
             </svg>
-            <span class="num">{ span(ui.lang, passed) }</span>
+            <span class="num">{ format_duration_us(ui.lang, passed) }</span>
             <span {class}>{ session_time_left_label(ui.lang, (timeout - passed).max(0)) }</span>
         </div>
     }

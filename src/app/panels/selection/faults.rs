@@ -26,8 +26,7 @@ pub(super) struct FaultButton {
     pub(super) value: Option<FaultParameter>,
 }
 
-/// An editable parameter of an active fault, such as a delay. Submitting it runs the command formed by joining `before`, the new value and
-/// `after`.
+/// An editable parameter of an active fault, such as a delay. Submitting a new value runs the command `before` + value + `after`.
 pub(super) struct FaultParameter {
     pub(super) before: String,
     pub(super) value: String,

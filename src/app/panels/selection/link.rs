@@ -8,7 +8,7 @@ use crate::app::act::{Act, Selected};
 use crate::app::ui::Ui;
 use kafka_playground::scene::view::{ClusterView, LinkDirection};
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Word, span};
+use kafka_playground::text::{Word, format_duration_us};
 use kafka_playground::world::command::{Fraction, NodeName};
 use kafka_playground::world::print::DisplayDuration;
 use kafka_playground::world::{ADMIN, World};
@@ -138,7 +138,7 @@ fn direction(ui: &Ui, from: &NodeName, to: &NodeName, way: LinkDirection) -> Htm
             if way.cut {
                 <dd class="bad">{ ui.translate(Word::CutState) }</dd>
             } else {
-                <dd>{ ui.translate(Word::Passes) }<span class="dim num">{ " " }{ span(ui.lang, way.latency) }</span></dd>
+                <dd>{ ui.translate(Word::Passes) }<span class="dim num">{ " " }{ format_duration_us(ui.lang, way.latency) }</span></dd>
             }
         </div>
     }

@@ -7,13 +7,13 @@ use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, Fraction};
 
 /// Injects a fault on a network link, or removes the fault if it is active.
-pub(crate) fn toggle(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {
+pub(crate) fn toggle_link_fault(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {
     let commands = toggle_commands(run.session.borrow().player.lab.world(), a, b, fault);
     commands.iter().for_each(|command| _ = run.apply(command));
 }
 
-/// Returns whether `fault` is active on any network link between the client and a broker, and the commands that toggle it on all those
-/// links.
+/// Checks `fault` on the network links between a client and all brokers. Returns whether the fault is active on any link, and the commands
+/// that toggle it on every link.
 pub(super) fn client_toggle_commands(world: &World, client: NodeId, fault: LinkFault) -> (bool, Vec<Command>) {
     let brokers = || world.brokers.keys().map(|id| NodeId(*id));
     let is_there = |broker: &NodeId| {

@@ -3,7 +3,7 @@
 use super::faults::{CROSS_ICON, DOWN_ARROW_ICON, FaultButton, PAUSE_ICON};
 use super::pieces::labelled_value;
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, clock_at, description_entry};
+use crate::app::ui::{Ui, description_entry, format_run_time};
 use kafka_playground::kafka::protocol::{Request, Response};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::Word;
@@ -33,8 +33,8 @@ pub(super) fn read_panel(world: &World, id: u64) -> Option<MessagePanel> {
         name: name(request, response),
         from: world.name(flight.from),
         to: world.name(flight.to),
-        sent: clock_at(flight.sent_at),
-        arrives: clock_at(flight.arrives_at),
+        sent: format_run_time(flight.sent_at),
+        arrives: format_run_time(flight.arrives_at),
         is_held: flight.held,
         contents: response.map_or_else(|| request_lines(request), response_lines),
         fault_commands: world.fault_commands_for(id),

@@ -47,7 +47,7 @@ impl SelectionState {
             set_if_changed(&mut self.view, if twin.is_some() { read.without_actions() } else { read });
         }
         if open.has_send_form || matches!(open.page, RailPage::Selection | RailPage::Add) {
-            set_if_changed(&mut self.forms, forms::forms_view(player.lab.world(), cluster));
+            set_if_changed(&mut self.forms, forms::build_forms_view(player.lab.world(), cluster));
         }
     }
 

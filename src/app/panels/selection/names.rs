@@ -1,4 +1,4 @@
-//! Stable names for selectable items. Question scenarios and browser storage use them, because they outlive any one `World`.
+//! Stable names for selectable items. The names stay valid across `World` instances, so question scenarios and browser storage use them.
 
 use crate::app::act::Selected;
 use kafka_playground::kafka::record::TopicPartition;
@@ -7,9 +7,9 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use kafka_playground::world::fate::OffsetAndEpoch;
 
-/// Returns the item's stable name, which [`find`] accepts. Returns `None` for network links, messages and explanations, which have no such
-/// name.
-pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
+/// Returns the item's stable name, which [`find_by_name`] accepts. Returns `None` for network links, messages and explanations, which have
+/// no such name.
+pub(crate) fn stable_name(selected: &Selected, world: &World) -> Option<String> {
     Some(match selected {
         Selected::Broker(id) | Selected::Controller(id) => world.name(NodeId(*id)).to_string(),
         Selected::Producer(node) | Selected::Consumer(node) | Selected::Outside(node) => world.name(*node).to_string(),
@@ -20,7 +20,7 @@ pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
     })
 }
 
-pub(crate) fn find(name: &str, world: &World) -> Option<Selected> {
+pub(crate) fn find_by_name(name: &str, world: &World) -> Option<Selected> {
     SceneObject::find(world, name).map(|thing| to_selected(&thing, world))
 }
 

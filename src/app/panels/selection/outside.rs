@@ -72,7 +72,8 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Opti
     })
 }
 
-/// Renders the panel. `why` explains why writes are not being acknowledged, or else what happened last.
+/// Renders the panel. `why` explains why writes are not being acknowledged. If writes are succeeding, `why` explains the latest event
+/// instead.
 pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
     let group = |name: &Rc<str>| select_button(ui, Selected::Group(name.clone()), "mono", html! { &**name });
     html! {

@@ -10,7 +10,7 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::view::{CellView, ClusterView, DisplayedRole, PartitionView, ReplicaListing, ReplicaView};
 use kafka_playground::scene::waiting::{self, WaitReason};
 use kafka_playground::text::{
-    self, Lang, Rich, Word, describe_safe_records, follower_fetching_label, ids, isr_size_label, replica_listing_label,
+    self, Lang, Rich, Word, describe_safe_records, follower_fetching_label, format_ids, isr_size_label, replica_listing_label,
 };
 use kafka_playground::world::World;
 use kafka_playground::world::command::Command;
@@ -22,7 +22,7 @@ pub(crate) struct PartitionPanel {
     view: PartitionView,
     /// The effective `min.insync.replicas`.
     min_insync_replicas: i32,
-    /// A sentence that names the broker that the partition is waiting for, or `None` if the partition has a leader.
+    /// A sentence that says which broker must return for the partition to get a leader. `None` if the partition has a leader.
     waits: Option<Rich>,
     /// A sentence that says how many acknowledged records are safe.
     safe: Rich,
@@ -129,7 +129,7 @@ fn reassign(ui: &Ui, view: &PartitionView) -> Html {
         <form class="reassign" {onsubmit}>
             <label class="field">
                 <span>{ ui.translate(Word::Reassign) }</span>
-                <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={ids(&view.replicas)} required=true />
+                <input class="mono" name="value" autocomplete="off" spellcheck="false" ~defaultValue={format_ids(&view.replicas)} required=true />
             </label>
             <button class="button">{ ui.translate(Word::Change) }</button>
         </form>

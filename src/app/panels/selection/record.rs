@@ -1,7 +1,7 @@
 //! A record's panel: whether it is safe, which brokers store it, and its lifecycle from producer to consumer.
 
 use crate::app::act::Act;
-use crate::app::ui::{Ui, clock_at, rich};
+use crate::app::ui::{Ui, format_run_time, rich};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, RecordsUnavailable, TopicPartition};
 use kafka_playground::lab::Lab;
@@ -79,8 +79,8 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, partition: &TopicPart
 }
 
 impl RecordLifecycle {
-    /// Reconstructs the lifecycle of the record at a log position from the run's facts. `id` is `None` if no log contains the record any
-    /// more, and is then looked up in the facts too.
+    /// Reconstructs the lifecycle of the record at a log position from the run's facts. Pass `None` as `id` if no log contains the record
+    /// any more. The id is then taken from the facts.
     fn of(
         lab: &Lab,
         partition: &TopicPartition,
@@ -158,7 +158,7 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
 }
 
 /// Renders the stages of the record's lifecycle. A pin marks the stage at which the producer got its acknowledgement. A dimmed pin marks
-/// where that would be with `acks=all`.
+/// the stage at which `acks=all` would have acknowledged the record.
 fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
     let life = &panel.life;
     let acked_with = panel.acks.filter(|_| life.acknowledged.is_some());
@@ -179,9 +179,8 @@ fn lifecycle(ui: &Ui, panel: &RecordPanel) -> Html {
             </li>
         }
     };
-    // A stage can be reached yet have no time: times come from facts, and old facts are discarded. `is_so` says that the stage is known to
-    // be reached.
-    let time = |word, at: Option<Micros>, is_so: bool| step(word, is_so || at.is_some(), &at.map(clock_at).unwrap_or_default());
+    // The time of a reached stage may be unknown, because old facts are discarded. `is_so` marks the stage as reached even without a time.
+    let time = |word, at: Option<Micros>, is_so: bool| step(word, is_so || at.is_some(), &at.map(format_run_time).unwrap_or_default());
     html! {
         <ol class="lifeline" aria-label={ui.translate(Word::Life)}>
             { time(Word::Sent, life.sent, false) }

@@ -56,7 +56,7 @@ pub(crate) enum SelectionPanel {
 pub(crate) struct SelectionView {
     selected: Option<Selected>,
     panel: SelectionPanel,
-    /// The selected item, if it has an inside view that isn't open yet.
+    /// The selected item, if the user can open its inside view. `None` if that view is already open or doesn't exist.
     openable: Option<Selected>,
     configs: Option<Rc<ConfigView>>,
     /// Sentences that say what the selected item is waiting for.
@@ -164,7 +164,7 @@ fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected)
 #[derive(PartialEq, Properties)]
 pub(crate) struct SelectionProps {
     pub(crate) ui: Ui,
-    /// The side-by-side run that the panel describes, or `None` if only one run is shown.
+    /// In a side-by-side comparison, the run that the panel describes. `None` if only one run is shown.
     pub(crate) side: Option<Rc<SideView>>,
     pub(crate) view: Rc<SelectionView>,
     /// The chain of causes for the selected item.

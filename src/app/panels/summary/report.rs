@@ -1,11 +1,11 @@
 //! The report on whether a finished run kept its promises. Each broken promise has a link to the time of its worst violation.
 
 use crate::app::act::{Act, RunAct, ShareFormat, TimeAct};
-use crate::app::ui::{Ui, clock_at, icon, rich};
-use kafka_playground::lab::review::Review;
+use crate::app::ui::{Ui, format_run_time, icon, rich};
+use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::promise::{broken_count_label, describe_client_error, describe_evidence, describe_promise};
-use kafka_playground::text::{Lang, Rich, Word, span};
+use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientWait;
 use kafka_playground::world::promise::PromiseVerdict;
@@ -33,7 +33,7 @@ struct PromiseRow {
     worst: Option<Micros>,
 }
 
-pub(super) fn build_view(lang: Lang, review: &Review, world: &World, name: &str) -> ReportView {
+pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &str) -> ReportView {
     let report = &review.report;
     let promised = |verdict: &PromiseVerdict| PromiseRow {
         promise: describe_promise(lang, &verdict.promise),
@@ -45,12 +45,12 @@ pub(super) fn build_view(lang: Lang, review: &Review, world: &World, name: &str)
     let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
     ReportView {
         title: broken_count_label(lang, review).into(),
-        about: format!("{name} · {}", span(lang, report.until - report.since)).into(),
+        about: format!("{name} · {}", format_duration_us(lang, report.until - report.since)).into(),
         figures: [
             count(report.total(|tally| tally.acknowledged), Word::FigureAcknowledged, false),
             count(report.lost_count(), Word::FigureLost, true),
             count(report.total(|tally| tally.read_twice), Word::FigureReadTwice, true),
-            (span(lang, still).into(), Word::FigureStill, still > 0),
+            (format_duration_us(lang, still).into(), Word::FigureStill, still > 0),
         ],
         promises: review.verdicts.iter().map(promised).collect(),
         never_fired: review.never_fired.iter().map(|line| line.to_string()).collect(),
@@ -95,7 +95,7 @@ fn line(ui: &Ui, promised: &PromiseRow) -> Html {
             <div>
                 if let Some(at) = worst {
                     <button type="button" class="report-worst" onclick={ui.callback(Act::Time(TimeAct::At(*at)))}>
-                        <b>{ rich(promise) }</b>{ " " }<span class="num dim">{ clock_at(*at) }</span>
+                        <b>{ rich(promise) }</b>{ " " }<span class="num dim">{ format_run_time(*at) }</span>
                     </button>
                 } else {
                     <b>{ rich(promise) }</b>

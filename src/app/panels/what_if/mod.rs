@@ -7,7 +7,7 @@ use crate::app::act::{RailPage, TimeAct, WhatIfAct};
 use crate::app::browser::frames::run_within_budget;
 use crate::app::screen::Screen;
 use crate::app::stage::supposed::WhatIfOverlay;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::lab::player::{PlaybackRate, Player, REAL_TIME};
 use kafka_playground::lab::what_if::{BrokerFailure, WhatIfRow, WhatIfTable};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView};
@@ -23,7 +23,7 @@ use yew::{Html, html};
 const STEPS_PER_SLICE: usize = 500;
 /// The playback speed after the user applies a failure.
 const OUTAGE_SPEED: PlaybackRate = 10 * REAL_TIME;
-/// The send rate that is assumed if no producer sends continuously. Client wait times can't be measured without traffic.
+/// The send rate to simulate if no producer sends continuously. Client wait times can't be measured without traffic.
 const ASSUMED_RECORDS_PER_SECOND: u32 = 5;
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ pub(crate) struct WhatIfState {
 type ReplicationState = (Vec<BrokerStatus>, Vec<(Option<i32>, Vec<i32>)>);
 
 impl WhatIfState {
-    pub(crate) fn act(&mut self, act: &WhatIfAct) {
+    pub(crate) fn handle_action(&mut self, act: &WhatIfAct) {
         match act {
             WhatIfAct::Fail(failure) => {
                 self.failure = *failure;
@@ -138,20 +138,20 @@ impl WhatIfState {
         }
         let rack_of = |id: &i32| cluster.broker(*id).and_then(|b| b.rack.as_deref()).unwrap_or_default();
         let note = |row: &WhatIfRow| match row.rack {
-            Some(_) => text::list(&row.brokers),
+            Some(_) => text::format_list(&row.brokers),
             None => row.brokers.iter().map(rack_of).collect(),
         };
         let senders =
             self.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
         let view = WhatIfView {
-            at: clock_at(table.start_time()).into(),
+            at: format_run_time(table.start_time()).into(),
             failure: self.failure,
             notes: rows.iter().map(|row| note(row).into()).collect(),
             rows,
             selected: self.selected,
             has_pairs: self.has_pairs,
             assumed: (!self.assumed.is_empty())
-                .then(|| text::describe_assumed_traffic(lang, &text::list(senders), ASSUMED_RECORDS_PER_SECOND)),
+                .then(|| text::describe_assumed_traffic(lang, &text::format_list(senders), ASSUMED_RECORDS_PER_SECOND)),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),

@@ -7,8 +7,8 @@ use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
 use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
-    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_measured_duration, failing_brokers_label, failure_duration_label,
-    inject_failure_label, rows_measured_label, span, table_time_label,
+    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_measured_duration, failing_brokers_label, failure_duration_label, format_duration_us,
+    inject_failure_label, rows_measured_label, table_time_label,
 };
 use kafka_playground::world::account::{ClientStats, ClientWait};
 use std::ops::Range;
@@ -25,7 +25,7 @@ pub(crate) struct WhatIfView {
     pub(crate) failure: BrokerFailure,
     /// The table's rows: single brokers first, then whole racks, then pairs of brokers.
     pub(crate) rows: Vec<WhatIfRow>,
-    /// A note for each row. A row of brokers lists their racks, and a rack's row lists its brokers.
+    /// A note for each row. For failing brokers, the note lists their racks. For a failing rack, it lists the rack's brokers.
     pub(crate) notes: Vec<AttrValue>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
@@ -169,7 +169,7 @@ fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Optio
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let longest = outcome.report.top_level_clients().filter_map(|client| of(&client.tally)).map(ClientWait::duration).max().unwrap_or(0);
     let class = if longest >= MIN_REPORTED_WAIT_DURATION { "bad" } else { "dim" };
-    html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { span(ui.lang, longest) } }</span></td> }
+    html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { format_duration_us(ui.lang, longest) } }</span></td> }
 }
 
 /// Renders the number of acknowledged records that were lost. Appends `+` if a producer also gave up on records, or if records were

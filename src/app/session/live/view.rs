@@ -1,12 +1,12 @@
-//! The banner above the scene that says how the displayed run differs from the server's live cluster. No banner is shown if they are the
-//! same.
+//! The banner above the scene that says how the displayed run differs from the server's live cluster. No banner is shown if there is no
+//! difference.
 
 use crate::app::act::{Act, RunAct, TimeAct};
 use crate::app::session::Session;
 use crate::app::session::runs::RunId;
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::sim::{EPOCH, Micros};
-use kafka_playground::text::{self, Word, clock_short, span};
+use kafka_playground::text::{self, Word, format_clock_short, format_duration_us};
 use yew::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -22,7 +22,7 @@ pub(crate) enum LiveDeviation {
 }
 
 impl Session {
-    /// How the displayed run differs from the live cluster. `None` if it doesn't, or if the page has no server.
+    /// How the displayed run differs from the live cluster. `None` if there is no difference, or if the page has no server.
     pub(crate) fn live_deviation(&self) -> Option<LiveDeviation> {
         let (live, lab) = (self.live.as_ref()?, &self.player.lab);
         let now = lab.end_at();
@@ -47,17 +47,19 @@ impl Session {
         let (apart, lang) = (self.live_deviation()?, ui.lang);
         let address = self.live.as_ref().map(|live| live.address()).unwrap_or_default();
         let (name, headline, because) = match apart {
-            LiveDeviation::Past { ago, now } => {
-                ("again", text::time_ago_label(lang, &span(lang, ago)), text::describe_live_time(lang, &clock_short(now - EPOCH)))
-            }
+            LiveDeviation::Past { ago, now } => (
+                "again",
+                text::time_ago_label(lang, &format_duration_us(lang, ago)),
+                text::describe_live_time(lang, &format_clock_short(now - EPOCH)),
+            ),
             LiveDeviation::Simulation { .. } => {
                 ("fork", ui.translate(Word::Simulation).to_owned(), text::live_unaffected_note(lang, &address))
             }
             LiveDeviation::Lost { since } => {
-                ("x", text::unreachable_headline(lang, &address), text::last_received_note(lang, &clock_short(since - EPOCH)))
+                ("x", text::unreachable_headline(lang, &address), text::last_received_note(lang, &format_clock_short(since - EPOCH)))
             }
             LiveDeviation::Differs { since } => {
-                ("x", text::divergence_headline(lang, &clock_short(since - EPOCH)), text::reload_hint(lang))
+                ("x", text::divergence_headline(lang, &format_clock_short(since - EPOCH)), text::reload_hint(lang))
             }
         };
         let back = match apart {

@@ -1,11 +1,11 @@
-//! The saved runs that the user can return to. They and the current run are kept in browser storage, so that a reload or crash loses
-//! nothing.
+//! The saved runs that the user can return to. All runs, including the current one, are kept in browser storage, so that a reload or crash
+//! loses nothing.
 
 mod picture;
 pub(crate) mod view;
 
 use crate::app::browser::{panic_report, storage};
-use crate::app::ui::{clock_at, set_if_changed};
+use crate::app::ui::{format_run_time, set_if_changed};
 use js_sys::Date;
 use kafka_playground::lab::player::{PlaybackRate, Player};
 use kafka_playground::lab::{Lab, format_scenario};
@@ -20,10 +20,10 @@ use picture::RunThumbnail;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::rc::Rc;
-use view::{Copied, RunRow, RunsView};
+use view::{CopiedText, RunRow, RunsView};
 
 const MAX_UNNAMED_RUNS: usize = 20;
-/// The most runs to keep among those that were opened from a shared URL and never modified.
+/// The maximum number of unmodified runs from shared URLs that are kept.
 const MAX_UNMODIFIED_LINK_RUNS: usize = 5;
 /// The minimum time between two saves of the playhead.
 const SAVE_INTERVAL_MS: f64 = 1_000.0;
@@ -38,7 +38,7 @@ pub(crate) type RunId = u64;
 
 /// Where a run comes from.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Source {
+pub(crate) enum RunSource {
     /// The default scenario, which the page opens with.
     #[default]
     Opening,
@@ -51,19 +51,19 @@ pub(crate) enum Source {
     Live {
         address: Rc<str>,
     },
-    /// A simulated branch of the live cluster, starting at instant `at`, to which no applications are connected. The two runs have their
-    /// first `shared` commands in common.
+    /// A simulated branch of the live cluster, starting at instant `at`. No applications are connected to the branch. The two runs have
+    /// their first `shared` commands in common.
     Simulation {
         at: Micros,
         shared: usize,
     },
     /// A cluster that was pasted, or created in the console.
     Cluster,
-    /// A twin of another run, with `change` applied. The first `shared` commands were not entered by the user.
+    /// A twin of another run, with `change` applied. `shared` is the number of initial commands that don't count as the user's own.
     Twin {
         change: String,
         shared: usize,
-        /// How many of the first `shared` commands are the scenario's setup.
+        /// The number of initial commands that are the scenario's setup. They are included in `shared`.
         #[serde(default)]
         opening: usize,
     },
@@ -74,7 +74,8 @@ pub(crate) enum Source {
     Link,
     /// A file with this name.
     File(String),
-    /// A question, with its title in English and Korean. The first `shared` commands belong to the question.
+    /// A question's run, with the question's title in English and Korean. `shared` is the number of initial commands that belong to the
+    /// question.
     Question {
         folder: String,
         title: [String; 2],
@@ -87,7 +88,7 @@ pub(crate) enum Source {
 struct SavedRun {
     id: RunId,
     parent: Option<RunId>,
-    source: Source,
+    source: RunSource,
     /// The name that the user gave the run.
     name: Option<String>,
     /// The title and the command count of the shared URL that opened this run.
@@ -125,12 +126,12 @@ pub(crate) struct RunsState {
     is_refused: bool,
     is_refusal_reported: bool,
     /// The text that the user last copied to share the current run, and whether copying succeeded.
-    pub(crate) shared: Option<Copied>,
+    pub(crate) shared: Option<CopiedText>,
     /// The time of the last copy to the clipboard, in milliseconds since the Unix epoch.
     pub(crate) copied_at: f64,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
-    /// Whether restoring the last visit's run was skipped because that run crashed the program.
+    /// Whether the last visit's run crashed the program, and was therefore not restored.
     pub(crate) is_held_back: bool,
     /// The id and command count of the current run when it was last saved.
     saved: (RunId, usize),
@@ -141,7 +142,7 @@ pub(crate) struct RunsState {
 }
 
 impl SavedRun {
-    fn new(id: RunId, source: Source) -> SavedRun {
+    fn new(id: RunId, source: RunSource) -> SavedRun {
         SavedRun { id, source, ..SavedRun::default() }
     }
 
@@ -158,15 +159,16 @@ impl SavedRun {
 
     fn first_of(&self, lab: &Lab) -> Option<(Micros, String)> {
         let shared = match self.source {
-            Source::Opening | Source::Incident { .. } | Source::Live { .. } => lab.setup_len(),
-            Source::Branch { shared, .. }
-            | Source::Simulation { shared, .. }
-            | Source::Twin { shared, .. }
-            | Source::Question { shared, .. } => shared,
-            Source::Link => self.linked.1,
-            Source::Cluster | Source::File(_) => 0,
+            RunSource::Opening | RunSource::Incident { .. } | RunSource::Live { .. } => lab.setup_len(),
+            RunSource::Branch { shared, .. }
+            | RunSource::Simulation { shared, .. }
+            | RunSource::Twin { shared, .. }
+            | RunSource::Question { shared, .. } => shared,
+            RunSource::Link => self.linked.1,
+            RunSource::Cluster | RunSource::File(_) => 0,
         };
-        // Prefer a command other than `rate`: "What if" starts traffic before its failure, but the failure is a better name for the run.
+        // Avoid naming the run after a `rate` command. "What if" starts traffic before it applies a failure, and the failure is the better
+        // name.
         let fault = lab.user_actions(shared).find(|(_, given)| !matches!(*given.command, Command::Rate { .. }));
         let (_, first) = fault.or_else(|| lab.user_actions(shared).next())?;
         Some((first.when.at, first.command.to_string()))
@@ -180,60 +182,60 @@ impl SavedRun {
     /// The run's explicit name, from the user, its file or its link. Empty if it has none.
     fn given_title(&self) -> &str {
         match (&self.name, &self.source) {
-            (Some(name), _) | (None, Source::File(name)) => name,
+            (Some(name), _) | (None, RunSource::File(name)) => name,
             _ => &self.linked.0,
         }
     }
 
     /// Whether the run came from a shared URL and is unmodified, so that the URL can restore it.
     fn is_unmodified_link(&self) -> bool {
-        self.source == Source::Link && self.first.is_none()
+        self.source == RunSource::Link && self.first.is_none()
     }
 
     /// Whether this is the server's run, which the server can resend at any time.
     fn is_live(&self) -> bool {
-        matches!(self.source, Source::Live { .. })
+        matches!(self.source, RunSource::Live { .. })
     }
 
     fn is_question(&self) -> bool {
-        matches!(self.source, Source::Question { .. })
+        matches!(self.source, RunSource::Question { .. })
     }
 
     /// The folder of the question that this run belongs to. `None` for other runs, and once the user has modified the run.
     fn question(&self) -> Option<&str> {
         match &self.source {
-            Source::Question { folder, .. } if self.name.is_none() && self.first.is_none() => Some(folder),
+            RunSource::Question { folder, .. } if self.name.is_none() && self.first.is_none() => Some(folder),
             _ => None,
         }
     }
 
     /// The instant at which the run branched from its parent, or the start if it isn't a branch.
     fn begins_at(&self) -> Micros {
-        if let Source::Branch { at, .. } | Source::Simulation { at, .. } = self.source { at } else { EPOCH }
+        if let RunSource::Branch { at, .. } | RunSource::Simulation { at, .. } = self.source { at } else { EPOCH }
     }
 
     fn title(&self, lang: Lang, first: Option<&(Micros, String)>) -> Rich {
         match (&self.name, &self.source, first) {
             (Some(name), ..) => Rich::plain(name),
-            (None, Source::Branch { .. }, Some((at, line))) => branch_name(lang, line, at - EPOCH),
-            (None, Source::Branch { at, .. }, None) => empty_branch_name(lang, at - EPOCH),
-            (None, Source::Simulation { .. }, Some((at, line))) => simulated_branch_name(lang, &branch_name(lang, line, at - EPOCH)),
-            (None, Source::Simulation { at, .. }, None) => simulated_branch_name(lang, &empty_branch_name(lang, at - EPOCH)),
-            (None, Source::Live { address }, _) => Rich::plain(address),
-            (None, Source::Opening, _) => Rich::plain(Word::OpeningScene.of(lang)),
-            (None, Source::Question { title, .. }, _) => Rich::plain(lang.of(title)),
-            (None, Source::File(name), _) => Rich::plain(name),
-            (None, Source::Link, _) if !self.linked.0.is_empty() => Rich::plain(&self.linked.0),
-            (None, Source::Link, _) => Rich::plain(Word::FromLink.of(lang)),
-            (None, Source::Cluster, _) => Rich::plain(Word::NewCluster.of(lang)),
-            (None, Source::Twin { change, .. }, _) => twin_name(lang, change),
-            (None, Source::Incident { time }, _) => incident_run_name(lang, *time),
+            (None, RunSource::Branch { .. }, Some((at, line))) => branch_name(lang, line, at - EPOCH),
+            (None, RunSource::Branch { at, .. }, None) => empty_branch_name(lang, at - EPOCH),
+            (None, RunSource::Simulation { .. }, Some((at, line))) => simulated_branch_name(lang, &branch_name(lang, line, at - EPOCH)),
+            (None, RunSource::Simulation { at, .. }, None) => simulated_branch_name(lang, &empty_branch_name(lang, at - EPOCH)),
+            (None, RunSource::Live { address }, _) => Rich::plain(address),
+            (None, RunSource::Opening, _) => Rich::plain(Word::OpeningScene.of(lang)),
+            (None, RunSource::Question { title, .. }, _) => Rich::plain(lang.select(title)),
+            (None, RunSource::File(name), _) => Rich::plain(name),
+            (None, RunSource::Link, _) if !self.linked.0.is_empty() => Rich::plain(&self.linked.0),
+            (None, RunSource::Link, _) => Rich::plain(Word::FromLink.of(lang)),
+            (None, RunSource::Cluster, _) => Rich::plain(Word::NewCluster.of(lang)),
+            (None, RunSource::Twin { change, .. }, _) => twin_name(lang, change),
+            (None, RunSource::Incident { time }, _) => incident_run_name(lang, *time),
         }
     }
 
     fn open(&self) -> Result<Player, ScenarioError> {
         let mut player = Player::open(&format!("{}{}\n", self.scenario, When { at: self.end, steps: None }))?;
-        if let Source::Twin { opening, .. } = self.source {
+        if let RunSource::Twin { opening, .. } = self.source {
             player.lab.mark_setup(opening);
         }
         player.lab.seek(self.playhead);
@@ -244,18 +246,18 @@ impl SavedRun {
 impl RunsState {
     /// Creates the state with the default scenario as the current run.
     pub(crate) fn new() -> RunsState {
-        RunsState { present: SavedRun::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
+        RunsState { present: SavedRun::new(Date::now() as RunId, RunSource::Opening), ..RunsState::default() }
     }
 
     /// Makes a new run from `source` the current run. `lab` holds the old run, which is saved if it is worth keeping.
-    pub(crate) fn start_new_run(&mut self, lab: &Lab, source: Source) {
-        let is_branch = matches!(source, Source::Branch { .. } | Source::Simulation { .. });
-        // The default scenario that is shown until the live cluster connects needn't be kept, because the user didn't choose it.
-        let is_same = source == self.present.source || matches!(source, Source::Live { .. });
+    pub(crate) fn start_new_run(&mut self, lab: &Lab, source: RunSource) {
+        let is_branch = matches!(source, RunSource::Branch { .. } | RunSource::Simulation { .. });
+        // Discard the default scenario when the live cluster connects: it was only a placeholder.
+        let is_same = source == self.present.source || matches!(source, RunSource::Live { .. });
         let mut next = SavedRun::new(self.new_id(), source);
         next.parent = is_branch.then_some(self.present.id);
         let left = std::mem::replace(&mut self.present, next);
-        if is_branch || !is_same || left.is_live() || left.source == Source::Link || left.has_user_changes(lab) {
+        if is_branch || !is_same || left.is_live() || left.source == RunSource::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
             storage::remove(&left.key());
@@ -273,7 +275,7 @@ impl RunsState {
         match self.others.iter().find(is_same).map(|run| run.id) {
             Some(known) => self.return_to(lab, known),
             None => {
-                self.start_new_run(lab, Source::Link);
+                self.start_new_run(lab, RunSource::Link);
                 self.present.linked = (title.to_owned(), linked.commands().len());
             }
         }
@@ -291,15 +293,15 @@ impl RunsState {
 
     /// Records an undo: the current run continues without its last command, and the version with that command is saved as a branch.
     /// Repeated undos add no further branches.
-    pub(crate) fn undo(&mut self, lab: &Lab, branch: Source) {
+    pub(crate) fn undo(&mut self, lab: &Lab, branch: RunSource) {
         let mut undone = SavedRun::new(self.new_id(), branch.clone());
         undone.parent = Some(self.present.id);
         let scenario = format_scenario(lab.commands(), lab.sequential_len());
         if !self.others.iter().any(|run| run.scenario.starts_with(&scenario)) {
             self.keep(undone, lab);
         }
-        if let Source::Branch { shared: left, .. } = branch
-            && let Source::Branch { shared, .. } | Source::Simulation { shared, .. } = &mut self.present.source
+        if let RunSource::Branch { shared: left, .. } = branch
+            && let RunSource::Branch { shared, .. } | RunSource::Simulation { shared, .. } = &mut self.present.source
         {
             *shared = left.min(*shared);
         }
@@ -321,16 +323,16 @@ impl RunsState {
         let next = self.others.remove(index);
         let left = std::mem::replace(&mut self.present, next);
         let has_branches = self.others.iter().chain([&self.present]).any(|run| run.parent == Some(left.id));
-        if has_branches || left.is_live() || left.is_question() || left.source == Source::Link || left.has_user_changes(lab) {
+        if has_branches || left.is_live() || left.is_question() || left.source == RunSource::Link || left.has_user_changes(lab) {
             self.keep(left, lab);
         } else {
             storage::remove(&left.key());
         }
     }
 
-    /// Marks the first `commands` commands of the current run as belonging to its question rather than to the user.
+    /// Sets how many of the current run's initial commands belong to its question rather than to the user.
     pub(crate) fn set_question_commands(&mut self, commands: usize) {
-        if let Source::Question { shared, .. } = &mut self.present.source {
+        if let RunSource::Question { shared, .. } = &mut self.present.source {
             *shared = commands;
         }
     }
@@ -347,7 +349,7 @@ impl RunsState {
 
     /// Whether the current run derives from the default scenario. Such runs show hints for new users.
     pub(crate) fn is_from_default_scenario(&self) -> bool {
-        self.root(&self.present).source == Source::Opening
+        self.root(&self.present).source == RunSource::Opening
     }
 
     pub(crate) fn contains(&self, id: RunId) -> bool {
@@ -356,11 +358,11 @@ impl RunsState {
 
     fn keep(&mut self, mut run: SavedRun, lab: &Lab) {
         run.record(lab);
-        run.picture = RunThumbnail::of(lab, run.begins_at());
+        run.picture = RunThumbnail::from_run(lab, run.begins_at());
         self.write(&run);
         let (mut unnamed, mut only_seen) = (0, usize::from(run.is_unmodified_link()));
         self.others.retain(|other| {
-            // Questions and unmodified runs from shared URLs can be reopened, so they don't count towards the limit for unnamed runs.
+            // The limit on unnamed runs excludes questions and unmodified runs from shared URLs, because both can be reopened.
             let is_kept = match other.question() {
                 Some(question) => run.question() != Some(question),
                 None if other.name.is_some() || other.is_live() => true,
@@ -501,7 +503,7 @@ impl RunsState {
             id: run.id,
             title,
             name: run.name.clone().unwrap_or_default().into(),
-            end: clock_at(end),
+            end: format_run_time(end),
             is_present: run.id == self.present.id,
             is_live: run.is_live(),
             is_branch: self.root(run).id != run.id,

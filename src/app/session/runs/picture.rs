@@ -26,7 +26,7 @@ pub(crate) struct RunThumbnail {
 
 impl RunThumbnail {
     /// Builds the thumbnail of a whole run, starting at instant `from`.
-    pub(super) fn of(lab: &Lab, from: Micros) -> RunThumbnail {
+    pub(super) fn from_run(lab: &Lab, from: Micros) -> RunThumbnail {
         let mut chronicle = TimelineBuilder::default();
         chronicle.catch_up(lab.first_facts(usize::MAX));
         let brokers: Vec<i32> = lab.world().brokers.keys().copied().collect();
@@ -36,7 +36,7 @@ impl RunThumbnail {
 
     /// Builds the thumbnail of a timeline, starting at instant `from`.
     pub(super) fn new(timeline: &TimelineLayout, from: Micros) -> RunThumbnail {
-        let place = |x: u32| x * WIDTH / timeline::WIDTH;
+        let place = |x: u32| x * WIDTH / timeline::TIMELINE_WIDTH;
         let (from, end) = (timeline.axis.x_at(from), place(timeline.end));
         let mut picture =
             RunThumbnail { line: format!("M{} 7H{end}", place(from)), end: format!("M{end} 0v14"), ..RunThumbnail::default() };

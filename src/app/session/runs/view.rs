@@ -34,7 +34,7 @@ pub(crate) struct RunRow {
 
 /// The text that the user last copied for sharing.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Copied {
+pub(crate) struct CopiedText {
     pub(crate) what: ShareFormat,
     pub(crate) text: Rc<str>,
     /// The formatted playhead time at which the text was copied.
@@ -51,12 +51,12 @@ pub(crate) struct RunsView {
     pub(crate) is_live: bool,
     /// The rows of the list of runs. Empty while the list is closed.
     pub(crate) rows: Vec<RunRow>,
-    pub(crate) shared: Option<Copied>,
+    pub(crate) shared: Option<CopiedText>,
     /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
     /// Whether the browser refuses to save runs.
     pub(crate) is_refused: bool,
-    /// Whether restoring the last visit's run was skipped because that run crashed the program.
+    /// Whether the last visit's run crashed the program, and was therefore not restored.
     pub(crate) is_held_back: bool,
 }
 
@@ -130,7 +130,7 @@ fn button(ui: &Ui, name: &'static str, word: Word, act: act::RunAct) -> Html {
 }
 
 /// Renders the button that copies the run's URL. The copied text is also shown below the button if it is embed HTML, or if copying failed.
-fn share(ui: &Ui, shared: Option<&Copied>) -> Html {
+fn share(ui: &Ui, shared: Option<&CopiedText>) -> Html {
     let is_copied = shared.is_some_and(|shared| shared.what == ShareFormat::Link && shared.is_copied);
     let text = shared.filter(|shared| shared.what == ShareFormat::EmbedHtml || !shared.is_copied).map(|shared| shared.text.clone());
     let is_long = shared.is_some_and(|shared| shared.text.len() > MAX_SAFE_LINK_BYTES);

@@ -1,5 +1,5 @@
-//! Draws the members of a group as rows, or as tiles if there are more than six. Each member has one bar per partition, whose height shows
-//! the lag.
+//! Draws the members of a group as rows, or as tiles if there are more than six. Each member has one bar per partition. A bar's height
+//! shows the lag.
 
 use super::crew::{MembershipControls, render_controls};
 use crate::app::act::{Act, Selected};
@@ -10,7 +10,7 @@ use kafka_playground::scene::inside::members::{AssignmentSummary, MemberCategory
 use kafka_playground::scene::measure::{FontFace, truncate_partition_name, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::NodeId;
-use kafka_playground::text::{Word, list, members as say, rebalance};
+use kafka_playground::text::{Word, format_list, members as say, rebalance};
 use std::fmt::Write;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
@@ -269,7 +269,7 @@ fn assignor_comparison(ui: &Ui, view: &MembersInside, crew: &MembershipControls,
 }
 
 fn assignor_row(ui: &Ui, one: &AssignmentSummary, crew: &MembershipControls, width: f64) -> Html {
-    let names = list(one.protocols.iter().map(|protocol| protocol.assignor()));
+    let names = format_list(one.protocols.iter().map(|protocol| protocol.assignor()));
     let all: usize = one.member_counts.iter().map(|(_, members)| members).sum();
     let mut x = 0.0;
     let unit = width / all.max(1) as f64;
@@ -294,8 +294,9 @@ fn assignor_row(ui: &Ui, one: &AssignmentSummary, crew: &MembershipControls, wid
             </>
         }
     });
-    let label =
-        list(one.member_counts.iter().map(|(partitions, members)| say::assignment_size_label(ui.lang, *partitions, *members, false)));
+    let label = format_list(
+        one.member_counts.iter().map(|(partitions, members)| say::assignment_size_label(ui.lang, *partitions, *members, false)),
+    );
     html! {
         <li>
             <code class={one.is_this_run.then_some("strong")}>{ names }</code>

@@ -78,14 +78,14 @@ fn read(player: &Player, thing: &Selected, tab: InsideTab, selected: Option<&Sel
     Some(match (tab, thing) {
         (InsideTab::Batches, Selected::Producer(node)) => {
             // In a wide window, the requests in flight are shown beside the batches.
-            let room = if LayoutMode::of_window(window) == LayoutMode::Wide { room * 2 / 3 } else { room };
-            InsideBody::Batches(inside::producer::read(world, *node, selected_record(selected), room)?)
+            let room = if LayoutMode::for_window_width(window) == LayoutMode::Wide { room * 2 / 3 } else { room };
+            InsideBody::Batches(inside::producer::build_producer_view(world, *node, selected_record(selected), room)?)
         }
         (InsideTab::Transactions, Selected::Partition(partition)) => {
-            InsideBody::Transactions(inside::transaction::read(world, partition, offset(selected, partition), room)?)
+            InsideBody::Transactions(inside::transaction::build_transaction_view(world, partition, offset(selected, partition), room)?)
         }
         (InsideTab::Records, Selected::Group(group)) => {
-            InsideBody::Records(inside::share::read(&player.lab, group, record(selected), room)?)
+            InsideBody::Records(inside::share::build_share_group_view(&player.lab, group, record(selected), room)?)
         }
         _ => return None,
     })
@@ -111,7 +111,7 @@ impl InsideState {
         self.thing.as_ref()
     }
 
-    /// Returns the twin run that applies `change`, if the opened group is being compared with such a twin.
+    /// Returns the twin run with `change` applied, or `None` if the opened group's comparison has no such twin.
     pub(crate) fn twin(&self, change: &Change) -> Option<&Twin> {
         let twins = self.compared.twins.iter().map(|(_, twin, _)| twin);
         twins.filter(|twin| twin.stopped.is_none()).find(|twin| twin.change == *change)
@@ -139,11 +139,11 @@ impl InsideState {
         let tab = self.tab.or(tabs.first().copied());
         let body = match (tab, thing) {
             (Some(InsideTab::Rebalance), Selected::Group(group)) => {
-                let read = inside::rebalance::read(&mut self.compared, &player.lab, group);
+                let read = inside::rebalance::build_rebalance_view(&mut self.compared, &player.lab, group);
                 read.map(|view| InsideBody::Rebalance(view, crew::read(world, group, selected), width(window)))
             }
             (Some(InsideTab::Members), Selected::Group(group)) => {
-                let read = inside::members::read(&mut self.compared, &player.lab, group);
+                let read = inside::members::build_members_view(&mut self.compared, &player.lab, group);
                 let options = MemberOptions { width: width(window), highlighted: self.highlighted };
                 read.map(|view| InsideBody::Members(view, crew::read(world, group, selected), options))
             }
@@ -157,7 +157,7 @@ impl InsideState {
     /// If the open tab compares the run with twin runs, advances the twins for one frame. Returns true while there is work left.
     pub(crate) fn advance_twins(&mut self, player: &Player) -> bool {
         let Some(Selected::Group(group)) = &self.thing else { return false };
-        let Some(own) = GroupProtocol::of(player.lab.world(), group) else { return false };
+        let Some(own) = GroupProtocol::for_group(player.lab.world(), group) else { return false };
         let others = match self.view.tab {
             Some(InsideTab::Rebalance) => inside::rebalance::other_protocols(own),
             Some(InsideTab::Members) => inside::members::other_protocols(own),
@@ -178,7 +178,7 @@ impl InsideState {
         }
     }
 
-    /// Builds the command that acknowledges the record selected in the opened share group's view.
+    /// Builds the command that acknowledges the selected record of the opened share group.
     pub(crate) fn acknowledge_command(&self, answer: Acknowledgement) -> Option<Command> {
         let InsideBody::Records(ShareInside { selected_record: Some(story), .. }) = &self.view.body else { return None };
         let consumer = story.holder.as_ref()?.name.clone();
@@ -191,12 +191,12 @@ impl InsideState {
     }
 }
 
-/// The width of the inside view for a window of this width.
+/// The width of the inside view, given the window's width. Both are in CSS pixels.
 fn width(window: f64) -> f64 {
     stage_width(window) - 40.0
 }
 
-/// The stage's width in a window of this width.
+/// The width of the stage, given the window's width. Both are in CSS pixels.
 pub(crate) fn stage_width(window: f64) -> f64 {
     let rail = match window {
         2560.0.. => 420.0,

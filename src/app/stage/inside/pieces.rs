@@ -11,7 +11,7 @@ use yew::prelude::*;
 /// How many cells fit in a row, given the window width in CSS pixels.
 pub(super) fn cells_per_row(window: f64) -> usize {
     let rail = if window >= 1200.0 { 324.0 } else { 0.0 };
-    let (names, cell) = if LayoutMode::of_window(window) == LayoutMode::Narrow { (154.0, 28.0) } else { (220.0, 36.0) };
+    let (names, cell) = if LayoutMode::for_window_width(window) == LayoutMode::Narrow { (154.0, 28.0) } else { (220.0, 36.0) };
     ((window - rail - names) / cell).max(4.0) as usize
 }
 

@@ -9,7 +9,7 @@ use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::inside::producer::{
     BatchEvent, BatchLifecycle, BatchTimer, BatchView, ConnectionView, PartitionBatches, ProducerInside,
 };
-use kafka_playground::text::{Word, inside as say, session_time_left_label, span};
+use kafka_playground::text::{Word, format_duration_us, inside as say, session_time_left_label};
 use yew::prelude::*;
 
 /// The batch states listed in the legend.
@@ -93,7 +93,7 @@ fn batch(ui: &Ui, row: &PartitionBatches, batch: &BatchView) -> Html {
     let first = batch.records.first().map(|(record, _)| *record);
     let act = first.map(|record| ui.callback(Act::Select(Some(Selected::Why(WhyTarget::Send(record))))));
     let tries = (batch.tries > 1).then(|| format!("{}×", batch.tries));
-    let left = batch.left.map(|us| span(ui.lang, us));
+    let left = batch.left.map(|us| format_duration_us(ui.lang, us));
     html! {
         <button
             type="button"
@@ -174,7 +174,7 @@ fn timers(ui: &Ui, life: &BatchLifecycle) -> Html {
         };
         (
             *at,
-            html! { <span {class}>{ word }<small>{ if *at > life.created_at { span(ui.lang, at - life.created_at) } else { "0".to_owned() } }</small></span> },
+            html! { <span {class}>{ word }<small>{ if *at > life.created_at { format_duration_us(ui.lang, at - life.created_at) } else { "0".to_owned() } }</small></span> },
         )
     };
     // If two events happen at the same instant, they share a column, and its heading names the second event.
@@ -207,11 +207,16 @@ fn row(ui: &Ui, life: &BatchLifecycle, timer: &BatchTimer) -> StepRow {
     let mut bars: Vec<Bar> = Vec::new();
     for (at, (from, to)) in timer.runs.iter().enumerate() {
         let class = if at == last && left.is_some() { "is-running" } else { "is-over" };
-        bars.push(Bar { from: *from, to: *to, class, text: html! { span(ui.lang, to - from) } });
+        bars.push(Bar { from: *from, to: *to, class, text: html! { format_duration_us(ui.lang, to - from) } });
     }
-    bars.extend(timer.ends_at.map(|at| Bar { from: life.until, to: at, class: "is-left", text: html! { span(ui.lang, at - life.until) } }));
+    bars.extend(timer.ends_at.map(|at| Bar {
+        from: life.until,
+        to: at,
+        class: "is-left",
+        text: html! { format_duration_us(ui.lang, at - life.until) },
+    }));
     StepRow {
-        name: html! { <><code>{ timer.name }</code><span class="dim">{ span(ui.lang, timer.length) }</span></> },
+        name: html! { <><code>{ timer.name }</code><span class="dim">{ format_duration_us(ui.lang, timer.length) }</span></> },
         label: say::timer_label(ui.lang, timer, left),
         bars,
         tail: left.map_or_else(

@@ -2,17 +2,17 @@
 
 use super::crew::{MembershipControls, render_controls};
 use crate::app::act::{Act, Selected};
-use crate::app::stage::pieces::{hexagon, number_ranges};
+use crate::app::stage::pieces::{format_number_ranges, hexagon};
 use crate::app::ui::arrow_keys::{is_activation_key, move_focus_by_arrow_key};
-use crate::app::ui::{Ui, clock_at, rich};
+use crate::app::ui::{Ui, format_run_time, rich};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::inside::rebalance::{LineSegment, MemberRow, PartitionLine, ProtocolRebalance, RebalanceInside, SegmentKind};
-use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
-use kafka_playground::text::{Word, list, rebalance as say, span};
+use kafka_playground::text::{Word, format_duration_us, format_list, rebalance as say};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -76,7 +76,7 @@ fn ruler(ui: &Ui, axis: &Axis, began: Micros) -> Html {
         <svg class="rebalance-time" viewBox={format!("0 0 {} 16", svg_number(axis.width))} aria-hidden="true">
             for (tick, at) in ticks.enumerate() {
                 <text class="text-11 dim num" x={svg_number(axis.x(at))} y="12" text-anchor="middle">
-                    if tick == 0 { { &*clock_at(at) } } else { { "+" }{ span(ui.lang, at - began) } }
+                    if tick == 0 { { &*format_run_time(at) } } else { { "+" }{ format_duration_us(ui.lang, at - began) } }
                 </text>
             }
         </svg>
@@ -200,7 +200,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
         _ => None,
     };
     let middle = top + height / 2.0 + 3.0;
-    let beside = width(&row.name, FontFace::Strong, 12.0) + 6.0;
+    let beside = estimate_text_width(&row.name, FontFace::Strong, 12.0) + 6.0;
     let select = Act::Select(Some(Selected::Consumer(row.node)));
     let by_key = select.clone();
     html! {
@@ -220,7 +220,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
                 <title>{ &*row.name }</title>
                 <text class="text-12 strong" x="0" y={svg_number(middle)}>{ truncate_to_width(&row.name, FontFace::Strong, 12.0, axis.left - 4.0) }</text>
             </g>
-            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.translate(state)).filter(|state| beside + width(state, FontFace::Sans, 11.0) < axis.left) {
+            if let Some(state) = state.filter(|_| is_wide).map(|state| ui.translate(state)).filter(|state| beside + estimate_text_width(state, FontFace::Sans, 11.0) < axis.left) {
                 <text class="text-11 dim" x={svg_number(beside)} y={svg_number(middle)} aria-hidden="true">{ state }</text>
             }
             for (at, line) in row.lines.iter().enumerate() {
@@ -246,7 +246,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &ProtocolRebalance, axis: &Axis, top:
     }
 }
 
-/// Whether the bar directly above `stretch` shows the same unread interval. Partitions that wait together are labelled only once.
+/// Whether the bar directly above `stretch` shows the same interval in which no member reads. If so, `stretch` needs no label of its own.
 fn is_labelled_above(row: &MemberRow, at: usize, stretch: &LineSegment) -> bool {
     let above = at.checked_sub(1).and_then(|above| row.lines.get(above));
     let same = |one: &LineSegment| (one.from, one.to, &one.bar) == (stretch.from, stretch.to, &stretch.bar);
@@ -272,8 +272,8 @@ fn interval_bar(
         SegmentKind::Moves => ("rebalance-bar is-moved", names),
         SegmentKind::Unread(waits) => ("rebalance-bar is-unread", say::unread_reason_label(ui.lang, waits)),
     };
-    let fits = width(&text, FontFace::Sans, 10.5) + inset + 4.0 < wide;
-    let label = say::bar_label(ui.lang, &row.name, &list(&line.partitions), &stretch.bar, stretch.to - stretch.from);
+    let fits = estimate_text_width(&text, FontFace::Sans, 10.5) + inset + 4.0 < wide;
+    let label = say::bar_label(ui.lang, &row.name, &format_list(&line.partitions), &stretch.bar, stretch.to - stretch.from);
     let shape = html! {
         <>
             <rect class="rebalance-bar-ground" x={svg_number(x)} y={svg_number(y)} width={svg_number(wide)} height={svg_number(BAR_HEIGHT_PX)} rx="2" />
@@ -306,7 +306,7 @@ fn interval_bar(
 /// The label of a bar: partition numbers if all belong to one topic, otherwise full names.
 fn partitions_label(partitions: &[TopicPartition]) -> String {
     let is_one_topic = partitions.windows(2).all(|pair| pair[0].topic == pair[1].topic);
-    if is_one_topic { number_ranges(partitions.iter().map(|one| one.partition), usize::MAX) } else { list(partitions) }
+    if is_one_topic { format_number_ranges(partitions.iter().map(|one| one.partition), usize::MAX) } else { format_list(partitions) }
 }
 
 fn legend(ui: &Ui) -> Html {

@@ -2,13 +2,13 @@
 
 use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, ConfigTarget, Selected};
-use crate::app::ui::{Ui, aria_bool, clock_at, rich};
+use crate::app::ui::{Ui, aria_bool, format_run_time, rich};
 use kafka_playground::kafka::record::share::RecordState;
 use kafka_playground::scene::inside::share::{
     AcquiredRange, DeliveryAttempt, DeliveryHistory, ShareCell, ShareInside, ShareMemberView, SharePartitionView,
 };
 use kafka_playground::sim::Micros;
-use kafka_playground::text::{Word, inside as say, span};
+use kafka_playground::text::{Word, format_duration_us, inside as say};
 use kafka_playground::world::command::Acknowledgement;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -160,7 +160,7 @@ fn lock(ui: &Ui, view: &ShareInside, held: &AcquiredRange) -> Html {
     let part = (held.left * 100 / view.lock_duration.max(1)).clamp(0, 100);
     html! {
         <span class={classes!("share-lock", (part < 20).then_some("is-ending"))}>
-            { span(ui.lang, held.left) }
+            { format_duration_us(ui.lang, held.left) }
             <svg viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true"><rect width={part.to_string()} height="4" /></svg>
         </span>
     }
@@ -176,7 +176,7 @@ fn dead_letters(ui: &Ui, of: &SharePartitionView, topic: &Rc<str>) -> Html {
     }
 }
 
-/// Renders the delivery attempts of one record, and the acknowledgements that the member holding the record can send.
+/// Renders the delivery attempts of one record, and buttons to acknowledge the record on behalf of the member that holds it.
 fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Html {
     let now = story.now;
     let title = ui.translate(if story.deliveries.len() < 2 { Word::Deliveries } else { Word::WhyAgain });
@@ -184,10 +184,10 @@ fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Htm
     for one in &story.deliveries {
         heads.push((
             one.at,
-            html! { <span>{ ui.translate(Word::NthDelivery) }{ " " }{ one.number }<small>{ &*clock_at(one.at) }</small></span> },
+            html! { <span>{ ui.translate(Word::NthDelivery) }{ " " }{ one.number }<small>{ &*format_run_time(one.at) }</small></span> },
         ));
         if let Some((at, change)) = one.ended {
-            let end = html! { <span>{ say::delivery_end_label(ui.lang, change) }<small>{ &*clock_at(at) }</small></span> };
+            let end = html! { <span>{ say::delivery_end_label(ui.lang, change) }<small>{ &*format_run_time(at) }</small></span> };
             heads.push((at, end));
         }
     }
@@ -213,7 +213,7 @@ fn delivery_history(ui: &Ui, view: &ShareInside, story: &DeliveryHistory) -> Htm
                 { step_table(title.to_owned(), heads, now + 1, rows) }
             }
             <p class="dim">
-                <code>{ "share.record.lock.duration.ms" }</code>{ " " }{ span(ui.lang, view.lock_duration) }{ " · " }
+                <code>{ "share.record.lock.duration.ms" }</code>{ " " }{ format_duration_us(ui.lang, view.lock_duration) }{ " · " }
                 <code>{ "share.delivery.count.limit" }</code>{ " " }{ view.delivery_limit }
             </p>
         </section>
@@ -226,7 +226,12 @@ fn member_deliveries(ui: &Ui, story: &DeliveryHistory, name: Option<&Rc<str>>) -
     let bar = |one: &&DeliveryAttempt| {
         let to = one.ended.map_or(story.now, |(at, _)| at);
         let class = if one.ended.is_some() { "is-over" } else { "is-held" };
-        Bar { from: one.at, to: if one.ended.is_some() { to } else { to + 1 }, class, text: html! { span(ui.lang, to - one.at) } }
+        Bar {
+            from: one.at,
+            to: if one.ended.is_some() { to } else { to + 1 },
+            class,
+            text: html! { format_duration_us(ui.lang, to - one.at) },
+        }
     };
     StepRow {
         name: html! { <b>{ word }</b> },

@@ -2,7 +2,7 @@
 
 use super::pieces::{Bar, StepRow, footer, grid, step_table, tab_index};
 use crate::app::act::{Act, Selected};
-use crate::app::ui::{Ui, clock_at, rich};
+use crate::app::ui::{Ui, format_run_time, rich};
 use kafka_playground::kafka::record::coordinator::TransactionState;
 use kafka_playground::scene::inside::transaction::{
     CellContent, PartitionReader, ProducerInstance, TransactionCell, TransactionInside, TransactionPhase, TransactionRow, TransactionSpan,
@@ -183,7 +183,7 @@ fn writers_section(ui: &Ui, writers: &TransactionalIdHistory) -> Html {
     let mut heads: Vec<(Micros, Html)> = Vec::new();
     for at in &starts {
         heads.pop_if(|(before, _)| before == at);
-        heads.push((*at, html! { <span>{ &*clock_at(*at) }</span> }));
+        heads.push((*at, html! { <span>{ &*format_run_time(*at) }</span> }));
     }
     let now = writers.now;
     let ends = |at: usize| starts.get(at + 1).copied().unwrap_or(now + 1);

@@ -6,7 +6,7 @@ mod view;
 use super::scene::{PaintOptions, Scene};
 use crate::app::act::{Act, Selected};
 use crate::app::browser::frames::run_within_budget;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::kafka::fact::FactSubject;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
@@ -52,7 +52,8 @@ pub(crate) struct ComparisonView {
     pub(crate) stop_reason: Option<Rich>,
     pub(crate) outcomes: Option<[RunMetrics; 2]>,
     pub(crate) first: Option<DifferenceView>,
-    /// The difference that explains why only one of the runs lost a record. `None` if it is unknown or is the same as the first difference.
+    /// The difference that explains why only one of the runs lost a record. `None` if the cause is unknown, or if the cause is simply the
+    /// runs' first difference.
     pub(crate) loss_cause: Option<DifferenceView>,
     /// The total number of differences.
     pub(crate) count: usize,
@@ -126,18 +127,18 @@ impl SideBySideState {
         self.selected_side = side;
     }
 
-    /// The side that the selection refers to, if a comparison is open.
+    /// The side on which the user selected an item, or `None` if no comparison is open.
     pub(crate) fn selected_side(&self) -> Option<&Rc<SideView>> {
         self.is_open().then(|| &self.sides[self.selected_side as usize])
     }
 
-    /// The twin and its cluster view, if the selection refers to the twin.
+    /// The twin run and its cluster view, if the selected item is in the twin.
     pub(crate) fn selected_twin(&self) -> Option<(&Lab, &Rc<ClusterView>)> {
         let pair = self.pair.as_ref().filter(|_| self.is_open() && self.selected_side == Side::B)?;
         Some((&pair.twin.lab, &self.scenes[1].view))
     }
 
-    /// The `Ui` for the selection panel, so that links in the panel select items in the same run.
+    /// The `Ui` for the selection panel. With this `Ui`, a name clicked in the panel selects an item in the run that the panel describes.
     pub(crate) fn selection_ui(&self, ui: &Ui) -> Ui {
         if self.selected_twin().is_some() { self.twin_ui(ui) } else { ui.clone() }
     }
@@ -292,8 +293,8 @@ impl SideBySideState {
     }
 }
 
-/// Describes a difference and its cause. The cause is known only once the runs have reached the difference, so if it lies ahead, this
-/// advances copies of the runs to it.
+/// Describes a difference and its cause. Finding the cause requires both runs to have reached the difference. For a future difference,
+/// copies of the runs are simulated up to that time.
 fn describe_difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) -> DifferenceView {
     let at = difference.entry.at;
     let (headline, because) = if runs[0].now() >= at {
@@ -303,7 +304,7 @@ fn describe_difference(lang: Lang, runs: [&Lab; 2], difference: &RunDifference) 
         [&mut a, &mut b].into_iter().for_each(|run| run.seek(at));
         twin::difference_caption(lang, [&a, &b], difference)
     };
-    DifferenceView { at, clock: clock_at(at), headline, because }
+    DifferenceView { at, clock: format_run_time(at), headline, because }
 }
 
 /// The partition to show when only one fits: the selected partition, or the one that differed most recently.

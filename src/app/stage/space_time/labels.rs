@@ -1,13 +1,13 @@
 //! Positions the diagram's labels so that they do not overlap. There are labels for causal chain steps, ignored messages and leader bars.
 
 use super::view::{DiagramProps, Projection, endpoints, number_positions};
-use kafka_playground::scene::measure::{FontFace, truncate_to_width, width, wrap_to_width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width, wrap_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::space_time::MessageLine;
 use kafka_playground::text::space_time as say;
 use yew::prelude::*;
 
-/// On phones, a label is dropped if it would be farther than this from its event.
+/// The maximum distance between a label and its event on phones. A label that can't be placed this close is omitted.
 const MAX_LABEL_OFFSET_PX: f64 = 40.0;
 
 struct Label {
@@ -47,7 +47,7 @@ type OccupiedRanges = Vec<(usize, f64, f64)>;
 /// Places a label in one of the two rows below its lane, ending before the diagram's edge at `right`. Returns `None` if neither row has
 /// space.
 fn place_below_lane(label: &Label, plane: Projection, right: f64, taken: &mut OccupiedRanges) -> Option<Html> {
-    let (moment, room) = (plane.to_pixels(label.at), width(&label.text, FontFace::Sans, 11.0) + 8.0);
+    let (moment, room) = (plane.to_pixels(label.at), estimate_text_width(&label.text, FontFace::Sans, 11.0) + 8.0);
     let from = moment.min(right - room).max(0.0);
     let to = from + room;
     let is_free = |row: &usize| !taken.iter().any(|(other, start, end)| other == row && *start < to && from < *end);
@@ -61,8 +61,8 @@ fn place_below_lane(label: &Label, plane: Projection, right: f64, taken: &mut Oc
     ))
 }
 
-/// The index of the column that holds a lane's labels. It is the column to the right of the lane, except that the last lane uses the column
-/// to its left.
+/// The index of the column that holds a lane's labels. Each lane uses the column to its right, but the last lane uses the column to its
+/// left.
 fn column(lane: usize, plane: Projection) -> usize {
     lane.min(plane.lanes.saturating_sub(2))
 }

@@ -14,7 +14,7 @@ use kafka_playground::lab::why::CauseStep;
 use kafka_playground::scene::cursor::FactCursor;
 use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::scene::space_time::{self, DiagramInput, SpaceTime, may_move_leader, time_ranges_around};
-use kafka_playground::scene::timeline::{CloseUp, TimelineLayout, WIDTH};
+use kafka_playground::scene::timeline::{CloseUp, TIMELINE_WIDTH, TimelineLayout};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{self, Lang, Rich, Word};
@@ -99,15 +99,15 @@ impl SpaceTimeState {
 
     /// The time ranges that the timeline magnifies to match the diagram. `window` and `stage` are widths in CSS pixels.
     pub(crate) fn magnified_ranges(&self, window: f64, stage: f64) -> CloseUp {
-        let share = if LayoutMode::of_window(window) == LayoutMode::Narrow {
+        let share = if LayoutMode::for_window_width(window) == LayoutMode::Narrow {
             0.96
         } else {
             (stage - LEFT_MARGIN_PX - RIGHT_MARGIN_PX) / (window - LEFT_MARGIN_PX - 20.0)
         };
-        CloseUp { stretches: self.stretches.clone(), width: (share.clamp(0.2, 0.96) * f64::from(WIDTH)) as u32 }
+        CloseUp { stretches: self.stretches.clone(), width: (share.clamp(0.2, 0.96) * f64::from(TIMELINE_WIDTH)) as u32 }
     }
 
-    /// The caption about a record that arrived too late, or `None` if there is no such record at or before the playhead.
+    /// The caption about a record that arrived too late. `None` if no record has arrived too late up to the playhead.
     pub(crate) fn late_record_caption(&self, lab: &Lab) -> Option<(Rich, Rich)> {
         self.shown
             .run

@@ -9,12 +9,12 @@ use crate::app::ui::arrow_keys::is_activation_key;
 use crate::app::ui::{Ui, aria_bool, badge, icon};
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::scene::compose::MessageKind;
-use kafka_playground::scene::measure::{FontFace, truncate_to_width, width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::space_time::{Leadership, MessageLine, NavigationDirection, SpaceTime, StepPosition};
-use kafka_playground::scene::timeline::{TimeAxis, TimelineSpan, WIDTH};
+use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis, TimelineSpan};
 use kafka_playground::sim::{EPOCH, Micros};
-use kafka_playground::text::{Term, Word, clock_short, space_time as say, span};
+use kafka_playground::text::{Term, Word, format_clock_short, format_duration_us, space_time as say};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
@@ -85,7 +85,7 @@ impl Projection {
     /// assumes the diagram's minimum height.
     pub(super) fn to_pixels(self, at: f64) -> f64 {
         let (start, length) = if self.is_down { (0.0, 0.9 * MIN_HEIGHT_PX) } else { (LEFT_MARGIN_PX, f64::from(self.track)) };
-        start + at * length / f64::from(WIDTH)
+        start + at * length / f64::from(TIMELINE_WIDTH)
     }
 
     /// The distance between two lanes when the diagram is at its minimum width, in CSS pixels.
@@ -94,7 +94,7 @@ impl Projection {
     }
 
     fn along(self, at: f64) -> String {
-        if self.is_down { format!("{}%", svg_number(9.0 + at * 90.0 / f64::from(WIDTH))) } else { svg_number(self.to_pixels(at)) }
+        if self.is_down { format!("{}%", svg_number(9.0 + at * 90.0 / f64::from(TIMELINE_WIDTH))) } else { svg_number(self.to_pixels(at)) }
     }
 
     fn across(self, lane: f64) -> String {
@@ -131,7 +131,7 @@ impl Projection {
     fn block(self, class: &'static str, (from, to): (X, X)) -> Html {
         let (from, to) = (f64::from(from), f64::from(to));
         if self.is_down {
-            html! { <rect {class} x="0" width="100%" y={self.along(from)} height={format!("{}%", svg_number((to - from) * 90.0 / f64::from(WIDTH)))} /> }
+            html! { <rect {class} x="0" width="100%" y={self.along(from)} height={format!("{}%", svg_number((to - from) * 90.0 / f64::from(TIMELINE_WIDTH)))} /> }
         } else {
             html! { <rect {class} y="5%" height="95%" x={self.along(from)} width={svg_number(self.to_pixels(to) - self.to_pixels(from))} /> }
         }
@@ -265,7 +265,7 @@ impl Lanes {
         let label = say::describe_message(ui.lang, line, names);
         let is_selected = *message == Some(line.id);
         let on = ui.on.clone();
-        // Move the playhead to the middle of the flight, where all actions on the message are available.
+        // Move the playhead to the time at which the message is halfway to its receiver. All actions on the message are available then.
         let (id, middle) = (line.id, (line.sent_at + line.seen_at) / 2);
         let select = move || {
             on.emit(Act::Time(TimeAct::At(middle)));
@@ -312,7 +312,8 @@ fn position_at(axis: &TimeAxis, line: &MessageLine, at: Micros) -> (f64, f64) {
     (f64::from(axis.x_at(at)), line.lane_position(at))
 }
 
-/// The time range over which a message is drawn. A message sent before the axis starts enters at the edge.
+/// The time range over which a message is drawn. If the message was sent before the axis begins, the range starts at the beginning of the
+/// axis.
 fn times(axis: &TimeAxis, line: &MessageLine) -> [Micros; 2] {
     [line.sent_at.max(axis.time_at(0)), line.seen_at]
 }
@@ -388,8 +389,8 @@ fn name(ui: &Ui, plane: Projection, lane: usize, name: &str, thing: &Selected) -
     let room = if plane.is_down { plane.lane_spacing() - 6.0 } else { LEFT_MARGIN_PX - 12.0 };
     let (x, y, anchor) = if plane.is_down { (across, "5%".to_owned(), "middle") } else { ("12".to_owned(), across, "start") };
     let left = if plane.is_down { -room / 2.0 } else { 0.0 };
-    // Node names differ at the end, so split a long name at its last dash instead of truncating it.
-    let parts = if width(name, FontFace::Strong, 12.0) > room { name.rsplit_once('-') } else { None };
+    // Node names differ only in their suffix, so split a long name at its last dash instead of truncating it.
+    let parts = if estimate_text_width(name, FontFace::Strong, 12.0) > room { name.rsplit_once('-') } else { None };
     html! {
         <svg {x} {y} overflow="visible">
             <g
@@ -419,7 +420,7 @@ fn leader(props: &DiagramProps, plane: Projection, lane: usize, term: &Leadershi
     let (from, to) = (axis.x_at(term.from), axis.x_at(term.to).min(*end));
     let words = say::leader_bar_label(ui.lang, term.epoch);
     let [start, stop] = [from, to].map(|at| plane.to_pixels(f64::from(at)));
-    let room = width(&words, FontFace::Sans, 11.0) + 4.0;
+    let room = estimate_text_width(&words, FontFace::Sans, 11.0) + 4.0;
     let clear = leader_label_x(props, plane, lane, start, room);
     let begins = [clear, start].into_iter().find(|begins| !plane.is_down && begins + room < stop);
     html! {
@@ -438,11 +439,11 @@ fn leader(props: &DiagramProps, plane: Projection, lane: usize, term: &Leadershi
 fn time(plane: Projection, x: X, at: Micros) -> Html {
     let (class, along) = (classes!("text-10", "dim", "num", (!plane.is_down).then_some("space-time-saved")), plane.along(f64::from(x)));
     let (x, y) = if plane.is_down { ("2".to_owned(), along) } else { (along, "5%".to_owned()) };
-    html! { <svg {x} {y} overflow="visible"><text {class} y="-3">{ clock_short(at - EPOCH) }</text></svg> }
+    html! { <svg {x} {y} overflow="visible"><text {class} y="-3">{ format_clock_short(at - EPOCH) }</text></svg> }
 }
 
 fn fold_length(ui: &Ui, plane: Projection, fold: &TimelineSpan) -> Html {
-    let (middle, words) = (f64::from(fold.x.0 + fold.x.1) / 2.0, span(ui.lang, fold.at.1 - fold.at.0));
+    let (middle, words) = (f64::from(fold.x.0 + fold.x.1) / 2.0, format_duration_us(ui.lang, fold.at.1 - fold.at.0));
     let (x, y, anchor) =
         if plane.is_down { ("2".to_owned(), plane.along(middle), "start") } else { (plane.along(middle), "99%".to_owned(), "middle") };
     html! { <svg {x} {y} overflow="visible"><text class="text-11 dim num" text-anchor={anchor}>{ words }</text></svg> }

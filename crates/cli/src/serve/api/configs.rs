@@ -105,8 +105,8 @@ fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::KafkaVersions::All | config::KafkaVersions::Since42))
 }
 
-/// Builds one DescribeConfigs entry. Pass `source` if the resource sets the value itself. If `source` is `None`, the entry takes the source
-/// of its first synonym.
+/// Builds one DescribeConfigs entry. `source` is the config source of a value set on the resource itself. If it is `None`, the source of
+/// the first synonym is used.
 fn entry(
     key: &ConfigKey,
     value: Option<&str>,

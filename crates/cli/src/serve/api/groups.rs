@@ -60,7 +60,7 @@ fn error_of(response: &GroupResponse) -> ErrorCode {
     }
 }
 
-/// Handles FindCoordinator. Versions before 4 use top-level fields for a single key and its result instead of lists (KIP-699).
+/// Handles FindCoordinator. Before version 4, a request has a single key, and both the key and its result are top-level fields (KIP-699).
 pub(super) fn find_coordinator(request: wire::FindCoordinatorRequest, at: &RequestContext) -> RequestPlan {
     let keys = if at.version < 4 { vec![request.key] } else { request.coordinator_keys };
     let ask = |key: ByteString| {
@@ -192,8 +192,8 @@ pub(super) fn anchored_regex(regex: &str) -> Result<Regex, regex::Error> {
     Regex::new(&format!("^(?:{regex})$"))
 }
 
-/// Returns the topics that a member subscribes to by name and by regular expression, or `None` if this heartbeat does not change the
-/// subscription. This server resolves the expression on every heartbeat, whereas Kafka resolves it periodically
+/// Returns the topics that match a member's subscribed names or regular expression. Returns `None` if this heartbeat leaves the
+/// subscription unchanged. The expression is resolved on every heartbeat; Kafka resolves it periodically
 /// (`group.consumer.regex.refresh.interval.ms`).
 fn subscribed_topics(
     at: &RequestContext,

@@ -20,8 +20,8 @@ pub(super) fn api_versions() -> RequestPlan {
         let is_known = ApiKey::ApiVersions.versions().contains(&at.version);
         let versions = |api: &ApiKey| {
             let versions = api.versions();
-            // Brokers advertise Produce version 0 although they reject it, because librdkafka compresses only if that version is listed
-            // (KAFKA-18659).
+            // Brokers advertise Produce version 0 but reject requests that use it. librdkafka enables compression only if version 0 is
+            // advertised (KAFKA-18659).
             let min_version = if *api == ApiKey::Produce { 0 } else { *versions.start() };
             ApiVersion { api_key: *api as i16, min_version, max_version: *versions.end() }
         };

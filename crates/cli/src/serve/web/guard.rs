@@ -1,5 +1,5 @@
-//! Middleware that accepts only same-origin and non-browser requests. It is needed because any website open in the user's browser can send
-//! requests to this machine.
+//! Middleware that accepts only same-origin and non-browser requests. Without this check, any website open in the user's browser could send
+//! requests to this server.
 
 use axum::extract::Request;
 use axum::http::header::{HOST, ORIGIN};

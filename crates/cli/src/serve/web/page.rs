@@ -11,7 +11,7 @@ pub(crate) const IS_EMBEDDED: bool = cfg!(feature = "page") && option_env!("PAGE
 pub(crate) const NOT_EMBEDDED_MESSAGE: &str =
     "This binary does not include the web page. Use a release binary, or build one with `cargo xtask serve --kafka`.";
 
-/// The text that replaces `<head>` in `lab.html`. Its meta tag holds the URL from which the page streams the live cluster's run.
+/// The replacement for `<head>` in `lab.html`. It adds a meta tag with the URL of the live cluster's event stream.
 const HEAD_WITH_CLUSTER_META: &str = r#"<head><meta name="cluster" content="run">"#;
 
 pub(super) async fn file(uri: Uri) -> Response {

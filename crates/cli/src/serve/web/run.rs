@@ -19,11 +19,11 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 /// How often each subscriber polls the simulation thread for updates.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// If there are no new commands, the subscriber is sent the current time only on every fifth poll. New commands are sent on every poll.
+/// While there are no new commands, the subscriber gets the current time once every N polls. New commands are sent on every poll.
 const POLLS_PER_TIME_UPDATE: u64 = 5;
-/// The minimum interval between two state hashes sent to a subscriber. The subscriber uses them to verify its own copy of the state.
+/// The minimum interval between two state hashes sent to a subscriber. The subscriber uses the hashes to verify its copy of the state.
 const MIN_STATE_HASH_INTERVAL: Duration = Duration::from_secs(5);
-/// The delay before the next state hash, as a multiple of the time that the last hash took. This limits hashing to 1% of the time.
+/// The delay before the next state hash is this factor times the duration of the last hash. Hashing thus takes at most 1% of the time.
 const STATE_HASH_BACKOFF_FACTOR: u32 = 100;
 /// How long a browser waits before it reconnects.
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);

@@ -1,4 +1,4 @@
-//! The dead-letter queue (KIP-1191): records that a share group gives up on are written to a topic before they are archived
+//! The dead-letter queue (KIP-1191). When a share group gives up on a record, the broker writes the record to a topic and then archives it
 //! (`ShareGroupDLQStateManager`).
 
 use super::Broker;

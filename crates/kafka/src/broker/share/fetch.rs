@@ -273,7 +273,7 @@ impl Broker {
         if !self.share.sessions.keys().any(|(group, _)| *group == member.0) {
             for key in &keys {
                 let Some(shared) = self.share.partitions.remove(key) else { continue };
-                // Also release the records of members whose session ended without this broker noticing.
+                // Also release the records held by other members, whose sessions ended without this broker noticing.
                 for (offset, member, _) in shared.acquired_records() {
                     self.report_share_change(key, Some(member), offset, offset, ShareChange::MemberGone, out);
                 }

@@ -15,8 +15,8 @@ use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// A pending response to a share group request. It first waits for share coordinators to initialize or delete partition state, and then for
-/// the group's own record to be written.
+/// A pending response to a share group request. The response waits in two stages: first for the share coordinators to initialize or delete
+/// partition state, then for the group's record to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct PendingGroupResponse {
     pub(super) ticket: Ticket,

@@ -130,7 +130,7 @@ impl Broker {
         self.complete_share_fetches(now, partition, out);
     }
 
-    /// Loads share groups or share state when this broker becomes the leader of an internal partition that stores them.
+    /// Loads share groups or share state from an internal partition after this broker becomes the partition's leader.
     pub(super) fn on_share_leadership_gained(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
         if !is_offsets && *partition.topic != *states::STATE_TOPIC {

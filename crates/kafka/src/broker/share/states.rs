@@ -182,7 +182,7 @@ impl Broker {
         answer: Option<PendingShareResponse>,
         out: &mut Effects,
     ) {
-        let record = coordinator::record(key, state.as_ref(), now.div_euclid(MILLISECOND));
+        let record = coordinator::state_record(key, state.as_ref(), now.div_euclid(MILLISECOND));
         let held = TopicPartition::new(&STATE_TOPIC.into(), partition);
         if self.write_coordinator_batch(now, &held, &RecordBatch::new([record]), AppendCallback::Share(answer), out) {
             self.share.coordinator.put(partition, key, state);

@@ -4,7 +4,7 @@ use super::controller::ZkController;
 use super::partitions::ElectionStrategy;
 use crate::config;
 use crate::controller::configs::{check_configs, compute_new_values, report_not_simulated, resource_name};
-use crate::controller::placement::{self, LegacyStart};
+use crate::controller::placement::{self, LegacyPlacementStart};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -38,7 +38,7 @@ impl ZkController {
             Placement::Automatic { partitions, replication_factor } => {
                 let partitions = if *partitions == -1 { self.settings.num_partitions } else { *partitions };
                 let factor = if *replication_factor == -1 { self.settings.default_replication_factor } else { *replication_factor };
-                let start = LegacyStart::random(self.image.brokers.len(), out.rng);
+                let start = LegacyPlacementStart::random(self.image.brokers.len(), out.rng);
                 self.place(partitions, i32::from(factor), start)?
             }
             Placement::Manual(assignments) => {
@@ -84,7 +84,7 @@ impl ZkController {
         if all { Ok(()) } else { Err(ErrorCode::RequestTimedOut) }
     }
 
-    fn place(&self, partitions: i32, replication_factor: i32, start: LegacyStart) -> Result<Vec<Vec<i32>>, ErrorCode> {
+    fn place(&self, partitions: i32, replication_factor: i32, start: LegacyPlacementStart) -> Result<Vec<Vec<i32>>, ErrorCode> {
         let brokers: Vec<_> = self.image.brokers.iter().map(|(id, b)| (*id, b.rack.clone())).collect();
         let placed = placement::place_legacy(&brokers, partitions, replication_factor, start).map_err(|(error, _)| error)?;
         Ok(placed.values().cloned().collect())
@@ -102,7 +102,7 @@ impl ZkController {
         let mut assignments: Vec<Vec<i32>> = t.partitions.iter().map(|r| r.replicas.clone()).collect();
         let first = assignments.first().cloned().unwrap_or_default();
         let index = self.image.brokers.keys().position(|broker| Some(broker) >= first.first()).unwrap_or(0) as u32;
-        let start = LegacyStart { index, shift: index, partition: from as u32 };
+        let start = LegacyPlacementStart { index, shift: index, partition: from as u32 };
         assignments.extend(self.place(count - from, first.len() as i32, start)?);
         self.effects.facts.push(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
         self.write(ZkWrite::Topic { topic: topic.clone(), id, assignments });

@@ -57,7 +57,7 @@ pub struct ZkClient {
     pub(crate) controller_epoch: i32,
     /// The controller's state, if this broker is the controller.
     pub(crate) active_controller: Option<Box<ZkController>>,
-    /// The delay of the broker's first start. It ensures that the same broker always wins the first controller election.
+    /// The delay before the broker first starts. It ensures that the same broker always wins the first controller election.
     pub first_start_delay: Micros,
     /// Whether the controlled shutdown is complete, so that the broker serves no more requests.
     pub(crate) closing: bool,

@@ -1,5 +1,5 @@
-//! The controller in ZooKeeper mode, which runs inside one of the brokers and handles one event at a time (`KafkaController`). An event's
-//! effects and the next event both wait until ZooKeeper has accepted the event's writes.
+//! The controller in ZooKeeper mode, which runs inside one of the brokers (`KafkaController`). It handles one event at a time: after
+//! ZooKeeper has accepted an event's writes, the controller applies the event's effects and takes the next event.
 
 use super::channel::BrokerChannel;
 use super::context::{BrokerRequestBatch, EventEffects};
@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// The delay between a controller's election and its first check for partitions that are not led by their preferred replica.
+/// The delay between a controller's election and its first check for leader imbalance.
 const FIRST_LEADER_BALANCE_DELAY: Micros = 5 * SECOND;
 
 /// An event in the controller's queue (`ControllerEvent`).
@@ -38,7 +38,7 @@ pub(super) enum ControllerEvent {
     /// A broker responded to LeaderAndIsr. `failed` lists the partitions in failed log directories. `healthy` lists the partitions that had
     /// no error.
     LeaderAndIsrResponse { broker: i32, failed: Vec<TopicPartition>, healthy: Vec<TopicPartition> },
-    /// The periodic check for partitions that are not led by their preferred replica is due.
+    /// The periodic check for leader imbalance is due. It finds partitions that are not led by their preferred replica.
     Balance,
     /// A broker or an administrator sent a request.
     Request { ticket: Ticket, request: Rc<Request> },
@@ -353,7 +353,7 @@ impl ZkController {
         }
     }
 
-    /// Runs preferred leader elections for each broker that leads too few of the partitions for which it is the preferred replica
+    /// Runs preferred leader elections for each imbalanced broker. A broker is imbalanced if it leads too few of its preferred partitions
     /// (`KafkaController.checkAndTriggerAutoLeaderRebalance`).
     fn balance(&mut self) {
         let mut preferred: Vec<i32> = Vec::new();
@@ -423,8 +423,8 @@ impl ZkController {
         Ok(())
     }
 
-    /// Moves a broker's partition leaderships to other brokers, and removes the broker from the ISRs in which it is a follower. Responds
-    /// with the number of partitions that the broker still leads (`KafkaController.doControlledShutdown`).
+    /// Moves a broker's partition leaderships to other brokers, and removes it from the ISRs of the partitions that it follows. The
+    /// response has the number of partitions that the broker still leads (`KafkaController.doControlledShutdown`).
     fn controlled_shutdown(&mut self, broker: BrokerEpoch) -> Result<Response, ErrorCode> {
         let id = broker.id;
         match self.image.brokers.get(&id) {

@@ -63,7 +63,7 @@ pub struct ConsumerConfig {
     pub api_timeout: Micros,
     /// `max.poll.records`: the maximum number of records that one `poll()` returns.
     pub max_poll_records: usize,
-    /// The time that the application spends on each record before it polls again. This is not a Kafka setting.
+    /// The application's processing time per record. It delays the next `poll()`, and is not a Kafka setting.
     pub processing_time: Micros,
 }
 

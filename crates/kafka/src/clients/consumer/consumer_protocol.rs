@@ -2,7 +2,7 @@
 //! sends heartbeats, receives its target assignment in the responses, and reconciles it while the application polls.
 
 use super::membership::{CommitPurpose, ConsumerMemberState, Membership};
-use super::{Consumer, ConsumerSubscription, FetchState, Position};
+use super::{Consumer, ConsumerSubscription, FetchState, PartitionPosition};
 use crate::effect::{Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -46,7 +46,7 @@ pub(super) struct ConsumerProtocol {
     heartbeat_interval: Micros,
     /// The subscription and the assignment that were last sent to the coordinator.
     sent: (Option<Vec<Topic>>, Option<LocalAssignment>),
-    /// Whether the next heartbeat must include all fields. This applies to the first heartbeat, and after a heartbeat has failed.
+    /// Whether the next heartbeat must include all fields. True for the first heartbeat and after a failed heartbeat.
     send_all_fields: bool,
 }
 
@@ -185,7 +185,7 @@ impl Consumer {
         let added: Vec<TopicPartition> = target.1.iter().filter(|partition| !self.positions.contains_key(*partition)).cloned().collect();
         for partition in &added {
             self.metadata.track_topic(&partition.topic);
-            self.positions.insert(partition.clone(), Position::new(FetchState::Initializing));
+            self.positions.insert(partition.clone(), PartitionPosition::new(FetchState::Initializing));
         }
         if !added.is_empty() {
             out.fact(Fact::PartitionsAssigned { group, generation, partitions: target.1 });
@@ -197,7 +197,7 @@ impl Consumer {
         self.pending_revocation.clear();
         let partitions: Vec<TopicPartition> = std::mem::take(&mut self.positions).into_iter().map(|(partition, _)| partition).collect();
         if let Some(m) = &mut self.membership {
-            // Silently drop the commits that are unsent or were started for a revocation, because the member no longer owns any partitions.
+            // The member no longer owns any partitions, so silently drop unsent commits and commits started for a revocation.
             m.commits.retain(|commit| commit.call.is_some() && commit.purpose != CommitPurpose::Revoking);
             if !partitions.is_empty() {
                 out.fact(Fact::PartitionsRevoked { group: m.group.clone(), partitions });

@@ -19,7 +19,7 @@ pub enum FetchState {
     Initializing,
     /// The consumer must look up the offset for `auto.offset.reset` with ListOffsets.
     AwaitReset,
-    /// The leader has changed, so the consumer must check with OffsetForLeaderEpoch whether the log was truncated below the position
+    /// The leader has changed. The consumer must send OffsetForLeaderEpoch to check whether the log was truncated below the position
     /// (KIP-320).
     AwaitValidation,
     /// The position is valid.
@@ -28,7 +28,7 @@ pub enum FetchState {
 
 /// The consumer's position and fetch state in one assigned partition.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-pub struct Position {
+pub struct PartitionPosition {
     pub(crate) state: FetchState,
     /// The next offset to read. It is not valid in the states `Initializing` and `AwaitReset`.
     pub offset: i64,
@@ -45,9 +45,9 @@ pub struct Position {
     pub(super) poll_error: Option<Exception>,
 }
 
-impl Position {
+impl PartitionPosition {
     pub(super) fn new(state: FetchState) -> Self {
-        Position {
+        PartitionPosition {
             state,
             offset: -1,
             offset_epoch: -1,
@@ -94,7 +94,7 @@ pub struct ConsumedRecord {
     pub deliveries: i32,
 }
 
-/// The maximum number of received records that are buffered. Beyond it, the oldest are dropped.
+/// The maximum number of received records in the buffer. When the buffer is full, the oldest records are dropped.
 const MAX_RECEIVED_RECORDS: usize = 10_000;
 
 /// The number of records in each chunk of the buffer. Full chunks are immutable, so that snapshots can share them.
@@ -107,7 +107,7 @@ pub struct ReceivedRecords {
     active: Vec<ConsumedRecord>,
     /// The number of records at the start of the first chunk that have already been dropped.
     skipped: usize,
-    /// For each partition, the offset after the highest buffered record. A record at or above this offset cannot be a duplicate.
+    /// For each partition, the highest buffered offset plus one. A record at or above that offset cannot be a duplicate.
     next_offsets: SortedMap<TopicPartition, i64>,
     dropped: u64,
     total: u64,
@@ -184,7 +184,7 @@ impl Consumer {
         // With the consumer protocol, nothing is fetched until the committed offsets of all partitions are known
         // (`ApplicationEventProcessor.process(AsyncPollEvent)`). An open transaction can delay those offsets.
         let has_new = self.positions.values().any(|position| position.state == FetchState::Initializing);
-        // Fetching also stops while a partition has neither an offset nor a reset policy, because `poll()` throws before it fetches.
+        // Fetching also stops if a partition has no offset and no reset policy. In that case, `poll()` throws before it fetches.
         let has_lost = self.config.auto_offset_reset == OffsetReset::None
             && self.positions.values().any(|position| position.state == FetchState::AwaitReset);
         let stalls = has_lost || has_new && self.membership.as_ref().is_some_and(|m| m.consumer_protocol.is_some());
@@ -425,7 +425,7 @@ impl Consumer {
     ) {
         for (partition, ..) in partitions {
             let policy = self.config.auto_offset_reset != OffsetReset::None;
-            // After a truncation error, the position is not validated again before this time (`OffsetFetcher.validatePositionsAsync`).
+            // The earliest time at which the position is validated again after a truncation error (`OffsetFetcher.validatePositionsAsync`).
             let raise_again_at = now + self.config.client.request_timeout;
             let Some(position) = self.complete_position_call(partition, reply.call) else { continue };
             let result = match &reply.result {
@@ -455,7 +455,7 @@ impl Consumer {
     }
 
     /// Returns the position that was waiting for `call`, and clears its pending call.
-    fn complete_position_call(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut Position> {
+    fn complete_position_call(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut PartitionPosition> {
         let position = self.positions.get_mut(partition).filter(|position| position.pending_call == Some(call))?;
         position.pending_call = None;
         Some(position)
@@ -472,7 +472,13 @@ impl Consumer {
 
 /// Delivers at most `limit` records to the application and advances the position past them. Control batches only advance the position.
 /// Returns the number of records delivered.
-fn deliver(position: &mut Position, received: &mut ReceivedRecords, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
+fn deliver(
+    position: &mut PartitionPosition,
+    received: &mut ReceivedRecords,
+    got: &FetchedPartition,
+    limit: usize,
+    out: &mut Effects,
+) -> usize {
     let from = position.offset;
     let (mut next, mut epoch) = (from, None);
     let (mut first, mut last, mut count) = (None, from, 0);

@@ -2,7 +2,7 @@
 
 use super::assignor::{self, Assignor, Subscriber, sticky};
 use super::consumer_protocol::ConsumerProtocol;
-use super::{Consumer, ConsumerSubscription, FetchState, Position};
+use super::{Consumer, ConsumerSubscription, FetchState, PartitionPosition};
 use crate::clients::coordinator::CoordinatorLookup;
 use crate::clients::metadata::backoff;
 use crate::effect::{CallId, Channel, Effects, Reply};
@@ -95,7 +95,7 @@ pub struct Membership {
     fetch_offsets: Option<CallId>,
     fetch_offsets_at: Micros,
     fetch_attempts: u32,
-    /// The time at which fetching the committed offsets began to fail, or `None` if it is not failing.
+    /// The time at which OffsetFetch requests began to fail, or `None` if they are not failing.
     fetch_offsets_since: Option<Micros>,
     pub(super) leave: Option<CallId>,
     pub(super) left: bool,
@@ -172,7 +172,7 @@ impl Membership {
         }
     }
 
-    /// Resets the generation, and with `forget_member` also the member id. A subscribed member then rejoins.
+    /// Resets the generation. If `forget_member` is true, also clears the member id. A subscribed member then rejoins.
     fn reset_generation(&mut self, forget_member: bool) {
         self.generation = -1;
         self.state = ConsumerMemberState::Unjoined;
@@ -223,8 +223,8 @@ impl Consumer {
         [late_at, coordinator_at, heartbeat_at, auto_at, join_at, commit_at, offsets_at].into_iter().flatten().min()
     }
 
-    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns the time at which that
-    /// interval expires.
+    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns the deadline for the next
+    /// `poll()`.
     fn check_poll_interval(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let late = self.last_poll.is_some_and(|last| now - last > self.config.max_poll_interval);
         if self.is_in_poll() {
@@ -503,7 +503,7 @@ impl Consumer {
                     out.fact(Fact::PartitionsRevoked { group: group.clone(), partitions: revoked });
                 }
                 for partition in &assignment {
-                    self.positions.entry(partition.clone()).or_insert_with(|| Position::new(FetchState::Initializing));
+                    self.positions.entry(partition.clone()).or_insert_with(|| PartitionPosition::new(FetchState::Initializing));
                 }
                 out.fact(Fact::PartitionsAssigned { group, generation, partitions: assignment });
                 // Partitions may have been added during the rebalance.

@@ -19,7 +19,7 @@ use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::timer::{Alarm, ConsumerTimer, Timer};
 pub use config::{ConsumerConfig, OffsetReset};
 use consumer_protocol::{ConsumerProtocol, new_member_id};
-pub use fetcher::{ConsumedRecord, FetchState, Position, ReceivedRecords};
+pub use fetcher::{ConsumedRecord, FetchState, PartitionPosition, ReceivedRecords};
 pub use membership::{CommitPurpose, ConsumerMemberState, Membership};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -44,7 +44,7 @@ pub struct Consumer {
     config: ConsumerConfig,
     subscription: ConsumerSubscription,
     metadata: ClientMetadata,
-    positions: SortedMap<TopicPartition, Position>,
+    positions: SortedMap<TopicPartition, PartitionPosition>,
     fetching: SortedMap<NodeId, CallId>,
     sessions: SortedMap<NodeId, FetchSessionHandler>,
     received: ReceivedRecords,
@@ -85,7 +85,7 @@ impl Consumer {
                 let state = if membership.is_some() { FetchState::Initializing } else { FetchState::AwaitReset };
                 for partition in partitions {
                     metadata.track_topic(&partition.topic);
-                    positions.insert(partition.clone(), Position::new(state));
+                    positions.insert(partition.clone(), PartitionPosition::new(state));
                 }
             }
         }
@@ -124,7 +124,7 @@ impl Consumer {
         &self.metadata
     }
 
-    pub fn positions(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+    pub fn positions(&self) -> impl Iterator<Item = (&TopicPartition, &PartitionPosition)> {
         self.positions.iter()
     }
 
@@ -156,7 +156,8 @@ impl Consumer {
         })
     }
 
-    /// The time at which a `position()` call made now would time out, or `None` if all positions are known and it would not block.
+    /// The timeout deadline for a `position()` call made at `now`. Returns `None` if all positions are known, because the call would not
+    /// block.
     pub fn position_deadline(&self, now: Micros) -> Option<Micros> {
         self.positions.values().any(|position| position.valid_offset().is_none()).then(|| now + self.config.api_timeout)
     }
@@ -340,7 +341,7 @@ impl Consumer {
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
+    pub fn on_connection_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         if let Some(membership) = &mut self.membership {
             membership.on_lost(peer);
         }

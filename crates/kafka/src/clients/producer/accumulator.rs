@@ -32,7 +32,7 @@ pub(super) struct ProducerBatch {
     pub(super) created_at: Micros,
     /// The number of attempts that ended in an error.
     pub(super) attempts: u32,
-    /// The earliest time for the next retry. It does not apply if the leader has changed.
+    /// The earliest time for the next retry. This backoff is skipped if the leader has changed.
     pub(super) retry_at: Micros,
     /// Whether the batch has been re-enqueued for a retry.
     pub(super) in_retry: bool,
@@ -278,7 +278,7 @@ impl Accumulator {
         self.queues.iter().filter(|(p, queue)| !queue.is_empty() && is_led(p)).map(|(p, _)| p.clone()).collect()
     }
 
-    /// Returns the index among `count` partitions at which to start draining for `node`. The index rotates so that no partition starves.
+    /// Returns the index, in `0..count`, of the partition to drain first for `node`. The index rotates so that no partition starves.
     pub(super) fn next_drain_index(&mut self, node: NodeId, count: usize) -> usize {
         let start = self.drain_index.entry(node).or_default();
         let first = start.checked_rem(count).unwrap_or(0);

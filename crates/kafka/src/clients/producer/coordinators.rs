@@ -120,7 +120,7 @@ impl Producer {
             TxnRequestKind::InitProducerId => {
                 let timeout_ms = i32::try_from(self.config.transaction_timeout / MILLISECOND).unwrap_or(i32::MAX);
                 if timeout_ms == 0 {
-                    // Kafka cannot build a request with a zero timeout, and the sender drops it (InitProducerIdRequest.Builder.build).
+                    // Send nothing: in Kafka, building this request fails if the timeout is zero (InitProducerIdRequest.Builder.build).
                     return CoordinatorWait::Idle;
                 }
                 Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known: None })
@@ -240,8 +240,8 @@ impl Producer {
         }
     }
 
-    /// Aborts an open transaction before the producer closes. Returns whether closing must keep waiting, which is the case until the
-    /// transaction ends or the close deadline passes.
+    /// Aborts an open transaction before the producer closes. Returns true while the producer must keep waiting: until the transaction ends
+    /// or the close deadline passes.
     pub(super) fn abort_to_close(&mut self, now: Micros, out: &mut Effects) -> bool {
         let Some(transactions) = self.transactions.as_mut().filter(|transactions| transactions.is_ongoing()) else { return false };
         if now >= self.close_deadline {
@@ -277,8 +277,8 @@ impl Producer {
         }
     }
 
-    /// Fails the current transaction because a `send` failed before its record was appended to a batch. If there is no transaction to fail,
-    /// the producer stays usable, and this returns the exception for `send` to throw (`KafkaProducer.doSend`).
+    /// Fails the current transaction after a `send` failed to append its record. If no transaction can be failed, returns the exception for
+    /// `send` to throw, and the producer stays usable (`KafkaProducer.doSend`).
     pub(super) fn on_send_failure(&mut self, error: ErrorCode, out: &mut Effects) -> Option<Exception> {
         if let Some(transactions) = &self.transactions
             && !transactions.can_fail()
@@ -289,8 +289,8 @@ impl Producer {
         None
     }
 
-    /// Drops the batches of a failed or aborted transaction. Unless the error is fatal, batches that may have been written are kept until
-    /// they complete.
+    /// Drops the batches of a failed or aborted transaction. After a non-fatal error, a batch that may have been written is kept until it
+    /// completes.
     fn drop_batches(&mut self, now: Micros, out: &mut Effects) {
         let Some(transactions) = &self.transactions else { return };
         let (reason, all) = match transactions.status {

@@ -30,7 +30,7 @@ pub(super) struct IdempotenceState {
     partitions: SortedMap<TopicPartition, Sequences>,
     /// Partitions that have to start again at sequence number 0, in a new epoch.
     rewrite: BTreeSet<TopicPartition>,
-    /// Maps each partition that has a batch with an unknown outcome to the sequence number that follows that batch.
+    /// The partitions that have a batch with an unknown outcome. Each value is the next sequence number after that batch.
     unresolved: SortedMap<TopicPartition, i32>,
 }
 
@@ -106,7 +106,7 @@ impl IdempotenceState {
         gap
     }
 
-    /// Lowers the sequence numbers of later batches after a transactional producer's batch failed, so that no gap remains
+    /// Closes the sequence number gap left by a transactional producer's failed batch, by renumbering the later batches
     /// (`adjustSequencesDueToFailedBatch`).
     pub(super) fn close_gap(&mut self, partition: &TopicPartition, base_sequence: i32, records: i32, batches: &mut Accumulator) {
         let Some(sequences) = self.partitions.get_mut(partition) else { return };

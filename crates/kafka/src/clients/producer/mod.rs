@@ -59,8 +59,8 @@ pub struct Producer {
     transactions: Option<TransactionManager>,
     partitioners: Partitioners,
     waiting: VecDeque<BlockedRecord>,
-    /// A metadata version, and the number of records at the front of `waiting` that lack metadata in that version. These records are
-    /// skipped until the metadata changes.
+    /// A pair (metadata version, N): the first N records in `waiting` have no metadata in that version. These records are skipped until the
+    /// metadata changes.
     missing_metadata: (u64, usize),
     waits_for_memory: bool,
     calls: SortedMap<CallId, InFlightProduce>,
@@ -187,7 +187,7 @@ impl Producer {
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
+    pub fn on_connection_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.metadata.on_connection_lost(now, peer, why);
         self.poll(now, out);
     }

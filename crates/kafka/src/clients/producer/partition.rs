@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Partitioners {
     sticky: SortedMap<Topic, StickyPartitioner>,
     round_robin: SortedMap<Topic, RoundRobinPartitioner>,
-    /// Two times for each broker: the last time that batches were ready for it, and the last time that they could be sent
+    /// A pair of timestamps per broker: when batches were last ready for the broker, and when they could last be sent
     /// (`RecordAccumulator.NodeLatencyStats`).
     latency: SortedMap<NodeId, (Micros, Micros)>,
 }
@@ -62,8 +62,8 @@ impl Producer {
         order_available_partitions(topic, &with_leader, self.metadata.total_partition_count())
     }
 
-    /// Returns the candidates for the sticky partitioner. With `partitioner.rack.aware`, these are the partitions whose leader is in the
-    /// client's rack, if there are any (KIP-1123). Otherwise they are all available partitions.
+    /// Returns the candidate partitions for the sticky partitioner. With `partitioner.rack.aware`, prefers partitions led from the client's
+    /// rack (KIP-1123). Falls back to all available partitions.
     fn sticky_candidates(&self, topic: &Topic) -> Vec<i32> {
         let available = self.available(topic);
         let Some(rack) = &self.config.rack else { return available };
@@ -115,7 +115,7 @@ impl Producer {
         }
     }
 
-    /// Recomputes the sticky partitioner's load table for each topic in which every partition has a batch queue
+    /// Recomputes the sticky partitioner's load table for each topic. Skips a topic unless all its partitions have a batch queue
     /// (`BuiltInPartitioner.updatePartitionLoadStats`).
     pub(super) fn update_load(&mut self) {
         if !self.config.adaptive_partitioning || self.partitioners.sticky.is_empty() {

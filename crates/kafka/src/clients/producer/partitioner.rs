@@ -75,7 +75,7 @@ impl KeyHash {
         }
     }
 
-    /// Returns the key's hash, made non-negative in the same way as in the client that uses this hash function.
+    /// Returns the key's hash as a non-negative number. The conversion matches the client library that uses this hash function.
     pub fn positive_hash(self, key: &[u8]) -> u32 {
         let hash = self.hash(key);
         match self {
@@ -180,8 +180,8 @@ impl StickyPartitioner {
         }
     }
 
-    /// Counts the appended bytes and picks a new partition once they reach the batch size. An incomplete batch delays the switch until
-    /// twice the batch size. Returns whether a partition was picked, even if it is the same one.
+    /// Counts the appended bytes, and picks a new partition after `batch_size` bytes. While a batch is incomplete, the limit is twice
+    /// `batch_size`. Returns true if a partition was picked, even if it equals the previous partition.
     pub fn update(
         &mut self,
         appended_bytes: u32,
@@ -201,13 +201,13 @@ impl StickyPartitioner {
         false
     }
 
-    /// Rebuilds the load table. `queues` counts all queues of the topic. With adaptive partitioning the sender calls this on every run,
-    /// once each partition has a queue.
+    /// Rebuilds the load table. `queues` is the number of batch queues in the topic. With adaptive partitioning, the sender calls this
+    /// method in every loop iteration once all partitions have a queue.
     pub fn update_load(&mut self, candidates: &[PartitionQueue], queues: usize) {
         self.load = LoadTable::new(candidates, queues);
     }
 
-    /// Returns the partition that a switch would pick now, given the random number `draw`.
+    /// Returns the partition that the partitioner would switch to now, given the random number `draw`.
     pub fn next_partition(&self, available: &[i32], partitions: u32, draw: u32) -> i32 {
         let draw = java::to_positive(draw as i32);
         self.load.as_ref().and_then(|load| load.pick(draw)).unwrap_or_else(|| pick(available, partitions, draw))

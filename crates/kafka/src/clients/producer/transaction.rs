@@ -64,7 +64,7 @@ impl TransactionStatus {
     }
 }
 
-/// Identifies the result that a call waits for. A call that is repeated after a timeout waits for the same result.
+/// The id of the result that a transactional call waits for. A call repeated after a timeout reuses the same id.
 pub(super) type ResultId = u64;
 
 /// A request to a coordinator. The variants are in descending order of priority (`TransactionManager.Priority`).
@@ -107,11 +107,11 @@ pub struct TransactionManager {
     pub(super) coordinator: Option<NodeId>,
     pub(super) group_coordinator: Option<NodeId>,
     queue: Vec<TxnRequestHandler>,
-    /// The time at which to send the next request, and that request.
+    /// The next request to send, paired with its send time.
     pub(super) next: Option<(Micros, TxnRequestHandler)>,
     pub(super) in_flight: Option<(CallId, NodeId, TxnRequestHandler)>,
     partitions: BTreeSet<TopicPartition>,
-    /// Whether any record or offset was added to the transaction, so that the coordinator may know about it.
+    /// Whether any record or offset was added to the transaction. If so, the coordinator may know about the transaction.
     started: bool,
     /// The result id and target status of the last call that changed the status. It is kept until the application takes the result
     /// (`PendingStateTransition`).
@@ -297,7 +297,7 @@ impl TransactionManager {
         self.is_completing() || matches!(self.status, TransactionStatus::InTransaction | TransactionStatus::AbortableError)
     }
 
-    /// Whether a transaction is in a state in which an error can fail it.
+    /// Whether an error would fail a transaction in the producer's current status.
     pub(super) fn can_fail(&self) -> bool {
         self.status == TransactionStatus::Aborting || TransactionStatus::AbortableError.can_transition_from(self.status)
     }

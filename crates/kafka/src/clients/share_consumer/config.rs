@@ -1,7 +1,7 @@
 //! The parsed configuration of a share consumer.
 
 use crate::clients::metadata::ClientConfig;
-use crate::config::{Config, ConfigError, Expectation};
+use crate::config::{Config, ConfigError, ConfigRequirement};
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -48,7 +48,7 @@ impl ShareConsumerConfig {
     /// Fails, as Kafka does, if the configuration has a setting that share consumers do not support.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
         if let Some(name) = UNSUPPORTED_CONFIGS.iter().find(|name| config.is_set(name)) {
-            let expected = Expectation::Rule("nothing: share consumers don't have it".into());
+            let expected = ConfigRequirement::Rule("nothing: share consumers don't have it".into());
             return Err(ConfigError { name: Rc::from(*name), found: Rc::from(config.text(name)), expected });
         }
         Ok(ShareConsumerConfig {

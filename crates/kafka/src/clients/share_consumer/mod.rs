@@ -1,5 +1,5 @@
-//! A member of a share group (KIP-932). It polls continuously and acknowledges records either implicitly on the next poll or explicitly at
-//! the application's request (KafkaShareConsumer, ShareConsumeRequestManager).
+//! A member of a share group (KIP-932), which polls continuously (KafkaShareConsumer, ShareConsumeRequestManager). Records are acknowledged
+//! implicitly by the next poll, or explicitly by the application.
 
 mod config;
 mod membership;
@@ -34,7 +34,7 @@ pub struct ShareConsumer {
     membership: ShareMembership,
     /// The share session with each partition leader.
     leaders: SortedMap<NodeId, LeaderSession>,
-    /// A counter that rotates which leader is fetched from first.
+    /// A counter that selects the leader to fetch from first, in rotation.
     fetch_rotation: usize,
     /// Records that the application hasn't polled yet.
     fetched: VecDeque<FetchedRecord>,
@@ -104,7 +104,7 @@ impl ShareConsumer {
     }
 
     /// Whether the application acknowledges each record explicitly (`share.acknowledgement.mode=explicit`).
-    pub fn is_explicit(&self) -> bool {
+    pub fn uses_explicit_acknowledgement(&self) -> bool {
         self.config.explicit
     }
 
@@ -215,7 +215,7 @@ impl ShareConsumer {
     }
 
     /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
-    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
+    pub fn on_connection_lost(&mut self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         self.membership.on_lost(peer);
         self.metadata.on_connection_lost(now, peer, why);
         self.poll(now, out);

@@ -116,8 +116,8 @@ fn balance_topic(topic: &mut TopicOwners, sizes: &mut [usize]) -> bool {
     moved
 }
 
-/// Iterates over the least loaded and the most loaded members (MemberAssignmentBalancer). It assumes that each least loaded member it
-/// returns gains a partition, and each most loaded member loses one.
+/// Iterates over the least loaded and the most loaded members (MemberAssignmentBalancer). The caller must give a partition to each least
+/// loaded member, and take one from each most loaded member.
 struct Balancer {
     /// The members, sorted by their partition count when balancing began.
     sorted: Vec<usize>,

@@ -37,7 +37,7 @@ pub(super) fn assign(group: &GroupSpec) -> TargetAssignment {
                 }
             }
         }
-        // Leave the extra partition to a later member, which may already own it.
+        // If the partitions don't divide evenly, some members get one extra. Leave it to a later member, which may already own it.
         if quota > 0 && has_extra && count - index > with_extra {
             quota -= 1;
             has_extra = false;

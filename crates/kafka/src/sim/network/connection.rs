@@ -62,7 +62,7 @@ pub(super) struct Connection<Q> {
     pub(super) serving: Option<ReceivedRequest<Q>>,
     /// Faults to apply to future responses, as (call id, delay). A delay of `None` breaks the connection instead.
     pub(super) response_faults: Vec<(u64, Option<Micros>)>,
-    /// The link's properties when no command has changed them.
+    /// The link's default properties, which apply unless a command overrides them.
     pub(super) default_link: NetworkLink,
     /// The earliest time at which the next message may arrive, as (to the server, to the client). This keeps messages in order, as TCP
     /// does.

@@ -69,7 +69,7 @@ impl<Q, A> Network<Q, A> {
     }
 
     /// Delays the request that a server is about to process, and all later ones on its connection, until `until`.
-    pub fn hold_back(&mut self, until: Micros, ticket: Ticket) {
+    pub fn delay_request_until(&mut self, until: Micros, ticket: Ticket) {
         self.wire.schedule.push((until, NetworkEvent::Serve(ticket.connection)));
     }
 

@@ -111,7 +111,7 @@ const ORPHAN_TIMEOUT: Micros = 102 * SECOND + 200 * MILLISECOND;
 
 impl<Q, A> NetworkDelivery<Q, A> {
     /// The receiving node.
-    pub fn to(&self) -> NodeId {
+    pub fn receiver(&self) -> NodeId {
         match self {
             NetworkDelivery::Request { to, .. }
             | NetworkDelivery::Reply { to, .. }
@@ -175,7 +175,7 @@ impl<Q, A> Network<Q, A> {
         self.wire.links.get(&(from, to)).copied().unwrap_or_else(|| self.default_link(from, to))
     }
 
-    /// The link's properties when no command has changed them.
+    /// The link's default properties, which apply unless a command overrides them.
     pub fn default_link(&self, from: NodeId, to: NodeId) -> NetworkLink {
         self.wire.default_link(from, to)
     }
@@ -562,8 +562,8 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// Makes a client check for request timeouts only when it wakes up. The client wakes up on its next event, or at the latest after
-    /// sleeping for the request's timeout.
+    /// Makes a client check for request timeouts only when it wakes up. A client wakes up on its next event, and sleeps no longer than the
+    /// request timeout.
     pub fn check_timeouts_on_wake(&mut self, now: Micros, client: NodeId) {
         self.sleepers.insert(client, now);
     }
@@ -624,7 +624,7 @@ impl<Q, A> Network<Q, A> {
         self.close_client(now, rng, id);
     }
 
-    /// Sets the current origin to the origin of the connection's oldest call, so that the effects of a timer are attributed to that call.
+    /// Attributes a timer's effects to the connection's oldest call, by making that call's origin the current origin.
     fn use_origin_of_oldest_call(&mut self, id: u64) {
         if let Some(call) = self.connections.get(&id).and_then(|c| c.in_flight.front().or(c.queued.front())) {
             self.wire.origin = call.origin;

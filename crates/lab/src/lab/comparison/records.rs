@@ -13,15 +13,15 @@ use std::rc::Rc;
 /// How many lost records are looked up in the other run.
 const MAX_LOST_RECORDS: usize = 10;
 
-/// A record that one run kept and the other run lost after acknowledging it. In the run that kept it, the record was still unacknowledged
-/// when the leader changed, so the producer resent it to the new leader.
+/// A record that one run lost after acknowledging it, but the other run kept. The other run had not acknowledged the record when the leader
+/// changed, so the producer resent it to the new leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResentRecord {
     pub partition: TopicPartition,
     /// The record's offset in the run that lost it.
     pub offset: i64,
     pub producer: NodeId,
-    /// The broker that became leader without having the record, in the run that lost the record.
+    /// The new leader in the run that lost the record. This broker did not have the record.
     pub successor: NodeId,
 }
 
@@ -37,15 +37,15 @@ struct AppendedRecord {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordIndex {
-    /// A name for each record that is the same in both runs. It consists of the producer, the key, and a running count of that producer's
-    /// records with that key. Record numbers cannot be used, because with concurrent send commands they depend on how fast acks arrive.
+    /// Maps each record to a name that is the same in both runs: its producer, its key, and a counter per producer and key. Record numbers
+    /// cannot be used, because they depend on the timing of acks when send commands overlap.
     names: BTreeMap<String, Rc<str>>,
     sent_at: BTreeMap<RecordId, Micros>,
     counts: BTreeMap<(NodeId, Option<Rc<str>>), u64>,
     appends: BTreeMap<(TopicPartition, NodeId), Vec<AppendedRecord>>,
     /// For each partition, the start of each leader epoch and the `BecameLeader` fact.
     leaders: BTreeMap<TopicPartition, Vec<(OffsetAndEpoch, Rc<TraceEntry>)>>,
-    /// The first records that were lost after being acknowledged.
+    /// The records that were lost after being acknowledged. Only the first `MAX_LOST_RECORDS` are kept.
     lost: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 

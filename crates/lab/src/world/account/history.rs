@@ -37,7 +37,7 @@ impl History {
         push(&mut self.log, BatchHistory { epoch, first, last, stored, gone: stored });
     }
 
-    /// Records a batch that a deposed leader appended, and that the current leader will never have.
+    /// Records a batch that a deposed leader appended. The current leader will never have this batch.
     pub(super) fn append_lost(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.gone, BatchHistory { epoch, first, last, stored, gone: stored });
     }

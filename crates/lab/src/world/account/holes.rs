@@ -37,7 +37,7 @@ pub(super) struct Holes {
 }
 
 impl Holes {
-    /// Processes the next fact of the run. `number` is its number in the run.
+    /// Processes the next fact of the run. `number` is the fact's sequence number.
     pub(super) fn on_fact(&mut self, number: u64, entry: &TraceEntry) {
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
@@ -72,7 +72,7 @@ impl Holes {
         }
     }
 
-    /// Returns a `WorstCase` for each hole, which points to the first record after the hole.
+    /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
         self.records.iter().filter_map(|(record, of)| {
             let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;

@@ -5,7 +5,7 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 
 /// An event this soon after the previous one is merged with it.
 const MIN_EVENT_INTERVAL: Micros = 50 * MILLISECOND;
-/// The maximum number of events, and also of stalls, in a timeline. At the limit, every second event is dropped and new stalls are ignored.
+/// A timeline holds at most this many events and this many stalls. At the limit, every other event is dropped, and new stalls are ignored.
 const MAX_TIMELINE_ENTRIES: usize = 4_000;
 /// Shorter waits are normal and do not count as stalls.
 const MIN_STALL_DURATION: Micros = SECOND;

@@ -1,4 +1,4 @@
-//! The report of an account: the statistics of each client and each partition.
+//! The report that `ClientAccounting` produces: the statistics of each client and each partition.
 
 use super::lane::ActivityTimeline;
 use crate::kafka::record::TopicPartition;
@@ -38,8 +38,8 @@ pub struct Reread {
     pub previous_read_at: Micros,
     pub reader: NodeId,
     pub at: Micros,
-    /// Whether the consumer that reread the records owned the partition at the time. It may not have: a member that was paused keeps
-    /// reading until it learns that it lost the partition.
+    /// Whether the consumer owned the partition when it reread the records. This can be false, because a paused member keeps reading until
+    /// it learns that it lost the partition.
     pub is_owner: bool,
     /// The number of the fact that reports the second read.
     pub fact: u64,
@@ -91,7 +91,7 @@ pub struct WorstCases {
     pub(crate) lost: Option<WorstCase>,
     /// The first record that was lost after being read, with the time of the loss.
     pub(crate) lost_after_read: Option<WorstCase>,
-    /// The first record that was acknowledged after a failed record with the same key, with the time of that failure.
+    /// The first hole: a record that was acknowledged although an earlier record with the same key failed. The time is that of the failure.
     pub(crate) hole: Option<WorstCase>,
     /// The first record that was stored a second time.
     pub(crate) stored_twice: Option<WorstCase>,
@@ -124,7 +124,7 @@ pub struct ClientStats {
     /// Records that were sent with acks=0.
     pub sent_without_ack: u64,
     pub read: u64,
-    /// The number of records retried after a rejection or a missing response, by error.
+    /// The number of retried records, by error. A record is retried after a rejection or a missing response.
     pub retried: SortedMap<&'static str, u64>,
     /// The errors reported to the application, with their counts.
     pub errors: SortedMap<&'static str, u64>,
@@ -161,7 +161,7 @@ pub(super) fn keep_longest_wait(known: &mut Option<ClientWait>, partition: Optio
 
 /// The client impact over an interval of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AccountReport {
+pub struct ClientImpactReport {
     pub since: Micros,
     pub until: Micros,
     /// Producers, groups, and consumers, in this order.
@@ -169,7 +169,8 @@ pub struct AccountReport {
     pub partitions: Vec<(TopicPartition, ClientStats)>,
     /// The partitions without a leader at the end of the interval.
     pub offline: Vec<TopicPartition>,
-    /// The longest time in which no broker led a partition, from the death or resignation of one leader until the next took over.
+    /// The longest time that any partition had no leader. It is measured from the death or resignation of one leader until the next took
+    /// over.
     pub leaderless: Micros,
     /// The brokers whose session timed out.
     pub expired: Vec<i32>,
@@ -192,7 +193,7 @@ pub struct ClientReport {
     pub tally: ClientStats,
 }
 
-impl AccountReport {
+impl ClientImpactReport {
     pub fn client(&self, client: &ReportedClient) -> Option<&ClientStats> {
         self.clients.iter().find(|report| report.client == *client).map(|report| &report.tally)
     }

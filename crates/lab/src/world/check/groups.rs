@@ -7,7 +7,7 @@ use crate::world::Cluster;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// Checks that no coordinator has assigned a partition to two members of the group that the fact concerns.
+/// Checks the group that the fact is about: no coordinator may have assigned a partition to two of its members.
 pub(super) fn check_fact(cluster: &Cluster, fact: &Fact) -> Result<(), (Invariant, TopicPartition, String)> {
     let (Fact::GroupStable { group, .. } | Fact::TargetAssigned { group, .. } | Fact::PartitionsAssigned { group, .. }) = fact else {
         return Ok(());
@@ -27,8 +27,8 @@ pub(super) fn check_fact(cluster: &Cluster, fact: &Fact) -> Result<(), (Invarian
     Ok(())
 }
 
-/// Checks that group members never commit an offset beyond the highest high watermark that the partition has had. `committed_to` returns
-/// that watermark. An administrator may commit any offset, but only while the group has no members.
+/// Checks that a group member's committed offset does not exceed the partition's highest high watermark so far. `committed_to` returns that
+/// watermark. An administrator may commit any offset, but only while the group has no members.
 pub(super) fn check_commit(
     cluster: &Cluster,
     fact: &Fact,

@@ -8,8 +8,8 @@ use crate::kafka::broker::Broker;
 use crate::kafka::clients::consumer::{self, Consumer, ConsumerConfig};
 use crate::kafka::clients::producer::{Producer, TransactionCall};
 use crate::kafka::clients::share_consumer::ShareConsumer;
-use crate::kafka::config::nearest::nearest;
-use crate::kafka::config::{self, Config, ConfigError, Configs, Expectation, Scope};
+use crate::kafka::config::nearest::nearest_word;
+use crate::kafka::config::{self, Config, ConfigError, ConfigRequirement, Configs, Scope};
 use crate::kafka::controller::Controller;
 use crate::kafka::controller::configs::report_not_simulated;
 use crate::kafka::effect::Effects;
@@ -22,7 +22,7 @@ use crate::sim::network::NetworkLink;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, Origin, SECOND};
 use crate::world::answers::PendingCommand;
-use crate::world::command::{Command, NO_LEADER, NewCluster, NodeName, PartitionRegistration, Placement, Send, SubscriptionSpec};
+use crate::world::command::{Command, NO_LEADER, NewCluster, NodeName, PartitionRegistration, Placement, SendSpec, SubscriptionSpec};
 use crate::world::store::LoadWorldError;
 use crate::world::trace::TraceCause;
 use std::rc::Rc;
@@ -32,8 +32,8 @@ const BROKER_START_TIMEOUT: Micros = 20 * SECOND;
 const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
 /// The delay between a command's result and the next command. It models the reaction time of a user of a real cluster.
 const REACTION_DELAY: Micros = 20 * MILLISECOND;
-/// How long a restarted broker takes to load before it registers with ZooKeeper. The controller moves leadership back to preferred replicas
-/// five seconds after an election. This delay keeps a broker that was restarted in between from registering before that happens.
+/// How long a restarted broker loads before it registers with ZooKeeper. Five seconds after an election, the controller moves leadership
+/// back to preferred replicas. This delay keeps a quickly restarted broker from registering before that move.
 const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
 const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
@@ -47,7 +47,7 @@ pub enum Refusal {
     Unknown { found: String, nearest: Option<String> },
     /// The client name or broker id is already in use.
     Taken { found: String },
-    /// The node, partition or directory that the command names has the wrong kind or state.
+    /// The command names a node, partition or directory of the wrong kind or in the wrong state.
     Unexpected { found: String, expected: Requirement },
     /// Kafka refuses this configuration.
     Config(ConfigError),
@@ -174,7 +174,7 @@ impl Cluster {
                 let topic = self.topic_name(&send.topic);
                 if let Some(p) = self.producer_mut(node) {
                     let keys = send.key.iter().flat_map(|keys| keys.split(',')).map(Rc::from).collect();
-                    p.set_rate(Some(RateStream { rate: *rate, send: Send { topic, ..send.clone() }, keys }));
+                    p.set_rate(Some(RateStream { rate: *rate, send: SendSpec { topic, ..send.clone() }, keys }));
                     let number = p.rate_number;
                     self.queue.push(self.now, Event::Rate { node, number, origin: self.origin });
                 }
@@ -381,7 +381,7 @@ impl Cluster {
 
     pub(super) fn unknown_name_refusal(&self, found: &str) -> Refusal {
         let nodes: Vec<Rc<str>> = self.brokers.keys().chain(self.controllers.keys()).map(|id| self.name(NodeId(*id))).collect();
-        let nearest = nearest(found, self.names.keys().chain(&nodes).map(|name| &**name));
+        let nearest = nearest_word(found, self.names.keys().chain(&nodes).map(|name| &**name));
         Refusal::Unknown { found: found.to_string(), nearest: nearest.map(str::to_string) }
     }
 
@@ -544,7 +544,7 @@ impl Cluster {
     fn make_cluster(&mut self, cluster: &NewCluster) -> Result<PendingCommand, Refusal> {
         let is_unknown = |name: &str| config::lookup(Scope::Broker, name).is_some_and(|key| !cluster.profile.supports_config(key));
         if let Some((name, value)) = cluster.configs.iter().find(|(name, _)| is_unknown(name)) {
-            let expected = Expectation::Name { scope: Scope::Broker, nearest: None };
+            let expected = ConfigRequirement::Name { scope: Scope::Broker, nearest: None };
             return Err(Refusal::Config(ConfigError { name: name.clone(), found: value.clone(), expected }));
         }
         let mut config = Config::defaults(Scope::Broker);
@@ -697,8 +697,8 @@ impl Cluster {
         let node = self.client_node(name);
         let first_number = self.next_records.get(&node).copied().unwrap_or(0);
         let client = Producer::new(node, config, self.bootstrap_servers(), first_number);
-        // An event of the closed producer's stream may still be queued. It must not match a new stream, which would then send at twice the
-        // rate.
+        // Continue the closed producer's stream numbering, because one of its stream events may still be queued. If that event matched a
+        // new stream, the stream would send at twice the rate.
         let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
         let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
         self.open(node, ClientNode::Producer(producer));
@@ -808,7 +808,7 @@ impl Cluster {
         self.metadata().and_then(|image| image.topics.keys().find(|name| *name == topic)).unwrap_or(topic).clone()
     }
 
-    pub(in crate::world) fn send(&mut self, node: NodeId, send: &Send, number: u32) -> Option<RecordId> {
+    pub(in crate::world) fn send(&mut self, node: NodeId, send: &SendSpec, number: u32) -> Option<RecordId> {
         let value = match (send.count, &send.value) {
             (None | Some(1), value) => value.clone(),
             (Some(_), value) => Some(format!("{}{number}", value.as_deref().unwrap_or("v")).into()),
@@ -833,7 +833,7 @@ impl Cluster {
         self.queue.push(self.now + pause, Event::Rate { node, number, origin: self.origin });
         if !busy && !self.is_paused(node) {
             let key = stream.keys.get(count as usize % stream.keys.len().max(1)).cloned();
-            self.send(node, &Send { key, count: Some(u32::MAX), ..stream.send }, count);
+            self.send(node, &SendSpec { key, count: Some(u32::MAX), ..stream.send }, count);
         }
     }
 }

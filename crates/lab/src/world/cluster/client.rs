@@ -7,7 +7,7 @@ use crate::kafka::clients::share_consumer::ShareConsumer;
 use crate::kafka::config::Scope;
 use crate::kafka::group::share::ShareGroup;
 use crate::sim::{Micros, NodeId};
-use crate::world::command::{Command, Configs, Rate, Send, SubscriptionSpec};
+use crate::world::command::{Command, Configs, Rate, SendSpec, SubscriptionSpec};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -35,7 +35,7 @@ pub struct ProducerNode {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct RateStream {
     pub rate: Rate,
-    pub send: Send,
+    pub send: SendSpec,
     /// The record keys that the stream cycles through.
     pub(super) keys: Rc<[Rc<str>]>,
 }

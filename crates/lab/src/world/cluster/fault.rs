@@ -1,4 +1,5 @@
-//! Injects faults into individual requests: the request that is delivered next, or a message in flight that the user selected.
+//! Injects faults into individual messages. The target is either the next request to be delivered, or an in-flight message that the user
+//! selected.
 
 use super::apply::{Refusal, Requirement};
 use super::{Cluster, DeferredInput};
@@ -54,7 +55,7 @@ impl Cluster {
         })
     }
 
-    /// Injects a fault into the request with this ticket, if it is still the next delivery.
+    /// Injects a fault into the request with this ticket. Does nothing unless that request is the next message to be delivered.
     pub(in crate::world) fn inject(&mut self, ticket: Ticket, fault: RequestFault) {
         let Some((_, NetworkDelivery::Request { to, from, ticket: next, request })) = self.network.deliveries.front() else { return };
         if *next != ticket {
@@ -68,7 +69,7 @@ impl Cluster {
         self.network.deliveries.pop_front();
         match fault {
             RequestFault::Error(error) => self.refuse(to, Incoming { ticket, from, request }, error),
-            RequestFault::Delay(_, by) => self.network.hold_back(self.now + by, ticket),
+            RequestFault::Delay(_, by) => self.network.delay_request_until(self.now + by, ticket),
             RequestFault::Lose(_) => self.network.reset(self.now, &mut self.network_rng, ticket.connection),
         }
     }
@@ -117,7 +118,7 @@ impl Cluster {
         let mut deliveries = std::mem::take(&mut self.network.deliveries);
         deliveries.retain(|(_, delivery)| match delivery {
             NetworkDelivery::Request { ticket, .. } => self.network.is_serving(*ticket),
-            _ => self.is_up(delivery.to()),
+            _ => self.is_up(delivery.receiver()),
         });
         self.network.deliveries = deliveries;
     }

@@ -6,8 +6,8 @@ use crate::kafka::record::TopicPartition;
 use crate::sim::NodeId;
 
 impl Cluster {
-    /// The broker that leads a partition according to the controller's metadata, or `None` if the partition is offline or unknown. A leader that
-    /// has crashed is reported until the controller notices.
+    /// The broker that leads a partition according to the controller's metadata, or `None` if the partition is offline or unknown. A
+    /// crashed leader is still returned until the controller notices the crash.
     pub fn leader(&self, partition: &TopicPartition) -> Option<i32> {
         Some(self.metadata()?.partition(partition)?.leader).filter(|leader| *leader != NO_LEADER)
     }
@@ -32,8 +32,8 @@ impl Cluster {
         self.controllers.keys().filter(|id| !self.is_running(**id)).count()
     }
 
-    /// The ids of all brokers except those that were unregistered. In ZooKeeper mode all brokers are included, because ZooKeeper does not
-    /// distinguish an unregistered broker from one that is down.
+    /// The ids of all brokers that have not been unregistered. ZooKeeper cannot tell an unregistered broker from one that is down, so all
+    /// brokers are included in ZooKeeper mode.
     pub(crate) fn member_brokers(&self) -> impl Iterator<Item = i32> {
         let registered = self.metadata().filter(|_| self.zookeeper.is_none());
         self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))

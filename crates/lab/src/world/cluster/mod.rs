@@ -17,7 +17,7 @@ mod uneven;
 use super::command::{Configs, NewCluster, NodeName, Outside};
 use super::trace::{TraceCause, TraceEntry};
 use crate::kafka::broker::Broker;
-use crate::kafka::clients::admin::Admin;
+use crate::kafka::clients::admin::AdminClient;
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::controller::Controller;
 use crate::kafka::effect::{Effect, Incoming};
@@ -118,7 +118,7 @@ pub struct Cluster {
     /// The facts that have not been passed to the observers yet.
     #[serde(skip)]
     unreported_facts: Vec<TraceEntry>,
-    pub(super) admin: Admin,
+    pub(super) admin: AdminClient,
     config: Config,
     /// Per-node configurations, for the nodes that were started with their own settings.
     node_configs: SortedMap<NodeId, Config>,
@@ -160,7 +160,7 @@ impl Default for Cluster {
             network: Network::default(),
             fact_count: 0,
             unreported_facts: Vec::new(),
-            admin: Admin::default(),
+            admin: AdminClient::default(),
             node_configs: SortedMap::new(),
             config: Config::defaults(Scope::Broker),
             processes: SortedMap::new(),
@@ -182,7 +182,7 @@ impl Default for Cluster {
 }
 
 impl Cluster {
-    /// A topic's `min.insync.replicas`: its own, or else the brokers'.
+    /// A topic's `min.insync.replicas`. Falls back to the broker setting if the topic does not override it.
     pub fn min_insync_replicas(&self, topic: &Rc<str>) -> i32 {
         let name = "min.insync.replicas";
         let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(-1, name)));
@@ -273,8 +273,8 @@ impl Cluster {
         self.zookeeper.as_ref().map(|zookeeper| &zookeeper.image).or_else(committed)
     }
 
-    /// The requests and responses in flight. Each item holds the message, its request, and the response if the message is one. Packets that
-    /// open or close connections are left out.
+    /// The requests and responses in flight. Each item is `(message, request, response)`, where `response` is `None` if the message is a
+    /// request. Packets that open or close connections are left out.
     pub fn messages(&self) -> impl Iterator<Item = (&Flight<Request, Response>, &Request, Option<&Response>)> {
         self.network.flights().filter_map(|flight| match &flight.body {
             FlightBody::Request { request, .. } => Some((flight, &**request, None)),

@@ -2,7 +2,7 @@
 
 use super::{ADMIN, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, OutsideNode, ProducerNode, ShareNode};
 use crate::kafka::broker::Broker;
-use crate::kafka::clients::admin::Admin;
+use crate::kafka::clients::admin::AdminClient;
 use crate::kafka::controller::Controller;
 use crate::kafka::effect::{Effects, Incoming, Reply};
 use crate::kafka::errors::ErrorCode;
@@ -34,7 +34,7 @@ impl NodeKind {
 }
 
 pub(super) enum Node<'a> {
-    Admin(&'a mut Admin),
+    Admin(&'a mut AdminClient),
     ZooKeeper(&'a mut ZooKeeper),
     Broker(&'a mut Broker),
     Controller(&'a mut Controller),
@@ -137,9 +137,9 @@ impl Node<'_> {
     pub(super) fn on_connection_lost(self, now: Micros, peer: NodeId, why: CallError, out: &mut Effects) {
         match self {
             Node::Admin(admin) => admin.on_connection_lost(out),
-            Node::Producer(producer) => producer.client.on_lost(now, peer, why, out),
-            Node::Consumer(consumer) => consumer.client.on_lost(now, peer, why, out),
-            Node::Share(consumer) => consumer.client.on_lost(now, peer, why, out),
+            Node::Producer(producer) => producer.client.on_connection_lost(now, peer, why, out),
+            Node::Consumer(consumer) => consumer.client.on_connection_lost(now, peer, why, out),
+            Node::Share(consumer) => consumer.client.on_connection_lost(now, peer, why, out),
             Node::ZooKeeper(_) | Node::Broker(_) | Node::Controller(_) | Node::Outside(_) => {}
         }
     }
@@ -160,7 +160,7 @@ impl Node<'_> {
             (Node::Producer(producer), Timer::Producer(timer)) => producer.client.on_timer(now, timer, out),
             (Node::Consumer(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
             (Node::Share(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
-            // The timer is stale. It was set by an earlier client that had the same name but was of a different kind.
+            // Ignore a stale timer. It was set by an earlier client with the same name but of a different kind.
             _ => {}
         }
     }

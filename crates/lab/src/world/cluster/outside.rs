@@ -107,8 +107,8 @@ impl Cluster {
         Command::Outside(recorded.unwrap_or_else(|| input.clone()))
     }
 
-    /// Returns a copy of the input in which batches for compacted topics are marked, so that a recording keeps their records. Returns
-    /// `None` if the input has no such batches.
+    /// Marks the input's batches for compacted topics, so that a recording keeps their records. Returns the marked copy, or `None` if the
+    /// input has no such batches.
     pub(super) fn with_kept_records(&self, input: &Outside) -> Option<Outside> {
         let Outside::Request { request, .. } = input else { return None };
         let Request::Produce { batches, .. } = &**request else { return None };
@@ -156,8 +156,8 @@ impl Cluster {
         }
     }
 
-    /// The node name for an external client. This is its client id, changed if the id is not a valid name in commands or is already used by
-    /// a running simulated client.
+    /// Chooses the node name for an external client. The name is normally the client id. It is adjusted if the id is not valid in commands,
+    /// or if a running simulated client already uses it.
     fn name_for(&self, client: &str) -> Rc<str> {
         let is_free = |name: &String| match self.client(name) {
             Some(node) => !self.is_up(node) || matches!(self.clients.get(&node), Some(ClientNode::Outside(_))),
@@ -200,7 +200,7 @@ impl Cluster {
         }
     }
 
-    /// Emits a `RecordsRead` fact for each partition for which the response has records.
+    /// Emits one `RecordsRead` fact per partition that has records in the response.
     fn emit_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
         let Request::Fetch(fetch) = request else { return };
         for got in fetched {
@@ -216,7 +216,7 @@ impl Cluster {
         }
     }
 
-    /// Notifies the external client that owned this connection that the connection is closed.
+    /// Reports a closed connection to the external client that owned it.
     pub(super) fn connection_lost(&mut self, to: NodeId, connection: u64) {
         if self.connections.get(&connection).is_some_and(|(client, _)| *client == to) {
             self.connections.remove(&connection);

@@ -34,8 +34,8 @@ pub(super) fn share_consumer_config(configs: &Configs) -> Result<ShareConsumerCo
 }
 
 impl Command {
-    /// The error in the configuration of the client that this command starts, if any. It has more detail than the bare `ConfigException`
-    /// that Kafka's clients throw.
+    /// For a command that starts a client, returns the error in the client's configuration, if any. The error has more detail than the bare
+    /// `ConfigException` that Kafka's clients throw.
     pub fn config_error(&self) -> Option<ConfigError> {
         match self {
             Command::Producer { configs, .. } => producer_config(configs).err(),

@@ -75,7 +75,7 @@ impl Cluster {
     pub(in crate::world) fn deliver_next(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<TraceEntry>)) -> bool {
         self.drain_schedule();
         let Some((origin, delivery)) = self.network.deliveries.pop_front() else { return false };
-        let to = delivery.to();
+        let to = delivery.receiver();
         if self.is_paused(to) {
             self.defer(to, DeferredInput::Delivery(origin, delivery));
         } else {
@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     fn apply_effects(&mut self, node: NodeId, process: u64, mut effects: Vec<Effect>) {
-        // If the node emitted no fact, as for most fetches and heartbeats, its messages keep the origin of the input that it handled.
+        // Most fetches and heartbeats emit no fact. In that case, the node's outgoing messages inherit the origin of its input.
         let has_facts = effects.iter().any(|effect| matches!(effect, Effect::Fact(_)));
         let origin = if has_facts { Origin::Fact(self.fact_count) } else { self.origin };
         self.network.set_origin(origin);

@@ -1,7 +1,7 @@
 //! Parses the trigger of `on` and `wait on`, and the faults that can be injected into a request.
 
-use super::{COMMANDS, Expected, LineParser, Options, ParseError, Parsed, Word, deferred_command};
-use crate::kafka::config::nearest::nearest;
+use super::{COMMANDS, ExpectedSyntax, LineParser, Options, ParseError, Parsed, Word, deferred_command};
+use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::fault::injectable_errors;
@@ -10,8 +10,8 @@ use crate::world::command::{CallPart, Command, RequestFault, RequestSelector, Tr
 use std::rc::Rc;
 use strum::VariantNames;
 
-pub(crate) const PARTS: &[(&str, CallPart)] = &[("request", CallPart::Request), ("response", CallPart::Response)];
-pub(crate) const ALWAYS: &str = "always";
+pub(crate) const CALL_PARTS: &[(&str, CallPart)] = &[("request", CallPart::Request), ("response", CallPart::Response)];
+pub(crate) const ALWAYS_KEYWORD: &str = "always";
 /// Triggers for ISR changes, named after Kafka's metrics (`IsrShrinksPerSec`).
 const ISR_CHANGES: &[&str] = &["IsrShrink", "IsrExpand"];
 const REQUEST_TRIGGER_OPTIONS: &[&str] = &["from", "to", "nth", "times"];
@@ -35,8 +35,8 @@ pub(super) fn parse_on(line: &mut LineParser) -> Parsed<Command> {
         return Ok(Command::Off(None));
     }
     let (occurrence, mut options) = parse_trigger(line)?;
-    let times =
-        options.read("times", |word| if word.text == ALWAYS { Ok(None) } else { Ok(Some(word.number(1, MAX_MATCH_COUNT)? as u32)) })?;
+    let times = options
+        .read("times", |word| if word.text == ALWAYS_KEYWORD { Ok(None) } else { Ok(Some(word.number(1, MAX_MATCH_COUNT)? as u32)) })?;
     if is_last(line, "off") {
         line.words.next();
         return Ok(Command::Off(Some(occurrence)));
@@ -60,7 +60,7 @@ pub(super) fn parse_wait_trigger(line: &mut LineParser) -> Parsed<Option<Trigger
     }
     let (occurrence, options) = parse_trigger(line)?;
     match options.given.first() {
-        Some(times) => Err(times.error(Expected::End)),
+        Some(times) => Err(times.error(ExpectedSyntax::End)),
         None => Ok(Some(occurrence)),
     }
 }
@@ -71,10 +71,10 @@ fn is_last(line: &LineParser, text: &str) -> bool {
 
 /// Parses a trigger. Also returns the options that are not part of the trigger.
 fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
-    let word = line.next(Expected::Occurrence)?;
+    let word = line.next(ExpectedSyntax::Occurrence)?;
     let name = trigger_names().find(|name| *name == word.text).ok_or_else(|| {
-        let nearest = nearest(&word.text, trigger_names()).map(str::to_owned);
-        ParseError { nearest, ..word.error(Expected::Occurrence) }
+        let nearest = nearest_word(&word.text, trigger_names()).map(str::to_owned);
+        ParseError { nearest, ..word.error(ExpectedSyntax::Occurrence) }
     })?;
     let about = line.next_if(|word| word.raw.starts_with('"') || !starts_action(&word.text)).map(|word| word.value());
     let count = line.words.as_slice().iter().take_while(|word| word.name.is_some()).count();
@@ -83,7 +83,7 @@ fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
     let mut given = LineParser { words: given.into_iter(), end, request: None, nesting_depth: 0 };
     let known = if Api::find_awaitable(name).is_some() { REQUEST_TRIGGER_OPTIONS } else { FACT_TRIGGER_OPTIONS };
     let mut options = given.options(known, None).map_err(|error| match error.expected {
-        Expected::Option(known) => ParseError { expected: Expected::Then(known), ..error },
+        ExpectedSyntax::Option(known) => ParseError { expected: ExpectedSyntax::Then(known), ..error },
         _ => error,
     })?;
     let occurrence = Trigger {
@@ -99,9 +99,9 @@ fn parse_trigger(line: &mut LineParser) -> Parsed<(Trigger, Options)> {
 /// Parses a request fault, such as `delay request 2s` or `lose response`. By default the fault applies to the triggering request. If a
 /// client and a server are named, as in `lose response p1 1`, it applies to a request in flight between them.
 pub(super) fn parse_request_fault(word: &Word, request: Option<Api>, line: &mut LineParser) -> Parsed<Command> {
-    let part = line.choice(PARTS)?;
+    let part = line.choice(CALL_PARTS)?;
     let fault = match word.text.as_str() {
-        "delay" => RequestFault::Delay(part, line.next(Expected::Duration)?.duration()?),
+        "delay" => RequestFault::Delay(part, line.next(ExpectedSyntax::Duration)?.duration()?),
         _ => RequestFault::Lose(part),
     };
     if request.is_some() && line.words.as_slice().is_empty() {

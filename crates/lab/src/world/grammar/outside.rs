@@ -3,7 +3,7 @@
 //! A request is serialized with `postcard` and encoded in base64, so old recordings can be opened as long as the types in `kafka::protocol`
 //! keep their layout.
 
-use super::{Expected, LineParser, Parsed, Word, is_client};
+use super::{ExpectedSyntax, LineParser, Parsed, Word, is_client};
 use crate::kafka::protocol::{AdminRequest, Request};
 use crate::world::command::{Library, Outside};
 use base64::Engine;
@@ -24,18 +24,18 @@ pub(in crate::world) fn client_name(text: &str) -> String {
 }
 
 pub(super) fn parse_outside(line: &mut LineParser) -> Parsed<Outside> {
-    let connection = line.next(Expected::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
+    let connection = line.next(ExpectedSyntax::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
     Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x')])? {
         'c' => {
-            let client = line.next(Expected::Client)?.value();
-            let broker = line.next(Expected::Broker)?.broker()?;
+            let client = line.next(ExpectedSyntax::Client)?.value();
+            let broker = line.next(ExpectedSyntax::Broker)?.broker()?;
             let mut word = || line.next_if(|_| true).map(|word| word.value());
             let library = word().map(|name| Library { name, version: word().unwrap_or_default() });
             Outside::Connect { connection, client, broker, library }
         }
         'r' => {
-            let call = line.next(Expected::Number(i32::MIN.into(), i32::MAX.into()))?.int()?;
-            let (name, data) = (line.next(Expected::Request)?, line.next(Expected::Request)?);
+            let call = line.next(ExpectedSyntax::Number(i32::MIN.into(), i32::MAX.into()))?.int()?;
+            let (name, data) = (line.next(ExpectedSyntax::Request)?, line.next(ExpectedSyntax::Request)?);
             Outside::Request { connection, call, request: request(&name, &data)? }
         }
         _ => Outside::Close { connection },
@@ -49,7 +49,7 @@ fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
     request
         .filter(|request| request.is_from_client() && request.api().name() == name.text)
         .map(Rc::new)
-        .ok_or_else(|| data.error(Expected::Request))
+        .ok_or_else(|| data.error(ExpectedSyntax::Request))
 }
 
 /// Whether a request is wrapped in `Validate` more than once. Unbounded nesting could overflow the stack during deserialization.

@@ -1,10 +1,10 @@
 //! Parses the `promise` command.
 
-use super::{Expected, LineParser, Parsed, describe};
+use super::{ExpectedSyntax, LineParser, Parsed, describe};
 use crate::world::command::Promise;
 
 pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
-    let within = |line: &mut LineParser| line.next(Expected::Duration)?.duration();
+    let within = |line: &mut LineParser| line.next(ExpectedSyntax::Duration)?.duration();
     let known = [
         ("nothing-lost", 'l'),
         ("nothing-read-lost", 'n'),
@@ -26,7 +26,7 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
         _ => {
             let what = describe(line)?;
             let mut options = line.options(&["answer"], None)?;
-            let answer = options.take("answer").ok_or_else(|| options.missing(Expected::Given("answer")))?;
+            let answer = options.take("answer").ok_or_else(|| options.missing(ExpectedSyntax::Given("answer")))?;
             Promise::Answer { what, answer: answer.text.lines().map(str::to_owned).collect() }
         }
     })

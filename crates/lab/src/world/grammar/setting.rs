@@ -6,7 +6,7 @@ use crate::world::command::Command;
 
 impl Command {
     /// Returns a copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the setting does not apply to
-    /// this command. If `of` names a client or topic, the setting applies only to the command for that client or topic.
+    /// this command. The argument `of` optionally restricts the setting to one client or topic.
     pub(crate) fn with_setting(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
@@ -31,8 +31,8 @@ impl Command {
         (!matches!(self, Command::Outside(_) | Command::World(_))).then(|| self.to_string())
     }
 
-    /// Whether the command creates something that supports this setting. If the name exists in several scopes, clients take precedence over
-    /// topics, and topics over brokers.
+    /// Whether this setting applies to the client, topic or broker that the command creates. If the name exists in several scopes, clients
+    /// take precedence over topics, and topics over brokers.
     fn supports_setting(&self, name: &str) -> bool {
         let is_known = |scope| lookup(scope, name).is_some();
         let is_of_clients = is_known(Scope::Producer) || is_known(Scope::Consumer);

@@ -1,6 +1,6 @@
-//! Parses the `topic` command. It creates either a new topic or a topic with partition states copied from another cluster.
+//! Parses the `topic` command. The command creates a topic, optionally with partition states copied from another cluster.
 
-use super::{Expected, LineParser, Options, Parsed, Word, brokers, node_id};
+use super::{ExpectedSyntax, LineParser, Options, Parsed, Word, brokers, node_id};
 use crate::kafka::config::Scope;
 use crate::world::command::{Command, NO_LEADER, PARTITION_LISTS, PartitionRegistration, Placement};
 
@@ -12,7 +12,7 @@ pub(super) fn parse_topic(line: &mut LineParser) -> Parsed<Command> {
     let placement = match options.take("replicas") {
         Some(replicas) => {
             if let Some(other) = options.take("partitions").or_else(|| options.take("replication")) {
-                return Err(other.error(Expected::Without("replicas")));
+                return Err(other.error(ExpectedSyntax::Without("replicas")));
             }
             let lists = lists(&replicas)?;
             match options.take("leader") {
@@ -28,14 +28,14 @@ pub(super) fn parse_topic(line: &mut LineParser) -> Parsed<Command> {
     // Any remaining option describes existing partitions, which requires both `replicas` and `leader`.
     let missing = if matches!(placement, Placement::Automatic { .. }) { "replicas" } else { "leader" };
     match options.given.first() {
-        Some(_) => Err(options.missing(Expected::Given(missing))),
+        Some(_) => Err(options.missing(ExpectedSyntax::Given(missing))),
         None => Ok(Command::Topic { topic, placement, configs: options.configs }),
     }
 }
 
 /// Parses one list of broker ids per partition, such as `1,2/2,3`.
 fn lists(word: &Word) -> Parsed<Vec<Vec<i32>>> {
-    word.text.split('/').map(brokers).collect::<Option<_>>().ok_or_else(|| word.error(Expected::Brokers))
+    word.text.split('/').map(brokers).collect::<Option<_>>().ok_or_else(|| word.error(ExpectedSyntax::Brokers))
 }
 
 /// Parses the state of existing partitions. Only the leaders are required; by default all replicas are in sync.
@@ -47,7 +47,7 @@ fn existing(replicas: &[Vec<i32>], leaders: &Word, options: &mut Options) -> Par
     };
     let known: Option<Vec<i32>> = leaders.text.split('/').zip(replicas).map(leader).collect();
     let known = known.filter(|known| known.len() == count && leaders.text.split('/').count() == count);
-    let known = known.ok_or_else(|| leaders.error(Expected::ForEach(count)))?;
+    let known = known.ok_or_else(|| leaders.error(ExpectedSyntax::ForEach(count)))?;
     let partition = |(leader, replicas): (i32, &Vec<i32>)| PartitionRegistration {
         leader,
         replicas: replicas.clone(),
@@ -60,12 +60,12 @@ fn existing(replicas: &[Vec<i32>], leaders: &Word, options: &mut Options) -> Par
         let given = lists(&word)?;
         let are_replicas = |(given, replicas): (&Vec<i32>, &Vec<i32>)| given.iter().all(|id| replicas.contains(id));
         if given.len() != count || !given.iter().zip(replicas).all(are_replicas) {
-            return Err(word.error(Expected::ForEach(count)));
+            return Err(word.error(ExpectedSyntax::ForEach(count)));
         }
         partitions.iter_mut().zip(given).for_each(|(partition, given)| *ids(partition) = given);
     }
     match partitions.iter().find(|p| p.leader != NO_LEADER && !p.isr.contains(&p.leader)) {
-        Some(_) => Err(leaders.error(Expected::ForEach(count))),
+        Some(_) => Err(leaders.error(ExpectedSyntax::ForEach(count))),
         None => Ok(partitions),
     }
 }

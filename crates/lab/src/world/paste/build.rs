@@ -1,6 +1,6 @@
 //! Builds the scenario that recreates a pasted cluster, with the same ids, racks, assignments, leaders and ISRs, but empty logs.
 
-use super::{Paste, PastedPartition, PastedTopic, Remark};
+use super::{ImportNote, PastedCluster, PastedPartition, PastedTopic};
 use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::sim::SECOND;
@@ -14,7 +14,7 @@ const INTERNAL_TOPICS: [(&str, &str); 3] = [
     ("__share_group_state", "share.coordinator.state.topic.num.partitions"),
 ];
 
-impl Paste {
+impl PastedCluster {
     /// The scenario that recreates the cluster, or `None` if no broker is known.
     pub fn scenario(&self) -> Option<String> {
         if !self.describes_cluster() {
@@ -71,7 +71,7 @@ impl Paste {
     /// Adds the remarks about brokers and partitions.
     pub(super) fn add_partition_remarks(&mut self) {
         let down = self.down_brokers();
-        let mut remarks: Vec<Remark> = down.iter().map(|broker| Remark::Stopped { broker: *broker }).collect();
+        let mut remarks: Vec<ImportNote> = down.iter().map(|broker| ImportNote::Stopped { broker: *broker }).collect();
         for topic in &self.topics {
             for (number, state) in topic.partitions.iter().filter_map(|p| Some((p.number, p.state.as_ref()?))) {
                 let name = || format!("{}-{number}", topic.name);
@@ -81,19 +81,19 @@ impl Paste {
                 }
                 if state.leader != preferred {
                     let is_in_isr = state.isr.contains(&preferred);
-                    remarks.push(Remark::NotPreferred { partition: name(), leader: state.leader, preferred, is_in_isr });
+                    remarks.push(ImportNote::NotPreferred { partition: name(), leader: state.leader, preferred, is_in_isr });
                 }
                 let out: Vec<i32> = state.replicas.iter().filter(|id| !state.isr.contains(id) && !down.contains(id)).copied().collect();
                 if !out.is_empty() {
-                    remarks.push(Remark::OutOfIsr { partition: name(), brokers: out });
+                    remarks.push(ImportNote::OutOfIsr { partition: name(), brokers: out });
                 }
             }
         }
         self.remarks.append(&mut remarks);
     }
 
-    /// The brokers that are assumed to be down. A broker that has replicas is assumed to be down unless some partition with a leader lists
-    /// it in its ISR or its adding replicas.
+    /// The brokers that are assumed to be down. These brokers have replicas, but no online partition lists them in its ISR or among its
+    /// adding replicas.
     fn down_brokers(&self) -> Vec<i32> {
         let of = |id: i32| self.partition_states().filter(move |state| state.replicas.contains(&id));
         let lives = |id: i32| of(id).any(|p| p.leader != NO_LEADER && (p.isr.contains(&id) || p.adding_replicas.contains(&id)));
@@ -106,8 +106,8 @@ impl Paste {
         self.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|partition| partition.state.as_ref())
     }
 
-    /// Whether the cluster appears to have eligible leader replicas (ELR) disabled. One sign is that the tools print `N/A`. The other is
-    /// that every ELR is empty although some ISR is below `min.insync.replicas`.
+    /// Whether eligible leader replicas (ELR) appear to be disabled. This is assumed if the tools print `N/A`. It is also assumed if all
+    /// ELRs are empty while some ISR is below `min.insync.replicas`.
     fn has_no_elr(&self) -> bool {
         let default = self.defaults().int("min.insync.replicas");
         let (mut short, mut kept) = (false, false);

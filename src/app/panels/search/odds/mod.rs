@@ -12,7 +12,7 @@ use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::timeline::charts::ChartView;
 use crate::app::timeline::read::X;
-use crate::app::ui::{Ui, clock_at, set_if_changed};
+use crate::app::ui::{Ui, format_run_time, set_if_changed};
 use kafka_playground::scene::layout::LayoutMode;
 use kafka_playground::scene::timeline::TimeAxis;
 use kafka_playground::search::counting::LossCount;
@@ -63,7 +63,7 @@ struct OddsJob {
     is_running: bool,
     has_worker_failed: bool,
     pace: TimeEstimator,
-    /// The index of the setting whose example run the user last asked to open.
+    /// The index of the compared setting for which the user last requested an example run.
     requested_setting: usize,
     opened: Option<OpenedRun>,
 }
@@ -80,7 +80,7 @@ struct OpenedRun {
 }
 
 impl OddsState {
-    pub(crate) fn act(&mut self, act: &OddsAct, screen: &mut Screen) {
+    pub(crate) fn handle_action(&mut self, act: &OddsAct, screen: &mut Screen) {
         match act {
             OddsAct::Ask(event) => {
                 self.plan.event = event.clone();
@@ -130,7 +130,7 @@ impl OddsState {
             Worker::start(&task, screen.ui.on.reform(|news: Option<JobProgress>| Act::Odds(OddsAct::WorkerMessage(news.map(Rc::new)))));
         self.error = None;
         self.job = Some(OddsJob {
-            at: clock_at(lab.now()),
+            at: format_run_time(lab.now()),
             commands: lab.applied_count(),
             senders: sender_names(lab.world()),
             counts: Rc::default(),
@@ -187,7 +187,7 @@ impl OddsState {
                 plan: self.plan.clone(),
                 events: [Disruption::RollingRestart].into_iter().chain(racks).collect(),
                 senders: sender_names(world),
-                refused: self.error.as_ref().map(|why| lang.of(why).to_owned().into()),
+                refused: self.error.as_ref().map(|why| lang.select(why).to_owned().into()),
                 answer: self.job.as_ref().map(OddsJob::result_view),
             }
         };

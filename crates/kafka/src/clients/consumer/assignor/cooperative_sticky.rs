@@ -7,7 +7,7 @@ use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// Returns the sticky assignment without the partitions that their current owner must revoke first (CooperativeStickyAssignor).
+/// Computes the sticky assignment, but omits partitions that must first be revoked by their current owner (CooperativeStickyAssignor).
 pub(crate) fn assign(topics: &TopicRacks, members: &[Subscriber]) -> AssignmentByMember {
     let sticky::Target { mut assignment, transferring } = sticky::target(topics, members);
     let transferring = transferring.unwrap_or_else(|| transferring_partitions(members, &assignment));

@@ -103,7 +103,8 @@ fn rack_of(member: &Subscriber) -> Option<&Rc<str>> {
     member.subscription.rack.as_ref().filter(|rack| !rack.is_empty())
 }
 
-/// Whether to use rack-aware assignment: some member shares a rack with a replica, and not every partition has replicas in all racks.
+/// Whether to use rack-aware assignment. This requires a member in the same rack as a replica, and a partition that lacks a replica in some
+/// rack.
 fn use_racks(member_racks: &BTreeSet<&Rc<str>>, partitions: &[&BTreeSet<Rc<str>>]) -> bool {
     let all: BTreeSet<&Rc<str>> = partitions.iter().flat_map(|racks| racks.iter()).collect();
     !member_racks.is_disjoint(&all) && partitions.iter().any(|racks| racks.len() != all.len())

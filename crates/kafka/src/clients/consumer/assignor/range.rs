@@ -19,7 +19,7 @@ struct TopicState<'a> {
     unassigned: BTreeSet<i32>,
     assigned: SortedMap<Rc<str>, usize>,
     quota: usize,
-    /// How many more members may get one partition more than the quota.
+    /// The number of members that may still get one extra partition above the quota.
     extras: usize,
 }
 

@@ -93,8 +93,8 @@ pub struct OutsideRead {
 }
 
 impl OutsideNode {
-    /// Creates the state of a newly connected client. `before` is the disconnected client that last had this name. Its failed batches are
-    /// carried over to recognize retries, because both clients may be the same program.
+    /// Creates the state of a newly connected client. `before` is the disconnected client that last had this name, and may be the same
+    /// program. Its failed batches are carried over so that retries are recognized.
     pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
         OutsideNode {
             name,
@@ -110,7 +110,7 @@ impl OutsideNode {
         }
     }
 
-    /// The time since which the client has been waiting without receiving any ack, or `None` if it is not waiting.
+    /// The start of the client's current wait for an ack, or `None` if it is not waiting. Each ack restarts the wait.
     pub fn waiting_since(&self) -> Option<Micros> {
         let first = self.writes.values().filter_map(|write| write.waits_since).min()?;
         Some(self.last_ack.map_or(first, |last| last.max(first)))
@@ -142,8 +142,8 @@ impl OutsideNode {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
-            // An offset commit also reveals the group of a consumer with manual assignment. Ignore commits from tools that reset a group's
-            // offsets, which read no partitions.
+            // An offset commit also reveals the group of a consumer with manual assignment. Ignore commits from clients that read no
+            // partitions, because those are tools that reset offsets.
             Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.remove_member(&heartbeat.member_id),
             Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.remove_member(member_id),
@@ -200,7 +200,7 @@ impl OutsideNode {
         None
     }
 
-    /// Handles the response to, or the failure of, a request on one of the client's connections.
+    /// Handles the outcome of one of the client's requests: a response or a failure.
     pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
             self.on_request_failed(&reply.request, OutsideFailure::Disconnected).into_iter().for_each(|fact| out.fact(fact));

@@ -82,8 +82,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the unassigned partitions, sorted by topic and number. With rack awareness, they are first sorted by how many members are in
-    /// a rack with a replica, fewest first.
+    /// Returns the unassigned partitions, sorted by topic and number. With rack awareness, partitions with the fewest members in their
+    /// replicas' racks come first.
     fn unassigned(&self) -> Vec<TopicPartition> {
         let assigned: BTreeSet<&TopicPartition> = self.lists.iter().flatten().collect();
         let mut unassigned = self.group.partitions(self.group.topics.keys());
@@ -93,7 +93,8 @@ impl Builder<'_> {
         unassigned
     }
 
-    /// Returns the index of the first member whose rack has a replica of the partition, starting at `first` and wrapping around.
+    /// Returns the index of the first member that shares a rack with a replica of the partition. The search starts at `first` and wraps
+    /// around.
     fn next_in_replica_rack(&self, partition: &TopicPartition, members: &[usize], first: usize) -> Option<usize> {
         (0..members.len()).map(|step| (first + step) % members.len()).find(|i| self.group.in_rack(members[*i], partition))
     }

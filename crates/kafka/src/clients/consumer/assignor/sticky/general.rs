@@ -55,7 +55,8 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Removes partitions from members that no longer subscribe to their topic or are in the wrong rack. Returns whether any were removed.
+    /// Removes a partition from its owner if the owner no longer subscribes to the topic or is in the wrong rack. Returns whether any
+    /// partition was removed.
     fn drop_unwanted(&mut self) -> bool {
         let mut dropped = false;
         for member in 0..self.lists.len() {
@@ -154,8 +155,8 @@ impl<'a> Builder<'a> {
     /// Moves partitions until that no longer improves the balance. Returns whether any moved.
     fn reassign(&mut self, partitions: &[TopicPartition]) -> bool {
         let mut reassigned = false;
-        // Each pass that moves a partition evens out two members. The pass limit guards against contradictory claims, which could prevent
-        // convergence.
+        // Each move improves the balance between two members. The number of passes is limited because conflicting ownership claims could
+        // prevent convergence.
         for _ in 0..=partitions.len() * self.lists.len() {
             let mut modified = false;
             for partition in partitions {

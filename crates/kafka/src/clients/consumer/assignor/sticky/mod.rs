@@ -84,8 +84,7 @@ impl<'a> Group<'a> {
         Group { topics, members, rank, rack_aware, members_in_rack }
     }
 
-    /// Whether all members subscribe to the same topics. As in Kafka, members with empty subscriptions at the start of the list are
-    /// ignored.
+    /// Whether all members subscribe to the same topics. As in Kafka, empty subscriptions at the start of the member list are ignored.
     fn subscriptions_equal(&self) -> bool {
         let mut wanted: BTreeSet<&Topic> = BTreeSet::new();
         self.members.iter().all(|member| {
@@ -133,7 +132,7 @@ impl<'a> Group<'a> {
         self.rack(member).is_some() && !self.in_rack(member, partition)
     }
 
-    /// How many members have a replica of this partition in their rack.
+    /// The number of members that share a rack with a replica of this partition.
     fn members_in_replica_racks(&self, partition: &TopicPartition) -> usize {
         let racks = self.racks_of(partition).into_iter().flatten();
         racks.filter_map(|rack| self.members_in_rack.get(rack)).sum()
