@@ -1,12 +1,13 @@
 //! Answers "Why?" by finding the chain of commands, timers and facts that led to an event or a state.
 
 mod question;
+mod relations;
 
 use super::facts::Facts;
 use super::group_protocol::is_member_of_client;
 use super::{Lab, RecordedCommand};
 use crate::kafka::errors::{ErrorCode, Exception};
-use crate::kafka::fact::{Fact, FactSubject, ShareChange};
+use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
@@ -17,6 +18,7 @@ use crate::world::command::{Command, NodeName, Outside};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::{TraceCause, TraceEntry};
 pub use question::WhyTarget;
+use relations::{is_link_between, is_outcome, is_related, node_with_state_change, resolves_send};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -844,59 +846,5 @@ pub fn root_cause_time(lab: &Lab, fact: u64) -> Option<Micros> {
             (_, Origin::Fact(first)) if first < number => number = first,
             (_, Origin::Fact(_)) => return Some(entry.at),
         }
-    }
-}
-
-fn is_link_between(from: NodeId, to: NodeId, a: NodeId, b: NodeId) -> bool {
-    (from, to) == (a, b) || (from, to) == (b, a)
-}
-
-fn is_outcome(fact: &Fact, id: RecordId) -> bool {
-    matches!(fact, Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if *record == id)
-}
-
-/// Whether a fact reports that a sent record was appended, acknowledged or failed.
-fn resolves_send(fact: &Fact, id: RecordId) -> bool {
-    is_outcome(fact, id) || matches!(fact, Fact::Appended { records, .. } if records.contains(&id))
-}
-
-fn node_with_state_change(entry: &TraceEntry) -> Option<NodeId> {
-    match entry.fact {
-        Fact::Started
-        | Fact::Killed
-        | Fact::Stopped
-        | Fact::Connected
-        | Fact::Disconnected
-        | Fact::PowerLost
-        | Fact::DiskLost
-        | Fact::Paused
-        | Fact::Resumed
-        | Fact::ControllerActivated { .. }
-        | Fact::ControllerRenounced { .. }
-        | Fact::RecordFailed { .. }
-        | Fact::BatchRetried { .. }
-        | Fact::PartitionsRevoked { .. }
-        | Fact::PartitionsAssigned { .. }
-        | Fact::PollingStopped
-        | Fact::PollingResumed
-        | Fact::PollOverdue { .. }
-        | Fact::ConsumerFailed { .. } => Some(entry.node),
-        Fact::BrokerFenced { broker, .. } | Fact::BrokerUnfenced { broker } | Fact::ShutdownStarted { broker } => Some(NodeId(broker)),
-        _ => None,
-    }
-}
-
-fn is_related(cause: &TraceEntry, effect: &TraceEntry) -> bool {
-    // A fact of the same kind would only repeat the effect, so skip to its cause.
-    if std::mem::discriminant(&cause.fact) == std::mem::discriminant(&effect.fact) {
-        return false;
-    }
-    if matches!(cause.fact, Fact::FaultInjected { client, .. } if client == effect.node) {
-        return true;
-    }
-    match (cause.subject(), effect.fact.partition()) {
-        (FactSubject::Topic(topic), Some(partition)) => partition.topic == *topic,
-        (_, Some(partition)) => cause.fact.partition() == Some(partition),
-        (subject, None) => subject == effect.subject(),
     }
 }
