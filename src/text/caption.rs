@@ -348,8 +348,8 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[],
         ),
         Caption::IsrShrank { partition, gone, isr } => told(
-            ["%0 left the ISR of %1.", "The ISR is now %2. Writes no longer wait for other replicas."],
-            ["%0|이 %1의 ISR에서 빠졌습니다.", "이제 ISR은 %2입니다. 쓰기는 그 밖의 복제본을 기다리지 않습니다."],
+            ["%0 left the ISR of %1.", "The ISR is now %2. Only replicas in the ISR count for acks=all."],
+            ["%0|이 %1의 ISR에서 빠졌습니다.", "이제 ISR은 %2입니다. acks=all은 ISR에 있는 복제본만 기다립니다."],
             &[Name(&broker_names(lang, gone)), Code(partition), Code(&format_ids(isr))],
         ),
         Caption::IsrGrew { partition, back, isr } => told(
