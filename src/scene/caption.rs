@@ -190,7 +190,9 @@ impl Caption {
                 }
                 let (now, lost) = (world.ledger.failover(partition, *leader_epoch), count_dropped_records(world, partition));
                 let mut caption = self.clone();
-                if let Caption::Elected { failover, gone, .. } = &mut caption {
+                if let Caption::Elected { failover, gone, from, is_preferred, .. } = &mut caption {
+                    // The text says that the old leader has not failed, but a broker stays in the ISR for a while after it dies.
+                    *is_preferred &= is_broker(*from, |b| b.state == BrokerStatus::Alive);
                     (*failover, *gone) = (now, lost);
                 }
                 return Some(caption);
