@@ -28,8 +28,9 @@ cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster f
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
 cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
 cargo xtask lint                                                 check the format, lints and API documentation
-cargo xtask clients [NAME...] [--kafka | --bootstrap HOST:PORT]  run stock clients against the simulated cluster, a real broker, or yours
-cargo xtask clients --failures | --speed | --franz-tests         run them while brokers die; measure them; run franz-go's own tests
+cargo xtask clients [NAME... | --all]                            test stock clients' features, and run them through broker faults
+cargo xtask clients [NAME...] --kafka | --bootstrap HOST:PORT    test their features against a real broker, or yours
+cargo xtask clients --failures | --speed | --franz-tests         churn a group and lose records; measure throughput; run franz-go's own tests
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
 cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
 cargo xtask docs                                                 build the documentation in dist/docs, after `dist`

@@ -1,4 +1,7 @@
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -6,19 +9,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.utils.internals.AppInfoParser;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.utils.internals.Exit;
 import org.apache.kafka.tools.*;
 import org.apache.kafka.tools.consumer.ConsoleConsumer;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
 
 /** Tests the cluster with Kafka's own tools and the Java client. The tools share one JVM, so that their classes are loaded only once. */
-class KafkaTools {
-    static String bootstrap;
+public class KafkaTools extends Steps {
     /** The captured standard output of the current tool. */
     static final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     /** The first exit status of the current tool. Some tools catch the exception that replaces the exit, and exit a second time. */
@@ -50,23 +52,6 @@ class KafkaTools {
 
     static String ask(Main tool, String arguments) throws Exception {
         return run(tool, "--bootstrap-server " + bootstrap + " " + arguments);
-    }
-
-    static void expect(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new AssertionError(otherwise);
-        }
-    }
-
-    /** Polls the condition for up to 30 s, because metadata changes reach the brokers asynchronously. */
-    static void eventually(Callable<Boolean> condition) throws Exception {
-        for (long end = System.nanoTime() + 30_000_000_000L; !condition.call(); Thread.sleep(20)) {
-            expect(System.nanoTime() < end, "not true after 30 s");
-        }
-    }
-
-    static String newName() {
-        return "kafka-tools-" + UUID.randomUUID().toString().substring(0, 8);
     }
 
     static String newTopic() throws Exception {
@@ -201,36 +186,66 @@ class KafkaTools {
         return "DeleteRecordsCommand, GetOffsetShell";
     }
 
-    static boolean step(PrintStream out, String name, Callable<String> step) {
-        try {
-            out.println("ok " + name + " " + step.call());
-            return true;
-        } catch (Throwable why) {
-            out.println("failed " + name + " " + why.toString().replace('\n', ' '));
-            return false;
+    /** VerifiableProducer can't name a partition, so the key names it. */
+    public static class KeyIsPartition extends RoundRobinPartitioner {
+        @Override
+        public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
+            return Integer.parseInt((String) key);
         }
     }
 
-    public static void main(String[] arguments) {
-        bootstrap = arguments[0];
+    /** Translates an event that VerifiableProducer or VerifiableConsumer has printed. */
+    static void onEvent(JsonNode event) {
+        switch (event.path("name").asText()) {
+            case "producer_send_success" -> print("acked", event.get("partition"), event.get("value").asText());
+            case "record_data" -> print("read", event.get("partition"), event.get("value").asText(), event.get("offset"));
+            case "producer_send_error", "shutdown_complete" -> print("error", event);
+            default -> { }
+        }
+    }
+
+    /** The consumer uses the KIP-848 protocol, because all other clients run through the faults in classic groups. */
+    static void runThroughFaults() throws Exception {
+        var json = new ObjectMapper();
+        System.setOut(new PrintStream(System.err) {
+            @Override
+            public void println(String line) {
+                try {
+                    onEvent(json.readTree(line));
+                } catch (IOException why) {
+                    error(why);
+                }
+            }
+        });
+        String consumer = "--bootstrap-server " + bootstrap + " --verbose --group-protocol consumer --group-id kafka-tools --topic " + faultTopic;
+        new Thread(() -> VerifiableConsumer.main(consumer.split(" "))).start();
+        var client = new KafkaProducer<String, String>(config("partitioner.class", KeyIsPartition.class));
+        var producer = new VerifiableProducer(client, faultTopic, -1, -1, null, null, null);
+        forEachRecord((partition, number) -> producer.send(partition.toString(), number));
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        init(arguments);
+        print("client Kafka's own tools", kafkaVersion());
+        if (faultTopic != null) {
+            runThroughFaults();
+        }
         Exit.setExitProcedure((code, message) -> {
             status = status == null ? code : status;
             throw new Ended();
         });
         Exit.setShutdownHookAdder((name, hook) -> atExit.add(hook));
-        PrintStream out = System.out;
         System.setOut(new PrintStream(printed, true));
-        out.println("client Kafka's own tools " + AppInfoParser.getVersion());
-        boolean passed = step(out, "topics", KafkaTools::topics)
-            & step(out, "configs", KafkaTools::configs)
-            & step(out, "idempotent", KafkaTools::idempotent)
-            & step(out, "compressed", KafkaTools::compressed)
-            & step(out, "transactions", KafkaTools::transactions)
-            & step(out, "classic_group", KafkaTools::classicGroup)
-            & step(out, "consumer_group", KafkaTools::consumerGroup)
-            & step(out, "share_group", KafkaTools::shareGroup)
-            & step(out, "groups", KafkaTools::groups)
-            & step(out, "offsets", KafkaTools::offsets);
-        Runtime.getRuntime().halt(passed ? 0 : 1);
+        step("topics", KafkaTools::topics);
+        step("configs", KafkaTools::configs);
+        step("idempotent", KafkaTools::idempotent);
+        step("compressed", KafkaTools::compressed);
+        step("transactions", KafkaTools::transactions);
+        step("classic_group", KafkaTools::classicGroup);
+        step("consumer_group", KafkaTools::consumerGroup);
+        step("share_group", KafkaTools::shareGroup);
+        step("groups", KafkaTools::groups);
+        step("offsets", KafkaTools::offsets);
+        Runtime.getRuntime().halt(0);
     }
 }

@@ -1,9 +1,9 @@
 // Tests the cluster with KafkaJS, whose only built-in compression codec is gzip.
 import kafkajs from "kafkajs";
-import { bootstrap, check, eventually, hourAgo, newName, records, run } from "./steps.js";
+import { brokers, check, eventually, hourAgo, newName, produceInput, records, reportError, run } from "./steps.js";
 
 const { CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel } = kafkajs;
-const kafka = new Kafka({ clientId: "kafkajs", brokers: [bootstrap], logLevel: logLevel.NOTHING });
+const kafka = new Kafka({ clientId: "kafkajs", brokers, logLevel: logLevel.NOTHING });
 const admin = kafka.admin();
 await admin.connect();
 
@@ -145,4 +145,19 @@ async function offsets() {
   return "found by timestamp, deleted records";
 }
 
-await run("kafkajs", { topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets });
+async function runThroughFaults(topic) {
+  const retry = { maxRetryTime: 1000 };
+  const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 500, sessionTimeout: 6000, heartbeatInterval: 1000, retry });
+  // KafkaJS restarts a consumer by itself after retriable errors. The new member waits until the session of the old one has expired.
+  consumer.on(consumer.events.CRASH, ({ payload }) => (payload.restart ? console.error(payload.error) : reportError(payload.error)));
+  await consumer.connect();
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ partition, message }) => console.log(`read ${partition} ${message.value} ${message.offset}`) });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, idempotent: true, retry: { ...retry, retries: 60 } });
+  await producer.connect();
+  // One send() per partition. When a send() to several partitions is retried, KafkaJS skips the brokers that have already responded. It
+  // silently drops the messages of a partition that has moved to one of them.
+  await produceInput((messages) => Promise.all(messages.map((message) => producer.send({ topic, messages: [message] }))));
+}
+
+await run("kafkajs", { topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets }, runThroughFaults);

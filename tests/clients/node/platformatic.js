@@ -1,8 +1,9 @@
 // Tests the cluster with @platformatic/kafka.
+import { setTimeout as sleep } from "node:timers/promises";
 import * as kafka from "@platformatic/kafka";
-import { bootstrap, check, eventually, hourAgo, newName, records, run } from "./steps.js";
+import { brokers, check, eventually, hourAgo, newName, produceInput, records, run } from "./steps.js";
 
-const cluster = { clientId: "platformatic", bootstrapBrokers: [bootstrap] };
+const cluster = { clientId: "platformatic", bootstrapBrokers: brokers };
 const admin = new kafka.Admin({ ...cluster, metadataMaxAge: 0 });
 
 async function newTopic() {
@@ -179,14 +180,50 @@ async function offsets() {
   return "found by timestamp, deleted records";
 }
 
-await run("@platformatic/kafka", {
-  topics,
-  configs,
-  idempotent,
-  compressed,
-  transactions,
-  classic_group,
-  consumer_group,
-  groups,
-  offsets,
-});
+const inTime = (promise) => Promise.race([promise, sleep(5000).then(() => Promise.reject(new Error("no result within 5 s")))]);
+
+/** Consumes the topic. After an error, a new consumer in a new group resumes at the next offsets. */
+async function consumeForever(topic) {
+  const offsets = Array.from({ length: 12 }, (_, partition) => ({ topic, partition, offset: 0n }));
+  for (; ; await sleep(200)) {
+    const options = { groupId: newName(topic), deserializers: kafka.stringDeserializers, maxWaitTime: 500, autocommit: false, retries: 0 };
+    const consumer = new kafka.Consumer({ ...cluster, ...options });
+    try {
+      const stream = await inTime(consumer.consume({ topics: [topic], mode: "manual", offsets }));
+      for (const messages = stream[Symbol.asyncIterator](); ; ) {
+        const { partition, value, offset } = (await inTime(messages.next())).value;
+        console.log(`read ${partition} ${value} ${offset}`);
+        offsets[partition].offset = offset + 1n;
+      }
+    } catch (why) {
+      console.error(why);
+      consumer.close(true).catch(console.error);
+    }
+  }
+}
+
+/**
+ * Replaces the producer or the consumer after each error, because this client doesn't follow a leader that moves. It retries only at the
+ * old leader, can't parse the tagged field that names the new one (KIP-951), and throws from its callbacks when a broker leaves the metadata.
+ */
+async function runThroughFaults(topic) {
+  process.removeAllListeners("uncaughtException").on("uncaughtException", console.error);
+  consumeForever(topic);
+  let producer;
+  await produceInput(async (messages) => {
+    for (; ; await sleep(200)) {
+      producer ??= newProducer({ idempotent: false, retries: 0 });
+      try {
+        // send() ignores the acks of the producer's options, and its default is 1.
+        return await inTime(producer.send({ acks: kafka.ProduceAcks.ALL, messages: messages.map((message) => ({ topic, ...message })) }));
+      } catch (why) {
+        console.error(why);
+        producer.close(true).catch(console.error);
+        producer = undefined;
+      }
+    }
+  });
+}
+
+const steps = { topics, configs, idempotent, compressed, transactions, classic_group, consumer_group, groups, offsets };
+await run("@platformatic/kafka", steps, runThroughFaults);

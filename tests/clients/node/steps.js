@@ -1,10 +1,12 @@
-// Shared helpers of the Node.js client tests: the test records, and a runner that prints one line per step.
+// Shared helpers of the Node.js client tests: the test records, and the lines that tests/clients/README.md describes.
 import { deepStrictEqual } from "node:assert";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
-export const bootstrap = process.argv[2];
+export const brokers = process.argv[2].split(",");
+const faultTopic = process.argv[3];
 export const hourAgo = Date.now() - 3_600_000;
 export const records = Array.from({ length: 1000 }, (_, i) => ({ key: `key-${i % 10}`, value: `value-${String(i).padStart(3, "0")}` }));
 
@@ -26,17 +28,34 @@ export async function eventually(condition) {
 
 const versionOf = (name) => JSON.parse(readFileSync(new URL(`node_modules/${name}/package.json`, import.meta.url))).version;
 
-/** Runs every step, even if an earlier one fails. Each step returns a short description of its result. */
-export async function run(client, steps) {
+export function reportError(why) {
+  console.error(why);
+  console.log("error", String(why).replaceAll("\n", " "));
+}
+
+/** Calls `send` with one message per partition for each number of the standard input, and reports them when it has succeeded. */
+export async function produceInput(send) {
+  for await (const value of createInterface({ input: process.stdin })) {
+    const messages = Array.from({ length: 12 }, (_, partition) => ({ partition, value }));
+    await send(messages);
+    console.log(messages.map(({ partition }) => `acked ${partition} ${value}`).join("\n"));
+  }
+  process.exit();
+}
+
+/** Calls `runThroughFaults` if there is a topic for it, and otherwise every step. Each step returns a short description of its result. */
+export async function run(client, steps, runThroughFaults) {
   console.log("client", client, versionOf(client));
-  let status = 0;
+  if (faultTopic) {
+    process.on("uncaughtException", reportError);
+    return runThroughFaults(faultTopic).catch(reportError);
+  }
   for (const [name, step] of Object.entries(steps)) {
     try {
       console.log("ok", name, await step());
     } catch (why) {
-      status = 1;
       console.log("failed", name, String(why.stack).replaceAll("\n", " "));
     }
   }
-  process.exit(status);
+  process.exit();
 }

@@ -2,14 +2,15 @@
 
 import asyncio
 from contextlib import asynccontextmanager
+from functools import partial
 
 import aiokafka
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, RecordsToDelete
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
-from steps import BOOTSTRAP, HOUR_AGO, RECORDS, check, new_name, run
+from steps import BOOTSTRAP, FAULT_TOPIC, HOUR_AGO, RECORDS, check, input_records, new_name, report, run
 
-CLUSTER = {"bootstrap_servers": BOOTSTRAP, "client_id": "aiokafka"}
+CLUSTER = {"bootstrap_servers": BOOTSTRAP.split(","), "client_id": "aiokafka"}
 FROM_START = {"auto_offset_reset": "earliest", "enable_auto_commit": False, "heartbeat_interval_ms": 500}
 
 
@@ -179,4 +180,26 @@ async def offsets():
     return "found by timestamp, deleted records"
 
 
-run(f"aiokafka {aiokafka.__version__}", topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets)
+async def produce_input():
+    def on_done(number, sent):
+        report("error", repr(sent.exception())) if sent.exception() else report("acked", sent.result().partition, number)
+
+    records = input_records()
+    async with AIOKafkaProducer(**CLUSTER, enable_idempotence=True) as producer:
+        while True:
+            partition, number = await asyncio.to_thread(next, records)
+            sent = await producer.send(FAULT_TOPIC, number.encode(), partition=partition)
+            sent.add_done_callback(partial(on_done, number))
+
+
+async def consume():
+    async with AIOKafkaConsumer(FAULT_TOPIC, group_id=FAULT_TOPIC, auto_offset_reset="earliest", **CLUSTER) as consumer:
+        async for record in consumer:
+            report("read", record.partition, record.value.decode(), record.offset)
+
+
+run(
+    f"aiokafka {aiokafka.__version__}",
+    topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets,
+    during_faults=[produce_input, consume],
+)  # fmt: skip

@@ -1,12 +1,15 @@
 """Tests the cluster with kafka-python."""
 
+import traceback
+
 import kafka
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, OffsetSpec, OffsetTimestamp
+from kafka.errors import UnknownBrokerIdError
 from kafka.structs import OffsetAndMetadata
-from steps import BOOTSTRAP, HOUR_AGO, RECORDS, check, eventually, new_name, run
+from steps import BOOTSTRAP, FAULT_TOPIC, HOUR_AGO, RECORDS, check, eventually, input_records, new_name, report, run
 
-CLUSTER = {"bootstrap_servers": BOOTSTRAP, "client_id": "kafka-python"}
+CLUSTER = {"bootstrap_servers": BOOTSTRAP.split(","), "client_id": "kafka-python"}
 FROM_START = {"auto_offset_reset": "earliest", "enable_auto_commit": False, "heartbeat_interval_ms": 500}
 admin = KafkaAdminClient(**CLUSTER)
 
@@ -34,8 +37,8 @@ def write(topic, **config):
     producer.close()
 
 
-def member_of(group, topic):
-    consumer = KafkaConsumer(topic, group_id=group, **CLUSTER, **FROM_START)
+def member_of(group, topic, **config):
+    consumer = KafkaConsumer(topic, group_id=group, **CLUSTER, **FROM_START | config)
     # Fetch the metadata first, or the consumer joins twice. If poll() times out during the second SyncGroup, kafka-python 3.0.13 never
     # applies its assignment.
     consumer.partitions_for_topic(topic)
@@ -160,4 +163,29 @@ def offsets():
     return "found by timestamp, deleted records"
 
 
-run(f"kafka-python {kafka.__version__}", topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets)
+def produce_input():
+    producer = KafkaProducer(**CLUSTER, enable_idempotence=True)
+    for partition, number in input_records():
+        sent = producer.send(FAULT_TOPIC, number.encode(), partition=partition)
+        sent.add_callback(lambda number, stored: report("acked", stored.partition, number), number)
+        sent.add_errback(lambda why: report("error", repr(why)))
+
+
+def consume():
+    while True:
+        consumer = member_of(FAULT_TOPIC, FAULT_TOPIC, enable_auto_commit=True, session_timeout_ms=10_000)
+        try:
+            for record in consumer:
+                report("read", record.partition, record.value.decode(), record.offset)
+        except UnknownBrokerIdError:
+            # A Fetch response has named a new leader (KIP-951) that was down at the last metadata refresh. The client fetches from it
+            # without waiting for its address, and after this error never fetches from it again. Only a new consumer recovers.
+            traceback.print_exc()
+            consumer.close()
+
+
+run(
+    f"kafka-python {kafka.__version__}",
+    topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets,
+    during_faults=[produce_input, consume],
+)  # fmt: skip

@@ -1,11 +1,12 @@
 """Tests the cluster with librdkafka, through confluent-kafka."""
 
+import threading
 from importlib.metadata import version
 
 import confluent_kafka
 from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, ShareConsumer, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec
-from steps import BOOTSTRAP, HOUR_AGO, RECORDS, check, eventually, new_name, run
+from steps import BOOTSTRAP, FAULT_TOPIC, HOUR_AGO, RECORDS, check, eventually, input_records, new_name, report, run
 
 CLUSTER = {"bootstrap.servers": BOOTSTRAP, "client.id": "librdkafka"}
 FROM_START = {"auto.offset.reset": "earliest", "enable.auto.commit": False, "heartbeat.interval.ms": 500}
@@ -199,7 +200,32 @@ def offsets():
     return "found by timestamp, deleted records"
 
 
+def produce_input():
+    producer = Producer(CLUSTER | {"enable.idempotence": True})
+
+    def on_delivery(error, message):
+        report("error", error) if error else report("acked", message.partition(), message.value().decode())
+
+    def serve_callbacks():
+        while True:
+            producer.poll(1)
+
+    threading.Thread(target=serve_callbacks, daemon=True).start()
+    for partition, number in input_records():
+        producer.produce(FAULT_TOPIC, number, partition=partition, on_delivery=on_delivery)
+
+
+def consume():
+    consumer = Consumer(CLUSTER | {"group.id": FAULT_TOPIC, "auto.offset.reset": "earliest"})
+    consumer.subscribe([FAULT_TOPIC])
+    while True:
+        for message in consumer.consume(1000, 0.1):
+            assert not message.error(), message.error()
+            report("read", message.partition(), message.value().decode(), message.offset())
+
+
 run(
     f"confluent-kafka {version('confluent-kafka')} (librdkafka {confluent_kafka.libversion()[0]})",
     topics, configs, idempotent, compressed, transactions, classic_group, consumer_group, share_group, groups, offsets,
+    during_faults=[produce_input, consume],
 )  # fmt: skip

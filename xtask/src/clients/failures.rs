@@ -1,11 +1,9 @@
-//! `cargo xtask clients --failures`: tests real clients while brokers are killed, and while a leader is cut off.
+//! `cargo xtask clients --failures`: tests group members that join and leave while brokers are killed, and the report of lost records.
 
 use super::languages::{go_command, install_dir};
-use super::server::ClusterProcess;
-use super::stdout_lines;
+use super::server::{ClusterProcess, stdout_lines};
 use crate::build;
 use std::collections::BTreeSet;
-use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
@@ -17,9 +15,7 @@ const CLUSTER: &str = "cluster brokers=3 broker.session.timeout.ms=3000 broker.h
 /// Checks that each record arrives exactly once while ten consumers join and leave, and a broker is killed every ten seconds.
 pub(super) fn check_exactly_once(records: u32) -> Result<(), String> {
     println!("\nten consumers join and leave along a chain of topics, and a broker is killed every ten seconds");
-    let scenario = install_dir().join("failures.txt");
-    fs::write(&scenario, CLUSTER).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    let mut server = ClusterProcess::start_simulated(build::TEST_PROFILE, &[&scenario.display().to_string()])?;
+    let server = ClusterProcess::start_scenario("failures", CLUSTER)?;
     let mut program = go_command("chain")?;
     let mut program = program.args([&server.bootstrap, &records.to_string()]).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let said = stdout_lines(&mut program);
@@ -40,7 +36,7 @@ pub(super) fn check_exactly_once(records: u32) -> Result<(), String> {
             }
         }
         println!("  {at:>3} s: {command} {broker}");
-        server.send_command(&format!("{command} {broker}"))?;
+        server.commands().run(&format!("{command} {broker}"))?;
     }
     Ok(())
 }
@@ -50,7 +46,7 @@ pub(super) fn check_exactly_once(records: u32) -> Result<(), String> {
 pub(super) fn check_acks_one_data_loss() -> Result<(), String> {
     println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
     let recording = install_dir().join("cut-off.txt").display().to_string();
-    let mut server = ClusterProcess::start_simulated(build::TEST_PROFILE, &["--save", &recording])?;
+    let server = ClusterProcess::start_simulated(build::TEST_PROFILE, &["--save", &recording])?;
     let mut program = go_command("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let (said, mut healing, mut lost) = (stdout_lines(&mut program), None, BTreeSet::new());
     loop {
@@ -59,21 +55,22 @@ pub(super) fn check_acks_one_data_loss() -> Result<(), String> {
             Ok(line) => match line.split_once(' ') {
                 Some(("leader", leader)) => {
                     for other in ["1", "2", "3", "3001"].iter().filter(|other| **other != leader) {
-                        server.send_command(&format!("cut {leader} {other}"))?;
+                        server.commands().run(&format!("cut {leader} {other}"))?;
                     }
                     healing = Some(Instant::now() + Duration::from_secs(15));
                 }
                 Some(("lost", record)) => _ = lost.insert(record.to_string()),
                 _ => println!("  {line}"),
             },
-            Err(RecvTimeoutError::Timeout) if healing.take().is_some() => server.send_command("heal")?,
+            Err(RecvTimeoutError::Timeout) if healing.take().is_some() => _ = server.commands().run("heal")?,
             Err(RecvTimeoutError::Timeout) => return Err("the program that writes with acks=1 hangs".to_string()),
             Err(RecvTimeoutError::Disconnected) => break,
         }
     }
     let said: BTreeSet<String> = server
-        .query("describe records all")?
-        .iter()
+        .commands()
+        .run("describe records all")?
+        .lines()
         .filter_map(|line| line.split_once(" lost after ack"))
         .map(|(record, _)| record.to_string())
         .collect();

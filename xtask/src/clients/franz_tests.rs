@@ -2,8 +2,7 @@
 
 use super::languages::Language::{self, Go};
 use super::languages::install_dir;
-use super::server::{ClusterKind, ClusterProcess};
-use super::stdout_lines;
+use super::server::{ClusterKind, ClusterProcess, stdout_lines};
 use std::fs::{self, File};
 use std::io::Write;
 use std::process::{Command, Stdio};

@@ -1,8 +1,9 @@
 //! `cargo xtask clients --page`: injects faults through the page while a sample shop (a Java checkout and a Python billing service) uses
 //! the cluster.
 
-use super::languages::Language::{self, Java, Python};
-use super::languages::install_dir;
+use super::languages::Language::{Java, Python};
+use super::languages::{self, install_dir};
+use super::list::NEWEST_JAVA_CLIENT;
 use super::server::{ClusterProcess, stdout_lines};
 use crate::driver::{Browser, Options};
 use crate::test;
@@ -36,7 +37,7 @@ struct Shop {
 
 impl Shop {
     fn open(server: &ClusterProcess, orders: u32) -> Result<Shop, String> {
-        let mut checkout = Java.command(&Java.source_dir().join("Checkout.java").display().to_string());
+        let mut checkout = Java(NEWEST_JAVA_CLIENT).command("Checkout");
         let checkout = checkout.args([&server.bootstrap, &orders.to_string()]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let checkout = checkout.map_err(|e| format!("Checkout.java: {e}"))?;
         let billing = Python.command("billing.py").arg(&server.bootstrap).spawn().map_err(|e| format!("billing.py: {e}"))?;
@@ -61,10 +62,8 @@ impl Drop for Shop {
 }
 
 pub(super) fn run() -> Result<(), String> {
-    Language::check_prerequisites(&[Java, Python])?;
     test::ensure_browser()?;
-    Java.install()?;
-    Python.install()?;
+    languages::install(&[(Java(NEWEST_JAVA_CLIENT), "Checkout"), (Python, "billing.py")])?;
     test_broker_failure()?;
     measure()
 }

@@ -3,7 +3,7 @@
 use super::languages::{go_command, install_dir};
 use crate::{build, needs};
 use std::fs::{self, File};
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -26,6 +26,10 @@ pub(super) struct ClusterProcess {
     process: Child,
     said: Receiver<String>,
     pub(super) bootstrap: String,
+    /// The addresses of all brokers of a simulated cluster, for clients that connect while the first broker is down.
+    pub(super) all_addresses: String,
+    /// The address of a simulated cluster's page, which also takes commands.
+    page_address: String,
     /// How long the cluster took to start.
     pub(super) startup_time: Duration,
 }
@@ -34,6 +38,30 @@ impl Drop for ClusterProcess {
     fn drop(&mut self) {
         _ = self.process.kill();
         _ = self.process.wait();
+    }
+}
+
+/// Sends commands to a simulated cluster over HTTP. Unlike the process, it can be shared between threads.
+pub(super) struct Commands {
+    address: String,
+}
+
+impl Commands {
+    /// Runs a command, and returns its answer when it has finished.
+    pub(super) fn run(&self, command: &str) -> Result<String, String> {
+        let post = || -> std::io::Result<String> {
+            let (mut stream, mut response) = (TcpStream::connect(&self.address)?, String::new());
+            stream.set_read_timeout(Some(super::OUTPUT_TIMEOUT))?;
+            let request = format!("POST /command HTTP/1.0\r\nHost: {}\r\nContent-Length: {}\r\n\r\n{command}", self.address, command.len());
+            stream.write_all(request.as_bytes())?;
+            stream.read_to_string(&mut response)?;
+            Ok(response)
+        };
+        let response = post().map_err(|e| format!("sending `{command}` to the server: {e}"))?;
+        match response.split_once("\r\n\r\n") {
+            Some((head, answer)) if head.split(' ').nth(1) == Some("200") => Ok(answer.to_string()),
+            _ => Err(format!("the server refused `{command}`: {response}")),
+        }
     }
 }
 
@@ -47,6 +75,13 @@ pub(super) fn stdout_lines(process: &mut Child) -> Receiver<String> {
 }
 
 impl ClusterProcess {
+    fn new(command: &mut Command) -> Result<ClusterProcess, String> {
+        let mut process = command.spawn().map_err(|e| format!("{:?}: {e}", command.get_program()))?;
+        let (program, said) = (command.get_program().into(), stdout_lines(&mut process));
+        let [bootstrap, all_addresses, page_address] = Default::default();
+        Ok(ClusterProcess { program, process, said, bootstrap, all_addresses, page_address, startup_time: Duration::ZERO })
+    }
+
     pub(super) fn start(cluster: ClusterKind) -> Result<ClusterProcess, String> {
         match cluster {
             ClusterKind::Playground => ClusterProcess::start_simulated(build::TEST_PROFILE, &[]),
@@ -62,50 +97,50 @@ impl ClusterProcess {
             Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]),
         )?;
         let folder = build::profile_dir(profile);
-        let mut playground = Command::new(build::target_dir().join(folder).join("kafka-playground"));
-        ClusterProcess::spawn_and_read_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
+        ClusterProcess::serve(&build::target_dir().join(folder).join("kafka-playground"), arguments)
+    }
+
+    /// Starts the simulated cluster with a scenario. `name` names the scenario's file.
+    pub(super) fn start_scenario(name: &str, scenario: &str) -> Result<ClusterProcess, String> {
+        let file = install_dir().join(format!("{name}.txt"));
+        fs::create_dir_all(install_dir()).and_then(|()| fs::write(&file, scenario)).map_err(|e| format!("{}: {e}", file.display()))?;
+        ClusterProcess::start_simulated(build::TEST_PROFILE, &[&file.display().to_string()])
     }
 
     /// Builds the binary with the page embedded, and starts it with a scenario. Returns the process and the page's URL.
     pub(super) fn start_with_page(scenario: &Path) -> Result<(ClusterProcess, String), String> {
         build::build_site(&build::quick_site_dir(), build::QUICK_PROFILE, build::TEST_PROFILE)?;
         let program = build::build_binary_with_page(&build::quick_site_dir(), build::TEST_PROFILE)?;
-        let server =
-            ClusterProcess::spawn_and_read_address(Command::new(program).args(["serve", "--port", "0", "--page", "0"]).arg(scenario))?;
-        let said = server.said.recv_timeout(Duration::from_secs(10)).unwrap_or_default();
-        let page = said.strip_prefix("page=").ok_or_else(|| format!("found {said:?}, expected page=…"))?;
-        Ok((server, page.to_string()))
+        let server = ClusterProcess::serve(&program, &[&scenario.display().to_string()])?;
+        let page = format!("http://{}", server.page_address);
+        Ok((server, page))
+    }
+
+    fn serve(program: &Path, arguments: &[&str]) -> Result<ClusterProcess, String> {
+        let mut command = Command::new(program);
+        let mut server = ClusterProcess::spawn_and_read_address(command.args(["serve", "--port", "0", "--page", "0"]).args(arguments))?;
+        server.page_address = server.read_after("page=http://")?;
+        server.all_addresses = server.read_after("the other addresses too: ")?;
+        Ok(server)
     }
 
     fn spawn_and_read_address(command: &mut Command) -> Result<ClusterProcess, String> {
         let start = Instant::now();
-        // The simulated cluster takes commands from its standard input.
-        let process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
-        let mut process = process.map_err(|e| format!("{:?}: {e}", command.get_program()))?;
-        let program = command.get_program().into();
-        let mut server =
-            ClusterProcess { program, said: stdout_lines(&mut process), process, bootstrap: String::new(), startup_time: Duration::ZERO };
-        while let Ok(line) = server.said.recv_timeout(Duration::from_secs(10)) {
-            if let Some(address) = line.strip_prefix("bootstrap.servers=") {
-                (server.bootstrap, server.startup_time) = (address.to_string(), start.elapsed());
-                return Ok(server);
-            }
-        }
-        Err(format!("{:?} did not print bootstrap.servers=… within 10 s", command.get_program()))
+        let mut server = ClusterProcess::new(command.stdin(Stdio::piped()).stdout(Stdio::piped()))?;
+        (server.bootstrap, server.startup_time) = (server.read_after("bootstrap.servers=")?, start.elapsed());
+        Ok(server)
     }
 
-    /// Sends a command to the simulated cluster.
-    pub(super) fn send_command(&mut self, command: &str) -> Result<(), String> {
-        let input = self.process.stdin.as_mut().ok_or("the server's stdin is not piped")?;
-        writeln!(input, "{command}").map_err(|e| format!("sending {command:?} to the server: {e}"))
+    /// Skips the process's output up to `marker`, and returns the rest of that line.
+    fn read_after(&self, marker: &str) -> Result<String, String> {
+        let mut lines = std::iter::from_fn(|| self.said.recv_timeout(Duration::from_secs(10)).ok());
+        let rest = lines.find_map(|line| line.split_once(marker).map(|(_, rest)| rest.to_string()));
+        rest.ok_or_else(|| format!("{} did not print {marker:?} within 10 s", self.program.display()))
     }
 
-    /// Sends a command to the simulated cluster, and returns the lines of its answer.
-    pub(super) fn query(&mut self, command: &str) -> Result<Vec<String>, String> {
-        let answer = |server: &ClusterProcess| std::iter::from_fn(|| server.said.recv_timeout(Duration::from_secs(1)).ok()).collect();
-        let _: Vec<String> = answer(self);
-        self.send_command(command)?;
-        Ok(answer(self))
+    /// The handle that sends commands to the simulated cluster.
+    pub(super) fn commands(&self) -> Commands {
+        Commands { address: self.page_address.clone() }
     }
 
     /// Stops the simulated cluster with SIGINT, so that it finishes its recording. Returns the binary's path.
@@ -147,9 +182,9 @@ impl ClusterProcess {
         let log = File::create(data.join("broker.log")).map_err(|e| e.to_string())?;
         let mut java = Command::new("java");
         java.args(["-Xmx1G", "-Xms1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-cp", &classes, "kafka.Kafka"]).arg(&properties);
-        let process = java.stdout(log).stderr(Stdio::null()).spawn().map_err(|e| format!("java: {e}"))?;
         let start = Instant::now();
-        let mut server = ClusterProcess { program: "java".into(), process, said: channel().1, bootstrap, startup_time: Duration::ZERO };
+        let mut server = ClusterProcess::new(java.stdout(log).stderr(Stdio::null()))?;
+        server.bootstrap = bootstrap;
         while TcpStream::connect(&server.bootstrap).is_err() {
             if start.elapsed() > Duration::from_secs(60) {
                 return Err(format!("the broker did not listen within 60 s; see its log in {}", data.display()));

@@ -1,13 +1,12 @@
 //! `cargo xtask clients --speed`: measures librdkafka's throughput against the simulated cluster, kfake and a real broker.
 
-use super::languages::Language::{Java, Python};
+use super::languages::{self, Language::Python};
 use super::server::{ClusterKind, ClusterProcess};
 use std::collections::BTreeMap;
 
 /// Measures one cluster after the other, and prints a table.
 pub(super) fn run() -> Result<(), String> {
-    Java.install()?;
-    Python.install()?;
+    languages::install(&[(Python, "speed.py")])?;
     let mut rows: BTreeMap<usize, (String, Vec<String>)> = BTreeMap::new();
     for cluster in [ClusterKind::Playground, ClusterKind::Kfake, ClusterKind::Kafka] {
         let server = if cluster == ClusterKind::Playground {

@@ -37,7 +37,7 @@ func client(options ...kgo.Opt) *kgo.Client {
 }
 
 func common() []kgo.Opt {
-	return []kgo.Opt{kgo.SeedBrokers(Bootstrap()), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted())}
+	return []kgo.Opt{kgo.SeedBrokers(Brokers()...), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted())}
 }
 
 // member copies records from one topic to the next for the given lifetime. The next member with the same name continues the work.

@@ -14,7 +14,7 @@ import (
 )
 
 func client(options ...kgo.Opt) *kgo.Client {
-	return Get(kgo.NewClient(append(options, kgo.SeedBrokers(Bootstrap()), kgo.ClientID("payments"))...))
+	return Get(kgo.NewClient(append(options, kgo.SeedBrokers(Brokers()...), kgo.ClientID("payments"))...))
 }
 
 func main() {

@@ -17,7 +17,7 @@ import (
 
 var (
 	ctx    = context.Background()
-	common = []kgo.Opt{kgo.SeedBrokers(Bootstrap()), kgo.ClientID("franz-go"), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
+	common = []kgo.Opt{kgo.SeedBrokers(Brokers()...), kgo.ClientID("franz-go"), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
 		kgo.MetadataMinAge(50 * time.Millisecond)}
 	admin = kadm.NewClient(client())
 )
@@ -234,8 +234,26 @@ func offsets() string {
 	return "found by timestamp, deleted records"
 }
 
+func runThroughFaults(topic string) {
+	consumer := client(kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic))
+	go func() {
+		for {
+			fetches := consumer.PollFetches(ctx)
+			fetches.EachError(func(_ string, _ int32, err error) { ReportError(err) })
+			fetches.EachRecord(func(record *kgo.Record) { fmt.Println("read", record.Partition, string(record.Value), record.Offset) })
+		}
+	}()
+	producer := client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	ForEachNumber(func(number string) {
+		for partition := range Partitions {
+			record := &kgo.Record{Topic: topic, Partition: int32(partition), Value: []byte(number)}
+			producer.Produce(ctx, record, func(_ *kgo.Record, err error) { ReportSent(partition, number, err) })
+		}
+	})
+}
+
 func main() {
-	Run("franz-go "+Version("github.com/twmb/franz-go"), Steps{
+	Run("franz-go "+Version("github.com/twmb/franz-go"), runThroughFaults, Steps{
 		{"topics", topics},
 		{"configs", configs},
 		{"idempotent", idempotent},

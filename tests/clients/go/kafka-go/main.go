@@ -14,7 +14,7 @@ import (
 
 var (
 	ctx   = context.Background()
-	admin = kafka.Client{Addr: kafka.TCP(Bootstrap()), Transport: &kafka.Transport{ClientID: "kafka-go", MetadataTTL: 100 * time.Millisecond}}
+	admin = kafka.Client{Addr: kafka.TCP(Brokers()...), Transport: &kafka.Transport{ClientID: "kafka-go", MetadataTTL: 100 * time.Millisecond}}
 )
 
 func newTopic() string {
@@ -83,7 +83,7 @@ func read(readers ...*kafka.Reader) (records []Record) {
 func readAll(topic string) []Record {
 	var readers []*kafka.Reader
 	for partition := range 3 {
-		reader := kafka.NewReader(kafka.ReaderConfig{Brokers: []string{Bootstrap()}, Topic: topic, Partition: partition, MaxWait: 100 * time.Millisecond})
+		reader := kafka.NewReader(kafka.ReaderConfig{Brokers: Brokers(), Topic: topic, Partition: partition, MaxWait: 100 * time.Millisecond})
 		defer reader.Close()
 		readers = append(readers, reader)
 	}
@@ -128,7 +128,7 @@ func compressed() string {
 func classicGroup() string {
 	topic, group := newTopic(), NewName("kafka-go")
 	join := func() *kafka.Reader {
-		return kafka.NewReader(kafka.ReaderConfig{Brokers: []string{Bootstrap()}, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset,
+		return kafka.NewReader(kafka.ReaderConfig{Brokers: Brokers(), GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset,
 			MaxWait: 100 * time.Millisecond, HeartbeatInterval: 500 * time.Millisecond, CommitInterval: 10 * time.Millisecond})
 	}
 	one, other := join(), join()
@@ -182,8 +182,35 @@ func offsets() string {
 	return "found by timestamp"
 }
 
+// runThroughFaults raises the numbers of attempts, because the defaults give up before a dead leader is replaced.
+func runThroughFaults(topic string) {
+	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: Brokers(), Topic: topic, GroupID: topic, MaxWait: 500 * time.Millisecond,
+		CommitInterval: time.Second, MaxAttempts: 60, SessionTimeout: 6 * time.Second, HeartbeatInterval: time.Second})
+	go func() {
+		for {
+			if message, err := reader.ReadMessage(ctx); err != nil {
+				ReportError(err)
+			} else {
+				fmt.Println("read", message.Partition, string(message.Value), message.Offset)
+			}
+		}
+	}()
+	writer := newWriter(topic, kafka.BalancerFunc(func(message kafka.Message, _ ...int) int { return int(message.Key[0]) }))
+	writer.MaxAttempts = 60
+	ForEachNumber(func(number string) {
+		var messages []kafka.Message
+		for partition := range byte(Partitions) {
+			messages = append(messages, kafka.Message{Key: []byte{partition}, Value: []byte(number)})
+		}
+		err := writer.WriteMessages(ctx, messages...)
+		for partition := range Partitions {
+			ReportSent(partition, number, err)
+		}
+	})
+}
+
 func main() {
-	Run("kafka-go "+Version("github.com/segmentio/kafka-go"), Steps{
+	Run("kafka-go "+Version("github.com/segmentio/kafka-go"), runThroughFaults, Steps{
 		{"topics", topics},
 		{"configs", configs},
 		{"compressed", compressed},

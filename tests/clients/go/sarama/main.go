@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	brokers = []string{Bootstrap()}
+	brokers = Brokers()
 	admin   = Get(sarama.NewClusterAdmin(brokers, config()))
 )
 
@@ -253,8 +253,36 @@ func offsets() string {
 	return "found by timestamp, deleted records"
 }
 
+func runThroughFaults(topic string) {
+	messages, assigned := make(chan *sarama.ConsumerMessage), make(chan int)
+	join(topic, topic, messages, assigned)
+	go func() {
+		for {
+			select {
+			case message := <-messages:
+				fmt.Println("read", message.Partition, string(message.Value), message.Offset)
+			case <-assigned:
+			}
+		}
+	}()
+	config := exactlyOnce()
+	config.Producer.Partitioner = sarama.NewManualPartitioner
+	config.Producer.Retry.Max = 300 // The default gives up after 300 ms, before a dead leader is replaced.
+	producer := Get(sarama.NewSyncProducer(brokers, config))
+	ForEachNumber(func(number string) {
+		var messages []*sarama.ProducerMessage
+		for partition := range int32(Partitions) {
+			messages = append(messages, &sarama.ProducerMessage{Topic: topic, Partition: partition, Value: sarama.StringEncoder(number)})
+		}
+		err := producer.SendMessages(messages)
+		for partition := range Partitions {
+			ReportSent(partition, number, err)
+		}
+	})
+}
+
 func main() {
-	Run("Sarama "+Version("github.com/IBM/sarama"), Steps{
+	Run("Sarama "+Version("github.com/IBM/sarama"), runThroughFaults, Steps{
 		{"topics", topics},
 		{"configs", configs},
 		{"idempotent", idempotent},

@@ -1,7 +1,8 @@
-// Package steps has the shared helpers of the Go client tests: the test records, and a runner that prints one line per step.
+// Package steps has the shared helpers of the Go client tests: the test records, and the lines that tests/clients/README.md describes.
 package steps
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"math/rand/v2"
@@ -25,8 +26,8 @@ var Records = func() (records []Record) {
 // HourAgo is a past timestamp that is still within the retention period.
 var HourAgo = time.Now().Add(-time.Hour).Truncate(time.Second)
 
-// Bootstrap is the address of a broker.
-func Bootstrap() string { return os.Args[1] }
+// Brokers returns the bootstrap addresses.
+func Brokers() []string { return strings.Split(os.Args[1], ",") }
 
 // NewName returns a name that no earlier run has used on this cluster.
 func NewName(of string) string { return fmt.Sprintf("%s-%08x", of, rand.Uint32()) }
@@ -74,22 +75,45 @@ type Steps []struct {
 	Run  func() string
 }
 
-// Run runs every step, even if an earlier one fails.
-func Run(client string, steps Steps) {
+// Partitions is the number of partitions of the topic that is used during the faults.
+const Partitions = 12
+
+// ForEachNumber calls send with each number of the standard input.
+func ForEachNumber(send func(number string)) {
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		send(input.Text())
+	}
+}
+
+// ReportError prints an error that the application would have to handle.
+func ReportError(err error) { fmt.Println("error", strings.ReplaceAll(err.Error(), "\n", " ")) }
+
+// ReportSent prints the outcome of a write.
+func ReportSent(partition int, number string, err error) {
+	if err != nil {
+		ReportError(err)
+	} else {
+		fmt.Println("acked", partition, number)
+	}
+}
+
+// Run calls runThroughFaults if there is a topic for it, and otherwise every step.
+func Run(client string, runThroughFaults func(topic string), steps Steps) {
 	fmt.Println("client", client)
-	status := 0
+	if len(os.Args) > 2 {
+		runThroughFaults(os.Args[2])
+		return
+	}
 	for _, step := range steps {
 		func() {
 			defer func() {
 				if why := recover(); why != nil {
-					status = 1
 					fmt.Println("failed", step.Name, strings.ReplaceAll(fmt.Sprint(why), "\n", " "))
 				}
 			}()
 			fmt.Println("ok", step.Name, step.Run())
 		}()
 	}
-	os.Exit(status)
 }
 
 // Version returns the version of a module that this program is built with.

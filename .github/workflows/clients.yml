@@ -1,0 +1,32 @@
+# Tests every client once a week. `.ci/run` tests only a part of them, to stay fast.
+name: Clients
+on:
+  schedule:
+    - cron: "17 4 * * 1"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  clients:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        option: ["--all", "--failures"]
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "17" }
+      - uses: actions/setup-python@v6
+        with: { python-version: "3.11" }
+      - uses: actions/setup-node@v6
+        with: { node-version: "20" }
+      - uses: actions/setup-go@v6
+        with: { go-version-file: tests/clients/go/go.mod, cache: false }
+      - run: cargo xtask clients ${{ matrix.option }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs${{ matrix.option }}
+          path: target/clients/*.log
