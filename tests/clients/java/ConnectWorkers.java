@@ -65,8 +65,8 @@ public class ConnectWorkers extends Steps {
             var records = new ArrayList<SourceRecord>();
             next.replaceAll((partition, number) -> {
                 for (; number < available.get(partition); number++) {
-                    records.add(new SourceRecord(
-                        Map.of("partition", partition), Map.of("number", number), faultTopic, partition, Schema.STRING_SCHEMA, "" + number));
+                    records.add(new SourceRecord(Map.of("partition", partition), Map.of("number", number),
+                        faultTopic, partition, Schema.STRING_SCHEMA, "" + number));
                 }
                 return number;
             });
@@ -85,7 +85,7 @@ public class ConnectWorkers extends Steps {
         @Override public void start(Map<String, String> config) { }
         @Override public void stop() { }
         @Override public Class<? extends Task> taskClass() { return NumberReader.class; }
-        @Override public List<Map<String, String>> taskConfigs(int tasks) { return Collections.nCopies(tasks, Map.of("topics", faultTopic)); }
+        @Override public List<Map<String, String>> taskConfigs(int n) { return Collections.nCopies(n, Map.of("topics", faultTopic)); }
     }
 
     public static class NumberReader extends SinkTask {

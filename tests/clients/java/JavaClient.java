@@ -125,7 +125,8 @@ class JavaClient extends Steps {
         String target = newTopic();
         String group = newName();
         write(source);
-        try (var consumer = join(group, source, "classic"); var producer = new KafkaProducer<String, String>(config("transactional.id", group))) {
+        try (var consumer = join(group, source, "classic");
+            var producer = new KafkaProducer<String, String>(config("transactional.id", group))) {
             check(consumer::poll);
             var offsets = new HashMap<TopicPartition, OffsetAndMetadata>();
             consumer.assignment().forEach(partition -> offsets.put(partition, new OffsetAndMetadata(consumer.position(partition))));

@@ -217,8 +217,8 @@ public class KafkaTools extends Steps {
                 }
             }
         });
-        String consumer = "--bootstrap-server " + bootstrap + " --verbose --group-protocol consumer --group-id kafka-tools --topic " + faultTopic;
-        new Thread(() -> VerifiableConsumer.main(consumer.split(" "))).start();
+        String options = "--bootstrap-server " + bootstrap + " --verbose --group-protocol consumer --group-id tools --topic " + faultTopic;
+        new Thread(() -> VerifiableConsumer.main(options.split(" "))).start();
         var client = new KafkaProducer<String, String>(config("partitioner.class", KeyIsPartition.class));
         var producer = new VerifiableProducer(client, faultTopic, -1, -1, null, null, null);
         forEachRecord((partition, number) -> producer.send(partition.toString(), number));

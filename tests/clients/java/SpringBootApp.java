@@ -36,8 +36,8 @@ public class SpringBootApp extends Steps {
             "--spring.kafka.bootstrap-servers=" + bootstrap, "--spring.kafka.consumer.auto-offset-reset=earliest", "--topic=" + faultTopic);
         @SuppressWarnings("unchecked")
         KafkaTemplate<String, String> template = context.getBean(KafkaTemplate.class);
-        String springKafka = KafkaTemplate.class.getPackage().getImplementationVersion();
-        print("client Spring Boot", SpringBootVersion.getVersion(), "(spring-kafka " + springKafka + ", Java client " + kafkaVersion() + ")");
+        String library = KafkaTemplate.class.getPackage().getImplementationVersion();
+        print("client Spring Boot %s (spring-kafka %s, Java client %s)".formatted(SpringBootVersion.getVersion(), library, kafkaVersion()));
         forEachRecord((partition, number) ->
             template.send(faultTopic, partition, null, number).whenComplete((stored, failure) -> onSent(partition, number, failure)));
     }

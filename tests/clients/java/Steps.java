@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Scanner;
+import java.util.StringJoiner;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
@@ -32,7 +33,7 @@ class Steps {
     }
 
     static void print(Object... words) {
-        var line = new java.util.StringJoiner(" ");
+        var line = new StringJoiner(" ");
         for (Object word : words) {
             line.add(String.valueOf(word).replace('\n', ' '));
         }
@@ -111,7 +112,7 @@ class Steps {
     /** Writes the numbers of the standard input with an idempotent producer. */
     static void produceInput() {
         var producer = new KafkaProducer<String, String>(config());
-        forEachRecord((partition, number) ->
-            producer.send(new ProducerRecord<>(faultTopic, partition, null, number), (stored, failure) -> onSent(partition, number, failure)));
+        forEachRecord((partition, number) -> producer.send(
+            new ProducerRecord<>(faultTopic, partition, null, number), (stored, failure) -> onSent(partition, number, failure)));
     }
 }

@@ -152,8 +152,10 @@ async function runThroughFaults(topic) {
   consumer.on(consumer.events.CRASH, ({ payload }) => (payload.restart ? console.error(payload.error) : reportError(payload.error)));
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
-  await consumer.run({ eachMessage: async ({ partition, message }) => console.log(`read ${partition} ${message.value} ${message.offset}`) });
-  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, idempotent: true, retry: { ...retry, retries: 60 } });
+  const eachMessage = async ({ partition, message }) => console.log(`read ${partition} ${message.value} ${message.offset}`);
+  await consumer.run({ eachMessage });
+  const createPartitioner = Partitioners.DefaultPartitioner;
+  const producer = kafka.producer({ createPartitioner, idempotent: true, retry: { ...retry, retries: 60 } });
   await producer.connect();
   // One send() per partition. When a send() to several partitions is retried, KafkaJS skips the brokers that have already responded. It
   // silently drops the messages of a partition that has moved to one of them.

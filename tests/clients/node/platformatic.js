@@ -204,7 +204,7 @@ async function consumeForever(topic) {
 
 /**
  * Replaces the producer or the consumer after each error, because this client doesn't follow a leader that moves. It retries only at the
- * old leader, can't parse the tagged field that names the new one (KIP-951), and throws from its callbacks when a broker leaves the metadata.
+ * old leader, can't parse the tagged field that names the new one (KIP-951), and throws from its callbacks when a broker is down.
  */
 async function runThroughFaults(topic) {
   process.removeAllListeners("uncaughtException").on("uncaughtException", console.error);

@@ -9,9 +9,11 @@ use std::sync::mpsc::TryRecvError;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The short session timeout only saves time. The slow replication keeps records in flight, so that a fault forces clients to retry.
+/// The short session timeout and the small internal topics only save time. The slow replication keeps records in flight, so that a fault
+/// forces clients to retry.
 const CLUSTER: &str = "\
-cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 auto.leader.rebalance.enable=false
+cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500 auto.leader.rebalance.enable=false \
+  offsets.topic.num.partitions=12 transaction.state.log.num.partitions=12
 slow 1 2 latency=15ms
 slow 1 3 latency=15ms
 slow 2 3 latency=15ms

@@ -81,6 +81,9 @@ impl Language {
                 install_if_changed(&[from.join("pom.xml")], &to.join("installed.xml"), || {
                     fetch_jars(artifact, &from.join("pom.xml"), &to)
                 })?;
+                // A JVM that is killed leaves native libraries and state stores in its temporary folder.
+                _ = fs::remove_dir_all(to.join("tmp"));
+                fs::create_dir(to.join("tmp")).map_err(|e| format!("{}: {e}", to.display()))?;
                 let sources = [from.join(format!("{program}.java")), from.join("Steps.java")];
                 install_if_changed(&sources, &to.join(format!("{program}.compiled")), || {
                     let mut javac = Command::new("javac");
@@ -124,6 +127,7 @@ impl Language {
         match self {
             Java(_) => {
                 command = Command::new("java");
+                command.arg(format!("-Djava.io.tmpdir={}", installed.join("tmp").display()));
                 command.args(["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp"]);
                 command.arg(format!("{0}:{0}/*", installed.display())).arg(program);
             }
