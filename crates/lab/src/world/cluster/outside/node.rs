@@ -90,6 +90,8 @@ pub struct OutsideRead {
     pub next: Option<i64>,
     /// Why the latest fetch failed, if it did.
     pub failure: Option<OutsideFailure>,
+    /// The time at which the latest fetch succeeded. `None` while the fetch is pending, and if it failed.
+    pub answered_at: Option<Micros>,
 }
 
 impl OutsideNode {
@@ -131,7 +133,7 @@ impl OutsideNode {
                     if read.next.is_none() {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
-                    *read = OutsideRead { next: Some(offset), failure: None };
+                    *read = OutsideRead { next: Some(offset), failure: None, answered_at: None };
                 }
                 return told;
             }
@@ -186,7 +188,7 @@ impl OutsideNode {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.on_produce_response(now, batches, produced),
             (Request::Produce { .. }, Response::Error(error)) => _ = self.on_request_failed(request, OutsideFailure::Refused(*error)),
-            (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(fetched),
+            (Request::Fetch(_), Response::Fetch(fetched)) => self.on_fetch_response(now, fetched),
             (Request::Group(request), Response::Group(response)) => return self.on_group_response(request, response),
             (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
                 if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response
@@ -262,10 +264,11 @@ impl OutsideNode {
         }
     }
 
-    fn on_fetch_response(&mut self, fetched: &[FetchedPartition]) {
+    fn on_fetch_response(&mut self, now: Micros, fetched: &[FetchedPartition]) {
         for got in fetched {
             let Some(read) = self.reads.get_mut(&got.partition) else { continue };
             read.failure = Some(got.error).filter(|error| !error.is_none()).map(OutsideFailure::Refused);
+            read.answered_at = read.failure.is_none().then_some(now);
             if let Some(last) = got.batches.last() {
                 read.next = read.next.max(Some(last.next_offset()));
             }
