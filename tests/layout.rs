@@ -75,6 +75,7 @@ fn nothing_overlaps_at_any_size() {
                         outside: clients / 2,
                         groups: vec![vec![2; clients], vec![4]],
                         ungrouped: vec![1; clients / 2],
+                        ..SceneCounts::default()
                     };
                     let layout = Layout::new(LayoutInput { mode: fold, size: (w, h), counts: counts.clone() });
                     let label = format!("{fold:?} {w}x{h} {counts:?}");

@@ -5,6 +5,7 @@ mod grammar;
 mod incident;
 mod inside;
 mod inside_groups;
+mod large_application;
 mod layout;
 mod narration;
 mod outside_cards;

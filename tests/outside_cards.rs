@@ -17,6 +17,7 @@ use kafka_playground::scene::timeline::{TimelineBuilder, TimelineInput, Timeline
 use kafka_playground::scene::view::{AckView, ClusterView, OutcomeView, RequestFailure};
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
 use kafka_playground::text::{self, Lang};
+use kafka_playground::world::command::{Command, NodeName};
 
 /// A Java producer writes with acks=all and a consumer reads with librdkafka. Broker 1 is killed at 0:10.4 and fenced at 0:16.5.
 const KILLED: &str = include_str!("clients/killed.txt");
@@ -64,6 +65,17 @@ fn a_card_names_a_broken_connection_as_the_programs_own_log_does() {
     );
     let failed = cluster.groups[0].members[0].positions.iter().find_map(|position| position.failed.clone());
     assert_eq!(failed, Some(RequestFailure::Error("_TRANSPORT".into())));
+}
+
+// Why: a member keeps fetching while its group has no coordinator, so its card must not say that it reads nothing.
+#[test]
+fn a_member_keeps_its_partitions_while_the_coordinator_is_down() {
+    let mut player = open();
+    let coordinator = view_at(&mut player, 9 * SECOND).groups[0].coordinator.expect("a coordinator");
+    let mut world = player.lab.world().clone();
+    world.apply(&Command::Kill { node: NodeName::Node(coordinator) }).expect("a running broker");
+    let cluster = build_cluster_view(&world, &SceneHistory::default(), &ViewOptions::default());
+    assert_eq!((cluster.groups[0].state, cluster.groups[0].members[0].positions.len()), (None, 2));
 }
 
 // Why: if the card showed an error name that the client never logs, users would search their logs for it and find nothing.
@@ -142,7 +154,7 @@ fn many_short_lived_clients_leave_room() {
         server.request(number, 1, produce(-1, &["a"]));
     }
     let cluster = build_cluster_view(&server.world, &SceneHistory::default(), &ViewOptions::default());
-    assert_eq!((cluster.outside.len(), cluster.more_outside), (4, 10));
+    assert_eq!((cluster.outside.len(), cluster.more_outside), (5, 9));
 }
 
 // Why: many libraries give all their clients the same default name, so a producer and a consumer often share a name.

@@ -101,7 +101,7 @@ fn labels_in_flight_cover_no_row() {
             let at = Rect::new(label.at.x, label.at.y - 10.0, label.width, 20.0);
             assert!(layout.rows.iter().all(|row| !row.overlaps(&at)), "{label:?}");
             assert!(at.right() <= layout.rack.right(), "{label:?} leaves the rack");
-            assert!(label.text.contains("…-"), "{label:?}");
+            assert!(label.text.contains('…') && label.text.contains("-v2-"), "{label:?}");
             seen += 1;
         }
     }

@@ -1,7 +1,7 @@
 //! The user's actions: `Act` is the single enum that every control sends up to the root component.
 
 use kafka_playground::incident::InputFile;
-use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::what_if::BrokerFailure;
@@ -432,6 +432,8 @@ pub(crate) enum Act {
     Metrics,
     /// Adds or removes a chart.
     Metric(Metric),
+    /// Sets the topics that the scene draws. `None` returns to the automatic choice.
+    PickTopics(Option<Rc<[Topic]>>),
     Select(Option<Selected>),
     /// Selects an item in the twin that is shown side by side with this run.
     SelectInTwin(Selected),

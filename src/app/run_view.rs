@@ -21,6 +21,7 @@ use crate::app::timeline::{self, ExpandedSections, is_waiting_for_clients, pendi
 use crate::app::ui::Ui;
 use crate::app::ui::open::OpenPanels;
 use crate::app::ui::settings::Settings;
+use kafka_playground::kafka::record::Topic;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::{RunReview, promises};
@@ -50,6 +51,8 @@ pub(crate) struct RunView {
     pub(crate) timeline: timeline::TimelineState,
     pub(crate) narration: Narration,
     pub(crate) selected: Option<Selected>,
+    /// The topics that the user has picked for the scene, or `None` for the automatic choice.
+    pub(crate) picked_topics: Option<Rc<[Topic]>>,
     /// The chain of causes for the selected item.
     pub(crate) why: CauseChain,
     pub(crate) inside: inside::InsideState,
@@ -108,6 +111,7 @@ impl RunView {
             timeline: timeline::TimelineState::default(),
             narration: Narration::default(),
             selected: None,
+            picked_topics: None,
             why: CauseChain::default(),
             inside: inside::InsideState::default(),
             space_time: space_time::SpaceTimeState::default(),
@@ -166,7 +170,12 @@ impl RunView {
         // An embedded page on a slide uses the wide layout at any size, and the scene is scaled down.
         let is_slide = is_embedded && matches_media("(orientation: landscape)");
         let fold = if is_slide { LayoutMode::Wide } else { LayoutMode::for_window_width(window) };
-        self.scene.refresh(&player.lab, fold, ViewOptions { record, ports: session.ports(), ..ViewOptions::default() });
+        let picked_topics = self.picked_topics.clone();
+        self.scene.refresh(
+            &player.lab,
+            fold,
+            ViewOptions { record, ports: session.ports(), topics_fit: Some(fold), picked_topics, ..ViewOptions::default() },
+        );
         if !self.is_hidden(open) {
             self.last_visible = (self.scene.view.clone(), self.scene.layout.clone());
         }

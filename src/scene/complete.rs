@@ -47,9 +47,7 @@ fn candidates(before: &str, cluster: &ClusterView) -> Vec<String> {
     let topics = || cluster.topics.iter().map(|topic| topic.name.to_string());
     let brokers = || cluster.brokers.iter().map(|broker| format!("broker-{}", broker.id));
     let controllers = cluster.controllers.iter().map(|controller| controller.name().to_string());
-    let producers = cluster.producers.iter().map(|producer| producer.name.to_string());
-    let outside = cluster.outside.iter().filter(|outside| cluster.consumer(outside.node).is_none()).map(|outside| outside.name.to_string());
-    let clients = producers.chain(outside).chain(cluster.consumers().map(|consumer| consumer.name.to_string()));
+    let clients = cluster.clients().map(|(_, name)| name.to_string());
     let options = |options: &[&str]| -> Vec<String> {
         let names = options.iter().map(|name| format!("{name}="));
         names.filter(|name| !before.contains(&format!(" {name}"))).collect()

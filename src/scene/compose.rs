@@ -162,8 +162,9 @@ impl NodeIndex {
         for (i, producer) in view.producers.iter().enumerate() {
             ends.insert(producer.node, Endpoint::Producer(i));
         }
-        let writers: SortedMap<NodeId, Endpoint> =
-            view.outside.iter().enumerate().map(|(i, outside)| (outside.node, Endpoint::Outside(i))).collect();
+        let writers: SortedMap<NodeId, Endpoint> = (view.outside.iter().enumerate())
+            .flat_map(|(i, card)| card.others.iter().chain([&card.node]).map(move |node| (*node, Endpoint::Outside(i))))
+            .collect();
         for (node, end) in &writers {
             ends.insert(*node, *end);
         }
@@ -171,7 +172,7 @@ impl NodeIndex {
             ends.insert(consumer.node, Endpoint::Consumer(i));
         }
         let mut columns = SortedMap::new();
-        for (i, column) in view.partitions().enumerate() {
+        for (i, column) in view.columns().enumerate() {
             columns.insert(column.partition.clone(), i);
         }
         NodeIndex { ends, writers, columns }

@@ -111,8 +111,10 @@ pub enum CardSize {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SceneCounts {
     pub brokers: usize,
-    /// The partition count of each topic.
+    /// The partition count of each topic in view.
     pub partitions: Vec<usize>,
+    /// Whether the scene has the button with which the user picks the topics in view.
+    pub has_topic_picker: bool,
     pub controllers: usize,
     pub producers: usize,
     /// The number of cards for external clients. They are placed with the producers.
@@ -122,6 +124,8 @@ pub struct SceneCounts {
     pub groups: Vec<Vec<usize>>,
     /// For each consumer without a group, the number of text lines on its card.
     pub ungrouped: Vec<usize>,
+    /// Whether the compact cards of consumers have a second line that names their topics.
+    pub names_consumed_topics: bool,
 }
 
 impl SceneCounts {
@@ -129,14 +133,27 @@ impl SceneCounts {
         let lines = |member: &ConsumerView| member.positions.len().max(1) + usize::from(member.is_outside);
         SceneCounts {
             brokers: view.brokers.len(),
-            partitions: view.topics.iter().map(|t| t.partitions.len()).collect(),
+            partitions: view.topics_in_view().map(|t| t.partitions.len()).collect(),
+            has_topic_picker: view.has_topic_picker,
             controllers: view.controllers.len(),
             producers: view.producers.len(),
             // External clients without a card of their own share one overflow card.
             outside: view.outside.len() + usize::from(view.more_outside > 0),
             groups: view.groups.iter().map(|g| g.members.iter().map(lines).collect()).collect(),
             ungrouped: view.ungrouped.iter().map(lines).collect(),
+            names_consumed_topics: view.names_consumed_topics(),
         }
+    }
+
+    /// The gap between two topics. It shrinks if the user picks many topics, so that the gaps do not take the room of the columns.
+    fn topic_gap(&self) -> f64 {
+        if self.has_topic_picker { TOPIC_GAP.min(MAX_TOTAL_TOPIC_GAP / self.partitions.len() as f64) } else { TOPIC_GAP }
+    }
+
+    /// Whether the user has picked so many topics that their names do not fit above their columns in a layout of this mode.
+    fn needs_vertical_names(&self, mode: LayoutMode) -> bool {
+        let column = typical_column_width(mode, self.partitions.len(), self.partitions.iter().sum());
+        self.has_topic_picker && self.partitions.iter().any(|partitions| column * (*partitions as f64) < MIN_TOPIC_HEADING_WIDTH)
     }
 }
 
@@ -165,14 +182,18 @@ pub struct TopicHead {
     pub bracket: Option<f64>,
     /// The position at which the topic's name starts, or `None` if there is no room for the name.
     pub text: Option<Point>,
+    /// The room for the name if it runs downwards below the columns, or `None` if it is written above them.
+    pub vertical_length: Option<f64>,
 }
 
 /// The box around the members of a consumer group, or around the consumers that have no group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupBox {
     pub rect: Rect,
-    /// The rectangle of each member's card. If the box shows only a member count, all the rectangles are the same.
+    /// The rectangle of each member's card. The members that are only counted share one rectangle.
     pub members: Vec<Rect>,
+    /// How many members have a card of their own. The others are counted.
+    pub listed: usize,
 }
 
 /// One end of a line between nodes, identified by the node's index in the view.
@@ -218,6 +239,8 @@ pub struct Layout {
     pub row_geometry: RowGeometry,
     pub columns: Vec<Column>,
     pub topics: Vec<TopicHead>,
+    /// The button with which the user picks the topics in view, if it is needed.
+    pub topic_picker: Option<Rect>,
     /// The number of record slots drawn per replica: the latest records, plus one slot for the next record.
     pub slots: usize,
     pub slot_width: f64,
@@ -236,6 +259,8 @@ pub struct Layout {
     pub outside_card: CardSize,
     /// The groups' boxes, followed by a box for consumers without a group, if there are any.
     pub groups: Vec<GroupBox>,
+    /// The place that counts the groups for which `groups` has no room, if there are any.
+    pub more_groups: Option<Rect>,
     /// How consumers are drawn.
     pub consumer_card: CardSize,
     /// The x coordinate of the dotted vertical line for control-plane traffic.
@@ -253,6 +278,13 @@ impl PartialEq for Layout {
 const FACE_WIDTH: f64 = 123.5;
 const RAIL_WIDTH: f64 = 26.5;
 const TOPIC_GAP: f64 = 12.0;
+const MAX_TOTAL_TOPIC_GAP: f64 = 96.0;
+/// The width of all columns together in the wide layout, at its design size.
+const WIDE_COLUMNS_WIDTH: f64 = 528.0;
+/// A narrower heading has room for fewer than eleven characters of a topic's name.
+const MIN_TOPIC_HEADING_WIDTH: f64 = 80.0;
+/// The least and the greatest length of topic names that run downwards.
+const VERTICAL_NAME_LENGTH: (f64, f64) = (80.0, 280.0);
 
 impl Layout {
     pub fn new(plan: LayoutInput) -> Layout {
@@ -411,13 +443,19 @@ fn rail_width(zoom: Zoom) -> f64 {
 /// The width of one column when the total width `room` is divided among all columns.
 fn column_width(room: f64, counts: &SceneCounts, most: f64) -> f64 {
     let columns: usize = counts.partitions.iter().sum();
-    let gaps = counts.partitions.len().saturating_sub(1) as f64 * TOPIC_GAP;
+    let gaps = counts.partitions.len().saturating_sub(1) as f64 * counts.topic_gap();
     if columns == 0 { most.min(room) } else { ((room - gaps) / columns as f64).min(most).max(0.05) }
+}
+
+/// The room for one column at the design size of a layout. Unlike the real width, it does not change when a panel opens.
+pub(super) fn typical_column_width(mode: LayoutMode, topics: usize, columns: usize) -> f64 {
+    let room = if mode == LayoutMode::Narrow { 230.0 } else { WIDE_COLUMNS_WIDTH };
+    (room - topics.saturating_sub(1) as f64 * TOPIC_GAP) / columns.max(1) as f64
 }
 
 fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     const BOX: (f64, f64) = (1116.0, 556.0);
-    const COLUMNS: f64 = 528.0;
+    const COLUMNS: f64 = WIDE_COLUMNS_WIDTH;
     const TOP: f64 = 76.0;
     let n = counts.brokers.max(1) as f64;
     let mut scale = (width / BOX.0).min(height / BOX.1).min(1.5);
@@ -431,7 +469,7 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
     let (w, h) = (width / scale, height / scale);
     let extra = (w - BOX.0).max(0.0);
     let columns: usize = counts.partitions.iter().sum();
-    let gaps = counts.partitions.len().saturating_sub(1) as f64 * TOPIC_GAP;
+    let gaps = counts.partitions.len().saturating_sub(1) as f64 * counts.topic_gap();
     // Once the scene has reached its maximum scale, use any extra width for more record slots per column.
     let most = if scale >= 1.5 { 132.0 + 17.0 * ((extra / columns.max(1) as f64) / 17.0).floor().min(7.0) } else { 132.0 };
     let wanted = (columns as f64 * most + gaps).max(COLUMNS);
@@ -450,10 +488,13 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         anatomy.set_pixel_height(((h - TOP - 220.0) / n).floor().clamp(2.0, 28.0));
     }
     let (least, usual) = row_gap(zoom, LayoutMode::Wide);
-    let gap = if n > 1.0 { ((h - TOP - 18.0 - n * anatomy.height) / (n - 1.0)).min(usual).max(least) } else { usual };
+    let lens_room = if zoom == Zoom::Pixels { 50.0 + 18.0 * n } else { 0.0 };
+    let spare = (h.min(BOX.1) - TOP - 18.0 - n * anatomy.height - (n - 1.0) * least - lens_room).min(VERTICAL_NAME_LENGTH.1);
+    let names = if counts.needs_vertical_names(LayoutMode::Wide) && spare >= VERTICAL_NAME_LENGTH.0 { spare } else { 0.0 };
+    let gap = if n > 1.0 { ((h - TOP - 18.0 - names - n * anatomy.height) / (n - 1.0)).min(usual).max(least) } else { usual };
     let rows = rows(218.0, TOP, rack_width, anatomy.height, gap, counts.brokers);
     let rack_bottom = rows.last().map_or(TOP + 102.0, Rect::bottom);
-    let content = (rack_bottom + 18.0).max(BOX.1.min(h));
+    let content = (rack_bottom + names + 18.0).max(BOX.1.min(h));
     let origin_y = ((h - content) / 2.0).max(0.0);
     let rack = Rect::new(218.0, TOP, rack_width, rack_bottom - TOP);
     let mut layout = Layout {
@@ -470,7 +511,8 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         ..Layout::default()
     };
     if zoom == Zoom::Pixels {
-        layout.lens = Rect::new(218.0, rack_bottom + 24.0, rack_width, (content - 10.0 - rack_bottom - 24.0).min(26.0 + 18.0 * n).max(0.0));
+        let top = rack_bottom + names + 24.0;
+        layout.lens = Rect::new(218.0, top, rack_width, (content - 10.0 - top).min(26.0 + 18.0 * n).max(0.0));
     }
     let lanes = LaneShape {
         inset: 3.0,
@@ -483,6 +525,8 @@ fn wide(width: f64, height: f64, counts: &SceneCounts) -> Layout {
         text: Some(TOP - 56.0),
     };
     layout.place_columns(218.0 + face, room, most, counts, &lanes);
+    layout.place_names_below(names);
+    layout.topic_picker = counts.has_topic_picker.then(|| Rect::new(rack.right() + 48.0, 16.0, 156.0, 30.0));
     layout.place_quorum(Rect::new(20.0, 16.0, 166.0, 44.0), 24.0, counts.controllers);
     let space = Rect::new(20.0, layout.quorum.bottom() + 16.0, 148.0, 0.0);
     layout.place_producers_beside(space, rack_bottom, content - 10.0, counts);
@@ -498,8 +542,9 @@ fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
     let rack_width = if narrow { 328.0 } else { 706.0 };
     let lines = (counts.outside + counts.producers).clamp(1, 3) as f64 - 1.0;
     // On a phone a single topic's name shares a line with the controller; several names get a line of their own.
-    let names = if counts.partitions.len() > 1 { 20.0 } else { 0.0 };
-    let top = if narrow { 128.0 + 68.0 * lines + names } else { 146.0 + 76.0 * lines };
+    let names = if counts.partitions.len() > 1 || counts.has_topic_picker { 20.0 } else { 0.0 };
+    let picker = if counts.has_topic_picker { 38.0 } else { 0.0 };
+    let top = if narrow { 128.0 + 68.0 * lines + names + picker / 4.0 } else { 146.0 + 76.0 * lines + picker };
     let usual = if narrow { 82.0 } else { 141.0 };
     let room = if narrow { 328.0 } else { 564.0 };
     let column = column_width(room, counts, usual);
@@ -564,9 +609,14 @@ fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
         }
     };
     layout.place_columns(rack_x + face, room, usual, counts, &lanes);
+    let has_vertical_names = counts.needs_vertical_names(fold) && layout.has_room_between_topics();
+    let names_below = if has_vertical_names { 180.0 } else { 0.0 };
+    layout.place_names_below(names_below);
+    let picker = if narrow { Rect::new(16.0, top - 83.0, 190.0, 28.0) } else { Rect::new(30.0, top - 104.0, 190.0, 28.0) };
+    layout.topic_picker = counts.has_topic_picker.then_some(picker);
     if narrow {
         layout.place_quorum(Rect::new(218.0, top - 56.0 - names, 126.0, 22.0), 0.0, counts.controllers);
-        if let [topic] = &mut layout.topics[..] {
+        if let ([topic], false) = (&mut layout.topics[..], counts.has_topic_picker) {
             topic.right = layout.quorum.x - 8.0;
         }
         layout.place_producers_above(Rect::new(16.0, 4.0, 328.0, 64.0), 68.0, counts);
@@ -575,13 +625,20 @@ fn portrait(fold: LayoutMode, width: f64, counts: &SceneCounts) -> Layout {
         // Shorten topic headings that the vertical control line would cross.
         let rail = layout.quorum.x + 20.0;
         for topic in layout.topics.iter_mut().filter(|topic| zoom <= Zoom::Bars && topic.left < rail && topic.right > rail) {
-            topic.right = rail - 8.0;
+            // Picked topics tend to have long names, so they get the wider side of the line.
+            match &mut topic.text {
+                Some(_) if has_vertical_names => {}
+                Some(text) if counts.has_topic_picker && topic.right - rail > rail - topic.left => {
+                    (topic.left, text.x) = (rail + 8.0, rail + 8.0)
+                }
+                _ => topic.right = rail - 8.0,
+            }
         }
         layout.place_producers_above(Rect::new(30.0, 6.0, 528.0, 68.0), 76.0, counts);
     }
-    let mut below = rack_bottom + if narrow { 14.0 } else { 16.0 };
+    let mut below = rack_bottom + names_below + if narrow { 14.0 } else { 16.0 };
     if zoom == Zoom::Pixels {
-        layout.lens = Rect::new(rack_x, rack_bottom + 16.0, rack_width, 26.0 + 18.0 * counts.brokers.min(8) as f64);
+        layout.lens = Rect::new(rack_x, rack_bottom + names_below + 16.0, rack_width, 26.0 + 18.0 * counts.brokers.min(8) as f64);
         below = layout.lens.bottom() + 16.0;
     }
     let bottom = layout.place_consumers_below(below, counts);

@@ -40,6 +40,26 @@ pub fn truncate_to_width(text: &str, face: FontFace, size: f64, room: f64) -> St
     text.chars().take_while(fits).chain(['…']).collect()
 }
 
+/// Replaces the middle of a name with an ellipsis if the name is wider than `room`. Long names tend to differ at their end, as in
+/// `…-changelog` and `…-repartition`, so the end gets most of the room.
+pub fn truncate_name(name: &str, face: FontFace, size: f64, room: f64) -> String {
+    if estimate_text_width(name, face, size) <= room {
+        return name.to_owned();
+    }
+    let mut left = room - estimate_text_width("…", face, size);
+    let (mut start, mut end, mut rest) = (String::new(), String::new(), name.chars());
+    for is_start in [true, false, true, false, false].into_iter().cycle() {
+        let Some(letter) = (if is_start { rest.next() } else { rest.next_back() }) else { break };
+        left -= advance(letter, face) * size;
+        match (left >= 0.0, is_start) {
+            (false, _) => break,
+            (true, true) => start.push(letter),
+            (true, false) => end.insert(0, letter),
+        }
+    }
+    format!("{start}…{end}")
+}
+
 /// Wraps the text at spaces into lines no wider than `room`. A word that is too wide is not split.
 pub fn wrap_to_width(text: &str, face: FontFace, size: f64, room: f64) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
@@ -61,5 +81,5 @@ pub fn wrap_to_width(text: &str, face: FontFace, size: f64, room: f64) -> Vec<St
 /// Truncates a partition's name to the width `room`. Only the topic name is shortened, because the partition number must stay readable.
 pub fn truncate_partition_name(partition: &TopicPartition, face: FontFace, size: f64, room: f64) -> String {
     let number = format!("-{}", partition.partition);
-    truncate_to_width(&partition.topic, face, size, room - estimate_text_width(&number, face, size)) + &number
+    truncate_name(&partition.topic, face, size, room - estimate_text_width(&number, face, size)) + &number
 }

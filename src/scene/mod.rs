@@ -14,8 +14,9 @@ pub mod layout;
 pub mod measure;
 pub mod memory;
 pub mod metrics;
+pub mod names;
 pub mod narrator;
-mod outside;
+pub mod outside;
 pub mod pacer;
 pub mod path;
 pub mod place;
@@ -26,6 +27,7 @@ pub mod space_time;
 pub mod summary;
 pub mod theme;
 pub mod timeline;
+mod topics;
 pub mod view;
 pub mod waiting;
 

@@ -48,6 +48,10 @@ pub enum RailPage {
     Runs,
     /// The choice of metrics to chart.
     Metrics,
+    /// The choice of topics that the scene draws.
+    Topics,
+    /// The list of all clients, including those without a card.
+    Clients,
     /// The list of items behind one of the top bar's health counters.
     #[serde(skip)]
     Counted(HealthCounter),

@@ -1,7 +1,9 @@
 //! Builds the values of [`super::view`] from a world.
 
 use super::control::time_since_heartbeat;
+use super::layout::LayoutMode;
 use super::memory::SceneHistory;
+use super::topics::topics_in_view;
 use super::view::*;
 use super::{outside, share};
 use crate::kafka::broker::replica::ReplicaRole;
@@ -11,7 +13,7 @@ use crate::kafka::group::state::GroupState;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::MetadataImage;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
-use crate::kafka::record::{BatchKind, TopicPartition, is_internal};
+use crate::kafka::record::{BatchKind, Topic, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{NodeId, SECOND, SortedMap};
 use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
@@ -44,11 +46,23 @@ pub struct ViewOptions {
     pub only_partition: Option<TopicPartition>,
     /// The port on which external clients reach each broker.
     pub ports: SortedMap<i32, u16>,
+    /// The layout that limits how many topics are in view. If `None`, all topics are in view.
+    pub topics_fit: Option<LayoutMode>,
+    /// The topics that the user has picked. They apply only if not all topics fit.
+    pub picked_topics: Option<Rc<[Topic]>>,
 }
 
 impl Default for ViewOptions {
     fn default() -> Self {
-        ViewOptions { slots: 7, record: None, aligned_end_offsets: SortedMap::new(), only_partition: None, ports: SortedMap::new() }
+        ViewOptions {
+            slots: 7,
+            record: None,
+            aligned_end_offsets: SortedMap::new(),
+            only_partition: None,
+            ports: SortedMap::new(),
+            topics_fit: None,
+            picked_topics: None,
+        }
     }
 }
 
@@ -70,7 +84,7 @@ pub fn max_end_offsets(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
 /// Builds the view of the cluster that the page draws.
 pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOptions) -> ClusterView {
     let image = world.metadata();
-    let mut topics: Vec<TopicColumnsView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
+    let (mut topics, has_topic_picker) = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
     if let Some(only) = &options.only_partition {
         topics.iter_mut().for_each(|topic| topic.partitions.retain(|partition| partition.partition == *only));
         topics.retain(|topic| !topic.partitions.is_empty());
@@ -78,7 +92,7 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
     let is_shown = |broker: &&Broker| {
         options.only_partition.is_none() || topics.iter().any(|topic| topic.partitions[0].replica_on(broker.id).is_some())
     };
-    let outside::OutsideClients { writers, others, readers } = outside::read(world);
+    let outside::OutsideClients { applications, cards, more_cards, readers } = outside::read(world);
     let (members, free): (Vec<_>, Vec<_>) = readers.into_iter().partition(|(group, _)| group.is_some());
     let members = members.into_iter().filter_map(|(group, member)| Some((group?, member))).collect();
     let groups = groups(world, members);
@@ -91,11 +105,13 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
         producers: producers(world),
         groups,
         ungrouped: ungrouped.chain(free.into_iter().map(|(_, reader)| reader)).collect(),
-        outside: writers,
-        more_outside: others,
+        applications,
+        outside: cards,
+        more_outside: more_cards,
         links: Vec::new(),
         health: health(&topics, &world.ledger),
         topics,
+        has_topic_picker,
     };
     view.links = links(world, &view);
     view
@@ -169,15 +185,21 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicColumnsView], options: 
     }
 }
 
-fn topics(world: &World, image: &MetadataImage, memory: &SceneHistory, options: &ViewOptions) -> Vec<TopicColumnsView> {
+/// The topics, and whether there are too many to draw all of them.
+fn topics(world: &World, image: &MetadataImage, memory: &SceneHistory, options: &ViewOptions) -> (Vec<TopicColumnsView>, bool) {
     let mut shown: Vec<_> = image.topics.iter().filter(|(name, _)| !is_internal(name)).collect();
     // Sort by creation order, so that adding a topic doesn't move the others.
     shown.sort_by_cached_key(|(_, topic)| topic.id);
-    let with_cells = shown.iter().map(|(_, t)| t.partitions.len()).sum::<usize>() <= MAX_PARTITIONS_WITH_CELLS;
-    shown
+    let sizes: Vec<_> = shown.iter().map(|(name, topic)| (*name, topic.partitions.len())).collect();
+    let in_view = options.topics_fit.and_then(|mode| topics_in_view(world, &sizes, mode, options.picked_topics.as_deref()));
+    let is_in_view = |name: &Topic| in_view.as_ref().is_none_or(|names| names.contains(name));
+    let columns: usize = sizes.iter().filter(|(name, _)| is_in_view(name)).map(|(_, partitions)| partitions).sum();
+    let is_small = sizes.iter().map(|(_, partitions)| partitions).sum::<usize>() <= MAX_PARTITIONS_WITH_CELLS;
+    let topics = shown
         .into_iter()
         .map(|(name, topic)| {
-            let min_insync_replicas = world.min_insync_replicas(name);
+            let (min_insync_replicas, is_in_view) = (world.min_insync_replicas(name), is_in_view(name));
+            let with_cells = is_small || is_in_view && columns <= MAX_PARTITIONS_WITH_CELLS;
             let partition = |(i, r): (usize, &Rc<PartitionRegistration>)| {
                 partition(world, &TopicPartition::new(name, i as i32), r, min_insync_replicas, memory, options, with_cells)
             };
@@ -185,10 +207,12 @@ fn topics(world: &World, image: &MetadataImage, memory: &SceneHistory, options: 
                 name: name.clone(),
                 replication_factor: topic.partitions.first().map_or(0, |r| r.replicas.len() as i32),
                 min_insync_replicas,
+                is_in_view,
                 partitions: topic.partitions.iter().enumerate().map(partition).collect(),
             }
         })
-        .collect()
+        .collect();
+    (topics, in_view.is_some())
 }
 
 fn partition(
@@ -395,7 +419,7 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
     let read = |(name, (members, outside)): (Rc<str>, (Members, Vec<ConsumerView>))| Rc::new(group(world, &name, &members, outside));
     let mut all: Vec<Rc<GroupView>> = groups.into_iter().map(read).chain(share::groups(world, sharing)).collect();
     // Order the groups by their first member, so that a new group never moves the others.
-    all.sort_by_cached_key(|group| group.members.first().map(|member| member.node));
+    all.sort_by_cached_key(|group| group.members.iter().map(|member| member.node).min());
     all
 }
 
@@ -431,7 +455,8 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     let unread = if state == Some(GroupState::Empty) { count_unread(world, coordinator, name, members, &outside) } else { 0 };
     let outside = outside.into_iter().map(|member| ConsumerView { missing: missing.contains(&member.name), ..member });
     let mut members: Vec<ConsumerView> = members.iter().map(member).chain(outside).collect();
-    members.sort_by_cached_key(|member| member.node);
+    // External members without partitions come last, because a large group has room only for its first members.
+    members.sort_by_cached_key(|member| (member.is_outside && member.positions.is_empty(), member.node));
     GroupView { state, generation: known.map_or(-1, |g| g.generation()), coordinator, members, missing, unread, name: name.clone() }
 }
 
@@ -471,7 +496,7 @@ fn consumer(world: &World, node: NodeId, consumer: &ConsumerNode, missing: &[Rc<
 /// A reader's position in a partition, with its lag.
 pub(super) fn position(world: &World, partition: &TopicPartition, next: Option<i64>) -> PositionView {
     let lag = next.zip(high_watermark(world, partition)).map_or(0, |(next, end)| (end - next).max(0));
-    PositionView { partition: partition.clone(), next, lag, failed: None }
+    PositionView { partition: partition.clone(), next, lag, has_stopped: false, failed: None }
 }
 
 /// A partition's high watermark according to its leader.

@@ -83,6 +83,8 @@ pub struct TopicColumnsView {
     pub name: Topic,
     pub replication_factor: i32,
     pub min_insync_replicas: i32,
+    /// Whether the scene draws the topic's columns. Counters and captions also cover the other topics.
+    pub is_in_view: bool,
     pub partitions: Vec<PartitionView>,
 }
 
@@ -313,6 +315,7 @@ pub struct ProducerView {
 /// The outcome of an external client's latest write to a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteView {
+    pub client: NodeId,
     /// The position of the write's last record, if a leader has appended it.
     pub position: Option<OffsetAndEpoch>,
     pub outcome: OutcomeView,
@@ -335,11 +338,43 @@ pub enum AckView {
     Missing(Micros),
 }
 
-/// An external client that is drawn as a card on the left: a producer, or a client that neither produces nor consumes.
+/// What an external client is doing. Lists of clients are sorted in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Activity {
+    /// The client is waiting for an overdue ack.
+    NoAck,
+    Writing,
+    Reading,
+    /// The client is connected, but neither writes nor reads records.
+    Idle,
+    Ended,
+}
+
+/// An external client in the list of its application.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OutsideView {
+pub struct ClientView {
     pub node: NodeId,
     pub name: Rc<str>,
+    pub activity: Activity,
+}
+
+/// The external clients whose names say that they belong together ([`super::names`]).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ApplicationView {
+    pub name: Rc<str>,
+    /// The clients, active ones first.
+    pub clients: Vec<ClientView>,
+}
+
+/// A card on the left. It stands for those external clients of one application that produce, or that neither produce nor consume.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OutsideView {
+    /// The client that a click on the card selects: one that is waiting for an ack, or else the first active one.
+    pub node: NodeId,
+    pub name: Rc<str>,
+    /// The other clients that the card stands for.
+    pub others: Vec<NodeId>,
+    pub application: Rc<ApplicationView>,
     /// The client library; `None` if the client doesn't report it.
     pub library: Option<Library>,
     pub up: bool,
@@ -366,6 +401,8 @@ pub struct PositionView {
     pub next: Option<i64>,
     /// The number of records between `next` and the partition's high watermark.
     pub lag: i64,
+    /// Whether an external consumer without a group has stopped fetching the partition. It then has no lag.
+    pub has_stopped: bool,
     /// Why the last fetch failed, if it did. Known only for external clients.
     pub failed: Option<RequestFailure>,
 }
@@ -391,6 +428,25 @@ pub struct ConsumerView {
     pub received: u64,
     /// How many share group records are waiting for this consumer's explicit acknowledgement.
     pub unanswered: usize,
+}
+
+impl ConsumerView {
+    /// The sum of the lags in all partitions.
+    pub fn lag(&self) -> i64 {
+        self.positions.iter().map(|position| position.lag).sum()
+    }
+
+    /// The partitions that the consumer is reading, by topic.
+    pub fn partitions_by_topic(&self) -> Vec<(&Topic, Vec<i32>)> {
+        let mut topics: Vec<(&Topic, Vec<i32>)> = Vec::new();
+        for PositionView { partition, .. } in self.positions.iter().filter(|position| !position.has_stopped) {
+            match topics.last_mut() {
+                Some((topic, numbers)) if **topic == partition.topic => numbers.push(partition.partition),
+                _ => topics.push((&partition.topic, vec![partition.partition])),
+            }
+        }
+        topics
+    }
 }
 
 /// A consumer group, drawn as a dashed box around its members.
@@ -475,10 +531,14 @@ pub struct ClusterView {
     pub brokers: Vec<BrokerView>,
     /// The topics, except internal ones.
     pub topics: Vec<TopicColumnsView>,
+    /// Whether there are too many topics to draw all of them with their names, so that the user can pick the topics in view.
+    pub has_topic_picker: bool,
     pub producers: Vec<Rc<ProducerView>>,
-    /// The external clients that produce records, or that have neither produced nor consumed yet.
+    /// All external clients, by application. Active applications come first.
+    pub applications: Vec<Rc<ApplicationView>>,
+    /// The cards on the left for external clients, active ones first.
     pub outside: Vec<Rc<OutsideView>>,
-    /// The number of further external clients that didn't fit into `outside`.
+    /// The number of further cards that didn't fit into `outside`.
     pub more_outside: usize,
     /// The groups, in the order in which their first members were created.
     pub groups: Vec<Rc<GroupView>>,
@@ -502,6 +562,15 @@ impl ClusterView {
         self.topics.iter().flat_map(|t| &t.partitions)
     }
 
+    pub fn topics_in_view(&self) -> impl Iterator<Item = &TopicColumnsView> {
+        self.topics.iter().filter(|topic| topic.is_in_view)
+    }
+
+    /// The partitions that the scene draws, from left to right.
+    pub fn columns(&self) -> impl Iterator<Item = &PartitionView> {
+        self.topics_in_view().flat_map(|topic| &topic.partitions)
+    }
+
     pub fn partition(&self, partition: &TopicPartition) -> Option<&PartitionView> {
         self.partitions().find(|p| p.partition == *partition)
     }
@@ -519,26 +588,39 @@ impl ClusterView {
         self.consumers().find(|c| c.node == node)
     }
 
+    /// Whether the compact cards of consumers name their topics. Partition numbers alone are ambiguous if a consumer reads several topics.
+    /// They are also not enough for an external consumer, whose subscription the user has not chosen on this page.
+    pub fn names_consumed_topics(&self) -> bool {
+        self.topics.len() > 1 && self.consumers().any(|consumer| consumer.is_outside || consumer.partitions_by_topic().len() > 1)
+    }
+
     pub fn producer(&self, node: NodeId) -> Option<&Rc<ProducerView>> {
         self.producers.iter().find(|p| p.node == node)
     }
 
-    /// Looks up an external client among those with a card on the left.
-    pub fn outside_client(&self, node: NodeId) -> Option<&Rc<OutsideView>> {
-        self.outside.iter().find(|outside| outside.node == node)
+    /// All external clients, including those without a card.
+    pub fn outside_clients(&self) -> impl Iterator<Item = &ClientView> {
+        self.applications.iter().flat_map(|application| &application.clients)
     }
 
-    /// The name of a client that has a card.
+    pub fn outside_client(&self, node: NodeId) -> Option<&ClientView> {
+        self.outside_clients().find(|client| client.node == node)
+    }
+
+    /// The producers, the external clients and the consumers with their names, each once.
+    pub fn clients(&self) -> impl Iterator<Item = (NodeId, &Rc<str>)> {
+        let producers = self.producers.iter().map(|producer| (producer.node, &producer.name));
+        let consumers = self.consumers().filter(|consumer| !consumer.is_outside).map(|consumer| (consumer.node, &consumer.name));
+        producers.chain(self.outside_clients().map(|client| (client.node, &client.name))).chain(consumers)
+    }
+
     pub fn client_name(&self, node: NodeId) -> Option<&Rc<str>> {
-        let producer = self.producer(node).map(|producer| &producer.name);
-        producer
-            .or_else(|| self.outside_client(node).map(|outside| &outside.name))
-            .or_else(|| self.consumer(node).map(|consumer| &consumer.name))
+        self.clients().find(|(client, _)| *client == node).map(|(_, name)| name)
     }
 
     /// Whether any external client is shown.
     pub fn has_outside_clients(&self) -> bool {
-        !self.outside.is_empty() || self.consumers().any(|consumer| consumer.is_outside)
+        !self.applications.is_empty()
     }
 
     /// Whether any client on the scene produces records.

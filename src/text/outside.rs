@@ -1,8 +1,8 @@
 //! The texts about external clients.
 
 use super::say::say;
-use super::{Arg, Lang, format_duration_us};
-use crate::scene::view::AckView;
+use super::{Arg, Lang, Word, format_duration_us};
+use crate::scene::view::{AckView, Activity, ApplicationView};
 use crate::sim::MILLISECOND;
 
 /// A label and a duration: the time since the client's last ack, or how long it has waited for one. `None` if neither applies.
@@ -17,7 +17,33 @@ pub fn ack_status_label(lang: Lang, ack: AckView) -> Option<(&'static str, Strin
     }
 }
 
-/// The label that says how many members of a group share a client id, or `None` for a single member.
+pub fn activity_label(activity: Activity) -> Word {
+    match activity {
+        Activity::NoAck => Word::NoAck,
+        Activity::Writing => Word::IsWriting,
+        Activity::Reading => Word::IsReading,
+        Activity::Idle => Word::IsIdle,
+        Activity::Ended => Word::Ended,
+    }
+}
+
+/// The size of an application: "20 clients, 12 active".
+pub fn application_size_label(lang: Lang, application: &ApplicationView) -> String {
+    let active = application.clients.iter().filter(|client| client.activity <= Activity::Reading).count();
+    say(lang, "%0 client|s, %1 active", "클라이언트 %0개, 활동 %1개", &[Arg::Text(&application.clients.len()), Arg::Text(&active)]).text()
+}
+
+/// The heading above the clients of an application.
+pub fn application_clients_label(lang: Lang, application: &str) -> String {
+    say(lang, "Clients of %0", "%0의 클라이언트", &[Arg::Text(&application)]).text()
+}
+
+/// The label of the button that opens the choice of topics: "3 of 30 topics".
+pub fn topics_in_view_label(lang: Lang, shown: usize, all: usize) -> String {
+    say(lang, "%0 of %1 topics", "토픽 %1개 중 %0개", &[Arg::Text(&shown), Arg::Text(&all)]).text()
+}
+
+/// A number of group members, or `None` for a single member.
 pub fn member_count_label(lang: Lang, count: usize) -> Option<String> {
     (count > 1).then(|| say(lang, "%0 members", "멤버 %0개", &[Arg::Text(&count)]).text())
 }

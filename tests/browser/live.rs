@@ -1,8 +1,8 @@
 //! Tests of live mode, in which the page shows the cluster that its server runs for real applications.
 
-use crate::driver::{Browser, Options};
+use crate::driver::{Browser, Options, key};
 use crate::served::ServedCluster;
-use crate::{IS_READY_SCRIPT, TestResult, ensure};
+use crate::{IS_READY_SCRIPT, TestResult, axe, ensure};
 use serde_json::json;
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -89,6 +89,38 @@ fn the_connect_panel_closes_when_an_application_connects() -> TestResult {
     browser.wait_for("return !section('Connect your application') && one('group', 'Cluster').textContent.includes('checkout')")?;
     drop(client);
     Ok(())
+}
+
+#[test]
+fn the_user_picks_the_topics_in_view() -> TestResult {
+    // Why: a real application has more topics than the scene has room for. The user must be able to bring any of them into view, also by
+    // keyboard, and a small cluster must not get a control that it does not need.
+    const TOPICS: &str = "hits('t').map((head) => head.dataset.hit.slice(2)).join()";
+    let cluster = ServedCluster::start()?;
+    let browser = open(&cluster)?;
+    let create = |names: &str| {
+        browser
+            .js(&format!("return (async () => {{ for (const name of {names}) await playground.apply(`topic ${{name}} partitions=3`) }})()"))
+    };
+    create("['orders', 'payments']")?;
+    browser.wait_for(&format!("return {TOPICS} === 'orders,payments' && !one('button', '2 of')"))?;
+    create("Array.from({ length: 10 }, (_, number) => `eos-counts-store-${number}-changelog`)")?;
+    browser.wait_for("const button = one('button', '2 of 12 topics'); button?.focus(); return document.activeElement === button")?;
+    browser.press(&[key::ENTER])?;
+    browser.wait_for("return document.activeElement === one('textbox', 'Find a topic')")?;
+    browser.press(&["-", "7", key::TAB, key::ENTER])?;
+    browser.wait_for(&format!("return {TOPICS} === 'eos-counts-store-7-changelog' && !!one('button', '1 of 12 topics')"))?;
+    browser.wait_for("return !!hit('r/1/eos-counts-store-7-changelog/2') && !hit('r/1/orders/0')")?;
+
+    browser.click("one('button', 'Automatic')")?;
+    browser.wait_for("return !!one('button', '2 of 12 topics')")?;
+    browser.click("one('checkbox', 'eos-counts-store-7')")?;
+    browser.wait_for(&format!("return {TOPICS} === 'orders,payments,eos-counts-store-7-changelog'"))?;
+    axe::inject(&browser)?;
+    let violations = axe::violations(&browser)?;
+    ensure(violations.is_empty(), || violations.join("\n"))?;
+    browser.press(&[key::ESCAPE, key::ESCAPE])?;
+    browser.wait_for("return !section('Topics in view') && document.activeElement === one('button', '3 of 12 topics')").map(|_| ())
 }
 
 #[test]

@@ -71,6 +71,7 @@ impl Page {
 
             // Navigation and selection.
             Act::Open(RailPage::None) | Act::Select(None) if screen.open.page == RailPage::Question => panels.questions.go_back(screen),
+            Act::PickTopics(topics) => run.picked_topics = topics,
             Act::Select(thing) => screen.select(thing),
             Act::SelectInTwin(thing) => {
                 screen.select(Some(thing));

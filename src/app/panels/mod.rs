@@ -2,6 +2,7 @@
 
 pub(crate) mod alternatives;
 pub(crate) mod client_configs;
+pub(crate) mod clients;
 pub(crate) mod connect;
 pub(crate) mod console;
 pub(crate) mod counted;
@@ -20,6 +21,7 @@ pub(crate) mod runs;
 pub(crate) mod search;
 pub(crate) mod selection;
 pub(crate) mod summary;
+mod topics;
 pub(crate) mod what_if;
 
 use crate::app::act::{MainView, RailPage};
@@ -106,6 +108,8 @@ impl Panels {
             RailPage::Questions => self.questions.list_panel(ui),
             RailPage::Question => self.questions.panel(screen),
             RailPage::Metrics => self.metrics.view(ui),
+            RailPage::Topics => html! { <topics::TopicPicker {ui} view={&run.scene.view} is_automatic={run.picked_topics.is_none()} /> },
+            RailPage::Clients => clients::panel(ui, &run.scene.view),
             RailPage::Counted(counter) => {
                 let list = counter_list(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
                 html! { <>{ list }{ (counter == HealthCounter::LostAfterAck).then(|| self.search.entry_button(ui)) }</> }
@@ -159,6 +163,8 @@ fn name(page: RailPage) -> Word {
         RailPage::Questions | RailPage::Question => Word::Questions,
         RailPage::Runs => Word::Runs,
         RailPage::Metrics => Word::Metrics,
+        RailPage::Topics => Word::TopicsInView,
+        RailPage::Clients => Word::AllClients,
         RailPage::Summary => Word::Summary,
         RailPage::Help => Word::Help,
         RailPage::Menu => Word::Menu,

@@ -230,7 +230,7 @@ impl BrokerGrid<'_> {
         if count == 0 {
             return Default::default();
         }
-        if self.layout.topics.len() > 1 {
+        if self.view.topics.len() > 1 {
             let share = count_of_total(lang, count, self.view.partitions().count());
             return [share.clone(), share];
         }

@@ -2,28 +2,43 @@
 
 use super::hit::HitTarget;
 use super::outside_card::{card_header, library_label};
-use super::pieces::{client_kind, format_number_ranges, partition_name};
-use crate::app::act::{Act, Selected};
+use super::pieces::{client_kind, client_name, format_number_ranges, long_name, partition_name};
+use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, XHTML, aria_bool, icon, label};
+use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::scene::layout::CardSize;
+use kafka_playground::scene::names::client_label;
 use kafka_playground::scene::view::{ConsumerView, GroupView, PositionView, RequestFailure};
-use kafka_playground::text::outside::member_count_label;
+use kafka_playground::text::outside::{member_count_label, more_clients_label};
 use kafka_playground::text::{Word, group_state_label, lag_aria_label, unread_records_label};
 use std::rc::Rc;
 use yew::prelude::*;
+
+/// A longer list of topics and partitions is reduced to one topic and the number of the others.
+const MAX_TOPIC_LIST_CHARS: usize = 24;
+
+/// How the members of a box are drawn.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct MemberStyle {
+    pub(super) card: CardSize,
+    /// How many members have a card of their own. The others are counted.
+    pub(super) listed: usize,
+    /// Whether a compact card has a second line that names its topics.
+    pub(super) names_topics: bool,
+}
 
 #[derive(PartialEq, Properties)]
 pub(super) struct GroupCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<GroupView>,
-    /// The level of detail for the members' cards.
-    pub(super) card: CardSize,
+    pub(super) cards: MemberStyle,
     pub(super) selected: Option<Selected>,
 }
 
 #[function_component]
 pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
-    let GroupCardProps { ui, view, card, selected } = props;
+    let GroupCardProps { ui, view, cards: style, selected } = props;
+    let card = &style.card;
     let is_rebalancing = view.is_rebalancing();
     let group = Selected::Group(view.name.clone());
     let is_selected = *selected == Some(group.clone());
@@ -32,19 +47,17 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
             if *card != CardSize::Line {
                 { ui.translate(Word::Group) }{ " " }
             }
-            <span class="mono">{ &*view.name }</span>
+            // The label of any other state leaves too little room for both ends of a name.
+            <span class="mono">if view.state == Some(GroupState::Stable) { { long_name(&view.name) } } else { { &*view.name } }</span>
         </button>
     };
     // The card says only "rebalancing". Kafka's exact name for the state is shown in the group's panel, which has more room.
     let state = if is_rebalancing { Word::Rebalances } else { group_state_label(view.state) };
-    let members = html! {
-        for member in &view.members {
-            { consumer_card(ui, member, *card, *selected == Some(consumer_selection(member)), is_rebalancing) }
-        }
-    };
+    let members = member_cards(ui, &view.members, Some(view), *style, selected);
     if *card == CardSize::Line {
-        return html! { <div xmlns={XHTML} class="group-line">{ name }{ members }</div> };
+        return html! { <div xmlns={XHTML} class={classes!("group-line", (style.listed == 0).then_some("is-counted"))}>{ name }{ members }</div> };
     }
+    let missing: Vec<String> = view.missing.iter().map(|name| short_name(name, &view.name)).collect();
     html! {
         <div xmlns={XHTML}>
             <div class="group-head">
@@ -60,9 +73,50 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
                 <p class="group-missing">{ unread_records_label(ui.lang, view.unread) }</p>
             }
             if !view.missing.is_empty() {
-                <p class="group-missing">{ format!("{}: {}", ui.translate(Word::Waiting), view.missing.join(", ")) }</p>
+                <p class="group-missing is-list" title={view.missing.join(", ")}>
+                    { format!("{}: {}", ui.translate(Word::Waiting), missing.join(", ")) }
+                </p>
             }
         </div>
+    }
+}
+
+/// Renders the box of the consumers that have no group.
+pub(super) fn ungrouped_card(ui: &Ui, consumers: &[ConsumerView], style: MemberStyle, selected: &Option<Selected>) -> Html {
+    let (name, members) =
+        (html! { <span class="dim">{ ui.translate(Word::NoGroup) }</span> }, member_cards(ui, consumers, None, style, selected));
+    match style.card {
+        CardSize::Line if style.listed == 0 => html! { <div class="group-line is-counted">{ name }{ members }</div> },
+        CardSize::Line => html! { <div class="group-line">{ members }</div> },
+        CardSize::Short => html! { <><div class="group-head">{ name }</div><div class="group-members">{ members }</div></> },
+        CardSize::Full => html! { <><div class="group-head">{ name }</div>{ members }</> },
+    }
+}
+
+/// Renders the cards of the first members, and a button that counts the others with their lag and opens a list of them.
+fn member_cards(ui: &Ui, members: &[ConsumerView], group: Option<&GroupView>, style: MemberStyle, selected: &Option<Selected>) -> Html {
+    let (listed, others) = members.split_at(style.listed.min(members.len()));
+    let list = group.map_or(Act::Open(RailPage::Clients), |group| Act::Select(Some(Selected::Group(group.name.clone()))));
+    let count = match others {
+        [only] if listed.is_empty() => client_name(&only.name, group.map_or("", |group| &group.name)),
+        _ if listed.is_empty() => html! { member_count_label(ui.lang, others.len()).unwrap_or_default() },
+        _ => html! { more_clients_label(ui.lang, others.len()) },
+    };
+    let total: i64 = others.iter().map(ConsumerView::lag).sum();
+    html! {
+        <>
+            for member in listed {
+                { consumer_card(ui, member, group, style, *selected == Some(consumer_selection(member))) }
+            }
+            if !others.is_empty() {
+                <button type="button" class="more-clients" onclick={ui.callback(list)}>
+                    { count }
+                    if total > 0 {
+                        { lag(ui, total) }
+                    }
+                </button>
+            }
+        </>
     }
 }
 
@@ -72,12 +126,14 @@ pub(crate) fn consumer_selection(consumer: &ConsumerView) -> Selected {
 }
 
 /// Renders one consumer's card, in a group or on its own.
-pub(super) fn consumer_card(ui: &Ui, view: &ConsumerView, card: CardSize, is_selected: bool, is_rebalancing: bool) -> Html {
+fn consumer_card(ui: &Ui, view: &ConsumerView, group: Option<&GroupView>, style: MemberStyle, is_selected: bool) -> Html {
     let select = ui.callback(Act::Select(Some(consumer_selection(view))));
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(is_selected)} onclick={select}>{ &*view.name }</button>
+        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(is_selected)} onclick={select}>
+            { client_name(&view.name, group.map_or("", |group| &group.name)) }
+        </button>
     };
-    let is_fading = is_rebalancing || view.missing;
+    let is_fading = group.is_some_and(GroupView::is_rebalancing) || view.missing;
     let state = classes!(
         view.is_outside.then_some("outside"),
         is_selected.then_some("is-selected"),
@@ -85,7 +141,7 @@ pub(super) fn consumer_card(ui: &Ui, view: &ConsumerView, card: CardSize, is_sel
         is_fading.then_some("is-fading")
     );
     let hit = if view.is_outside { HitTarget::Outside(view.node) } else { HitTarget::Consumer(view.node) }.to_string();
-    if card == CardSize::Full {
+    if style.card == CardSize::Full {
         return html! {
             <div xmlns={XHTML} class={classes!("client-card", "consumer", state)} data-hit={hit}>
                 if view.is_outside {
@@ -103,16 +159,16 @@ pub(super) fn consumer_card(ui: &Ui, view: &ConsumerView, card: CardSize, is_sel
             </div>
         };
     }
-    let total: i64 = view.positions.iter().map(|position| position.lag).sum();
+    let total = view.lag();
     html! {
-        <div xmlns={XHTML} class={classes!("consumer-line", state)} data-hit={hit}>
+        <div xmlns={XHTML} class={classes!("consumer-line", style.names_topics.then_some("has-topics"), state)} data-hit={hit}>
             if view.is_outside {
                 { icon("plug") }
             } else {
                 { client_kind(ui.translate(Word::Consumer), &view.name) }
             }
             { name }
-            <span class="num dim consumer-line-reads">{ ui.translate(Word::Reads) }{ " " }{ partition_numbers(&view.positions) }</span>
+            { partition_summary(ui, view, style.names_topics) }
             if total > 0 {
                 { lag(ui, total) }
             }
@@ -140,6 +196,8 @@ pub(crate) fn positions_table(ui: &Ui, list: &[PositionView]) -> Html {
                         <td>{ partition_name(&position.partition, "") }</td>
                         if let Some(failed) = &position.failed {
                             <td class="bad" colspan="2">{ failure(ui, failed) }</td>
+                        } else if position.has_stopped {
+                            <td class="dim" colspan="2" title={ui.translate(Word::StoppedReadingWhy)}>{ ui.translate(Word::StoppedReading) }</td>
                         } else {
                             <td class="num"><span class="detail">{ position.next.map_or_else(|| "–".to_owned(), |next| next.to_string()) }</span></td>
                             <td>{ lag(ui, position.lag) }</td>
@@ -170,11 +228,27 @@ fn lag(ui: &Ui, records: i64) -> Html {
     }
 }
 
-/// Formats partition numbers with consecutive numbers as ranges: `0, 1` or `0–3`.
-fn partition_numbers(list: &[PositionView]) -> String {
-    if list.is_empty() {
-        "∅".to_owned()
-    } else {
-        format_number_ranges(list.iter().map(|position| position.partition.partition), usize::MAX)
-    }
+/// Renders a consumer's partitions on one line: `reads 0–3`, or with `names_topics`, `orders 0, 2 · payments 1`.
+fn partition_summary(ui: &Ui, view: &ConsumerView, names_topics: bool) -> Html {
+    let topics = view.partitions_by_topic();
+    let ranges = |numbers: &[i32]| format_number_ranges(numbers.iter().copied(), usize::MAX);
+    let list = topics.iter().map(|(topic, numbers)| format!("{topic} {}", ranges(numbers))).collect::<Vec<_>>().join(" · ");
+    // The shortest name is the most likely to fit, and is rarely that of a generated topic.
+    let summary = match topics.iter().min_by_key(|(topic, _)| topic.len()) {
+        None if !view.positions.is_empty() => html! { ui.translate(Word::StoppedReading) },
+        None => html! { format!("{} ∅", ui.translate(Word::Reads)) },
+        Some((_, numbers)) if !names_topics => html! { format!("{} {}", ui.translate(Word::Reads), ranges(numbers)) },
+        Some(_) if list.len() <= MAX_TOPIC_LIST_CHARS => html! { &list },
+        Some((topic, numbers)) => {
+            let others = if topics.len() > 1 { format!(" · +{}", topics.len() - 1) } else { String::new() };
+            html! { <span class="partition-name"><span>{ long_name(topic) }</span>{ format!("\u{a0}{}{others}", ranges(numbers)) }</span> }
+        }
+    };
+    html! { <span class="num dim consumer-line-reads" title={list}>{ summary }</span> }
+}
+
+/// A member's name as its card shows it.
+fn short_name(name: &str, group: &str) -> String {
+    let (start, end) = client_label(name, group);
+    start + &end
 }

@@ -61,6 +61,9 @@ impl<'a> LinkLine<'a> {
     /// Builds the line for a network link. `from` chooses the card at which the line starts, because an external application can have two
     /// cards.
     fn of(link: &'a LinkView, from: Endpoint, layout: &Layout, node_index: &NodeIndex) -> Option<LinkLine<'a>> {
+        if !layout.contains_endpoint(from) {
+            return None;
+        }
         let has_room = layout.zoom <= Zoom::Bars;
         let (ends, path, is_reversed, stands) = match (from, node_index.endpoint(link.to)?) {
             (client @ Endpoint::Consumer(_), Endpoint::Broker(row)) => {
@@ -143,7 +146,7 @@ fn enlarge_hit_areas(lines: &mut [LinkLine], layout: &Layout) {
 /// Renders the plug symbols at which the lines of external applications end.
 pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
     let writers = (0..view.outside.len()).map(|at| layout.client_line(Endpoint::Outside(at), 0).at(0.0));
-    let readers = view.consumers().enumerate().filter(|(_, consumer)| consumer.is_outside);
+    let readers = view.consumers().enumerate().filter(|(at, consumer)| consumer.is_outside && layout.consumer(*at).is_some());
     let ends: Vec<Point> = writers.chain(readers.map(|(at, _)| layout.client_line(Endpoint::Consumer(at), 0).end())).collect();
     html! {
         if layout.zoom <= Zoom::Bars {

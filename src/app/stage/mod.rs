@@ -24,17 +24,17 @@ pub(crate) mod supposed;
 pub(crate) mod targets;
 pub(crate) mod why;
 
-use crate::app::act::{NextRecord, Selected};
-use crate::app::ui::{Ui, XHTML};
-use group_card::{GroupCard, consumer_card, consumer_selection};
+use crate::app::act::{Act, NextRecord, RailPage, Selected};
+use crate::app::ui::{Ui, XHTML, icon};
+use group_card::{GroupCard, MemberStyle, ungrouped_card};
 pub(crate) use hints::{Hint, count_clicks};
 use hit::HitTarget;
 use input::{FocusTarget, GridCell};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::layout::{CardSize, Layout, LayoutMode, Rect, Zoom};
+use kafka_playground::scene::layout::{GroupBox, Layout, LayoutMode, Rect, Zoom};
 use kafka_playground::scene::path::{Point, svg_number};
-use kafka_playground::scene::view::ClusterView;
+use kafka_playground::scene::view::{ClusterView, OutsideView};
 use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, outside};
 use kafka_playground::world::fate::OffsetAndEpoch;
@@ -217,6 +217,7 @@ impl Stage {
         let lines = links::link_lines(view, layout, &self.node_index);
         html! {
             <>
+                { topic_picker_button(props) }
                 { lanes(props) }
                 { links::client_lines(ui, &lines, layout) }
                 { quorum::card(ui, view, layout, selected) }
@@ -250,14 +251,14 @@ fn lanes(props: &StageProps) -> Html {
     html! {
         <>
             if layout.zoom <= Zoom::Bars {
-                for (column, partition) in layout.columns.iter().zip(view.partitions()) {
+                for (column, partition) in layout.columns.iter().zip(view.columns()) {
                     { rect(classes!("lane", (chosen == Some(&partition.partition)).then_some("is-selected")), column.lane, "6") }
                     if partition.leader.is_none() {
                         { rect("lane is-off", column.lane, "6") }
                     }
                 }
             }
-            for (head, topic) in layout.topics.iter().zip(&view.topics) {
+            for (head, topic) in layout.topics.iter().zip(view.topics_in_view()) {
                 { rows::render_topic_heading(ui, head, topic, layout, *selected == Some(Selected::Topic(topic.name.clone()))) }
             }
             if view.topics.is_empty() && !layout.rows.is_empty() {
@@ -265,6 +266,27 @@ fn lanes(props: &StageProps) -> Html {
             }
         </>
     }
+}
+
+/// Renders the button that says how many topics are in view, and opens the list from which the user picks them.
+fn topic_picker_button(props: &StageProps) -> Html {
+    let StageProps { ui, view, layout, .. } = props;
+    let Some(at) = layout.topic_picker else { return Html::default() };
+    let label = outside::topics_in_view_label(ui.lang, view.topics_in_view().count(), view.topics.len());
+    html_box(
+        at,
+        html! {
+            <button type="button" class="text-button bordered topic-picker-button" title={ui.translate(Word::TopicsInView)} onclick={ui.callback(Act::Open(RailPage::Topics))}>
+                { label }{ icon("down") }
+            </button>
+        },
+    )
+}
+
+/// Renders the button that counts the cards for which there is no room, and opens the list of all clients.
+fn more_clients_button(ui: &Ui, at: Rect, count: usize) -> Html {
+    let onclick = ui.callback(Act::Open(RailPage::Clients));
+    html_box(at, html! { <button type="button" class="more-clients" {onclick}>{ outside::more_clients_label(ui.lang, count) }</button> })
 }
 
 /// The partition whose lane is highlighted.
@@ -289,17 +311,19 @@ pub(crate) fn shortcut_producer(view: &ClusterView, selected: Option<&Selected>)
 fn outside_cards(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, .. } = props;
     let more = layout.outside.get(view.outside.len()).filter(|_| view.more_outside > 0);
+    let is_selected =
+        |card: &OutsideView| matches!(selected, Some(Selected::Outside(node)) if *node == card.node || card.others.contains(node));
     html! {
         <>
             for (client, at) in view.outside.iter().zip(&layout.outside) {
-                <foreignObject key={client.node.0} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
+                <foreignObject key={&*client.application.name} x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
                     <div xmlns={XHTML}>
-                        <OutsideCard {ui} view={client} card={layout.outside_card} is_selected={*selected == Some(Selected::Outside(client.node))} />
+                        <OutsideCard {ui} view={client} card={layout.outside_card} is_selected={is_selected(client)} />
                     </div>
                 </foreignObject>
             }
             if let Some(at) = more {
-                <text class="text-12 dim" x={svg_number(at.x + 10.0)} y={svg_number(at.y + 16.0)}>{ outside::more_clients_label(ui.lang, view.more_outside) }</text>
+                { more_clients_button(ui, *at, view.more_outside) }
             }
         </>
     }
@@ -354,7 +378,8 @@ fn producers(props: &StageProps) -> Html {
 /// Renders the groups with their members, and a box for consumers without a group.
 fn consumers(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, hint, .. } = props;
-    let card = layout.consumer_card;
+    let names_topics = layout.input.counts.names_consumed_topics;
+    let style = |at: &GroupBox| MemberStyle { card: layout.consumer_card, listed: at.listed, names_topics };
     let ungrouped = layout.groups.get(view.groups.len()).filter(|_| !view.ungrouped.is_empty());
     let is_awaited = *hint == Hint::Connect && layout.mode == LayoutMode::Wide && view.consumers().next().is_none();
     html! {
@@ -363,34 +388,28 @@ fn consumers(props: &StageProps) -> Html {
                 { hints::placeholder_card(Rect::new(layout.rack.right() + 48.0, layout.rack.y + PLACEHOLDER_OFFSET_AND_HEIGHT.0, 156.0, PLACEHOLDER_OFFSET_AND_HEIGHT.1), ui.translate(Word::ConsumersAppear)) }
             }
             for (group, at) in view.groups.iter().zip(&layout.groups) {
-                { group_box(at.rect, layout.mode, html! { <GroupCard {ui} view={group} {card} selected={selected.clone()} /> }) }
+                { group_box(at.rect, layout.mode, html! { <GroupCard {ui} view={group} cards={style(at)} selected={selected.clone()} /> }) }
             }
             if let Some(at) = ungrouped {
-                { group_box(at.rect, layout.mode, html! {
-                    <>
-                        if card != CardSize::Line {
-                            <div class="group-head"><span class="dim">{ ui.translate(Word::NoGroup) }</span></div>
-                        }
-                        <div class={(card != CardSize::Full).then_some("group-members")}>
-                            for one in &view.ungrouped {
-                                { consumer_card(ui, one, card, *selected == Some(consumer_selection(one)), false) }
-                            }
-                        </div>
-                    </>
-                }) }
+                { group_box(at.rect, layout.mode, ungrouped_card(ui, &view.ungrouped, style(at), selected)) }
+            }
+            if let Some(at) = layout.more_groups {
+                { more_clients_button(ui, at, view.groups.len().saturating_sub(layout.groups.len()) + view.ungrouped.len()) }
             }
         </>
     }
 }
 
 fn group_box(at: Rect, fold: LayoutMode, inside: Html) -> Html {
+    html! { <>{ rect("group-box", at, if fold == LayoutMode::Wide { "10" } else { "8" }) }{ html_box(at, inside) }</> }
+}
+
+/// Renders HTML in a rectangle of the scene.
+fn html_box(at: Rect, inside: Html) -> Html {
     html! {
-        <>
-            { rect("group-box", at, if fold == LayoutMode::Wide { "10" } else { "8" }) }
-            <foreignObject x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
-                <div xmlns={XHTML}>{ inside }</div>
-            </foreignObject>
-        </>
+        <foreignObject x={svg_number(at.x)} y={svg_number(at.y)} width={svg_number(at.w)} height={svg_number(at.h)}>
+            <div xmlns={XHTML}>{ inside }</div>
+        </foreignObject>
     }
 }
 

@@ -2,14 +2,15 @@
 //! latest writes. It has no Send button, because the page can't send on the application's behalf.
 
 use super::hit::HitTarget;
+use super::pieces::long_name;
 use super::producer_card::outcome_row;
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, XHTML, aria_bool, icon};
 use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::lab::why::WhyTarget;
 use kafka_playground::scene::layout::CardSize;
+use kafka_playground::scene::names::{ClientName, MAX_WHOLE_NAME_CHARS};
 use kafka_playground::scene::view::{AckView, OutcomeView, OutsideView, WriteView};
-use kafka_playground::sim::NodeId;
 use kafka_playground::text::{Word, outside};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -34,9 +35,16 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
         CardSize::Short => Some("is-short"),
         CardSize::Line => Some("is-line"),
     };
+    // The header has room only for a short name, so a long one is split into the application and a line with the role.
+    let (title, detail) = match ClientName::parse(&view.name) {
+        _ if !view.others.is_empty() => (&*view.application.name, Some(outside::application_size_label(ui.lang, &view.application))),
+        ClientName { application, role } if view.name.chars().count() > MAX_WHOLE_NAME_CHARS => (application, role),
+        _ => (&*view.name, None),
+    };
+    let full_name = if view.others.is_empty() { view.name.to_string() } else { title.to_owned() };
     let name = html! {
-        <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria_bool(*is_selected)} onclick={ui.select_callback(Selected::Outside(view.node), *is_selected)}>
-            { &*view.name }
+        <button type="button" class="client-name" title={full_name} aria-pressed={aria_bool(*is_selected)} onclick={ui.select_callback(Selected::Outside(view.node), *is_selected)}>
+            { long_name(title) }
         </button>
     };
     html! {
@@ -47,9 +55,13 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
         >
             { card_header(ui, name, (!view.up).then(|| ui.translate(Word::Ended).to_owned())) }
             <div class="outside-body">
-                { library_label(&view.library) }
+                if let Some(detail) = detail {
+                    <p class="outside-role">{ detail }</p>
+                } else {
+                    { library_label(&view.library) }
+                }
                 { last_ack(ui, view.ack) }
-                { write_outcomes(ui, view.node, &view.writes, MAX_WRITE_LINES) }
+                { write_outcomes(ui, &view.writes, MAX_WRITE_LINES) }
             </div>
         </div>
     }
@@ -85,7 +97,7 @@ fn last_ack(ui: &Ui, ack: AckView) -> Html {
 
 /// Renders the outcome of the latest write to each partition, with problems first. `lines` limits the lines of text. Clicking an outcome
 /// opens its explanation.
-pub(crate) fn write_outcomes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) -> Html {
+pub(crate) fn write_outcomes(ui: &Ui, list: &[WriteView], lines: usize) -> Html {
     let mut left = lines;
     let has_room = |write: &&WriteView| {
         let needed = if matches!(write.outcome, OutcomeView::Failed { .. }) { 2 } else { 1 };
@@ -94,7 +106,7 @@ pub(crate) fn write_outcomes(ui: &Ui, node: NodeId, list: &[WriteView], lines: u
     };
     let row = |write: &WriteView| {
         let record = write.position.zip(write.outcome.partition()).map(|(position, of)| WhyTarget::Record(of.clone(), position));
-        outcome_row(ui, record.unwrap_or(WhyTarget::Ack(node)), &write.outcome, false)
+        outcome_row(ui, record.unwrap_or(WhyTarget::Ack(write.client)), &write.outcome, false)
     };
     if list.is_empty() {
         return Html::default();

@@ -2,6 +2,7 @@
 
 use kafka_playground::kafka::record::{BatchKind, TopicPartition};
 use kafka_playground::scene::layout::Rect;
+use kafka_playground::scene::names::{client_label, split_end};
 use kafka_playground::scene::path::svg_number;
 use yew::prelude::*;
 
@@ -25,7 +26,26 @@ pub(super) fn cross(x: f64, y: f64, class: &'static str) -> Html {
 pub(crate) fn partition_name(partition: &TopicPartition, offset: &str) -> Html {
     let TopicPartition { topic, partition } = partition;
     let number = format!("-{partition}{offset}");
-    html! { <span class="partition-name mono" title={format!("{topic}{number}")}><span>{ &**topic }</span>{ number }</span> }
+    html! { <span class="partition-name mono" title={format!("{topic}{number}")}><span>{ long_name(topic) }</span>{ number }</span> }
+}
+
+/// Renders a name. If space is short, a long name is cut in the middle.
+pub(crate) fn long_name(name: &str) -> Html {
+    let (start, end) = split_end(name);
+    elided(start, end)
+}
+
+/// Renders the name of a client that is listed under `heading`. If space is short, the client's role stays visible.
+pub(crate) fn client_name(name: &str, heading: &str) -> Html {
+    let (start, end) = client_label(name, heading);
+    elided(&start, &end)
+}
+
+fn elided(start: &str, end: &str) -> Html {
+    if end.is_empty() {
+        return html! { start };
+    }
+    html! { <span class="elided">if !start.is_empty() { <span>{ start }</span> }<span><bdi>{ end }</bdi></span></span> }
 }
 
 /// Renders the controller's hexagon, centred at (`x`, `y`).

@@ -9,17 +9,34 @@ use crate::app::act::Selected;
 use crate::app::ui::{Ui, term_name};
 use kafka_playground::scene::difference::SceneDifference;
 use kafka_playground::scene::layout::{Column, Layout, LayoutMode, Rect, TopicHead, Zoom};
-use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_partition_name, truncate_to_width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_name, truncate_partition_name};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::view::{BrokerStatus, BrokerView, ClusterView, DisplayedRole, PartitionView, TopicColumnsView};
 use kafka_playground::text::{Term, Word, describe_replicas, format_list, topic_size_label};
 use yew::prelude::*;
 
+/// A narrower heading would show little more than an ellipsis.
+const MIN_NAME_WIDTH: f64 = 36.0;
+
 /// Renders a topic's heading above its columns: its name, then as many details as fit.
 pub(super) fn render_topic_heading(ui: &Ui, head: &TopicHead, topic: &TopicColumnsView, layout: &Layout, is_selected: bool) -> Html {
     const SIZE: f64 = 12.0;
     let Some(at) = head.text else { return Html::default() };
+    if let Some(length) = head.vertical_length {
+        // These names are too close together to be buttons. The topic picker lists them for the keyboard.
+        return html! {
+            <g class="topic-head" data-hit={HitTarget::Topic(topic.name.clone()).to_string()}>
+                <title>{ &*topic.name }</title>
+                <text class={classes!("text-11", "mono", is_selected.then_some("strong"))} y="3.5" transform={format!("translate({at}) rotate(90)")}>
+                    { truncate_name(&topic.name, FontFace::Mono, 11.0, length) }
+                </text>
+            </g>
+        };
+    }
     let room = head.right - head.left;
+    if layout.topic_picker.is_some() && room < MIN_NAME_WIDTH {
+        return Html::default();
+    }
     let kind = format!("{} ", ui.translate(Word::Topic));
     let shape = format!(" · {}", topic_size_label(ui.lang, topic.partitions.len() as i64, i64::from(topic.replication_factor)));
     let min_isr = format!(" · min.insync.replicas={}", topic.min_insync_replicas);
@@ -51,7 +68,7 @@ pub(super) fn render_topic_heading(ui: &Ui, head: &TopicHead, topic: &TopicColum
                     if has_kind {
                         <tspan class="dim">{ kind }</tspan>
                     }
-                    <tspan class="mono strong">{ truncate_to_width(&topic.name, FontFace::Mono, SIZE, room) }</tspan>
+                    <tspan class="mono strong">{ truncate_name(&topic.name, FontFace::Mono, SIZE, room) }</tspan>
                     if has_shape {
                         <tspan class="dim">{ shape }</tspan>
                     }
@@ -87,7 +104,7 @@ impl BrokerGrid<'_> {
     /// The columns, each with its 1-based index in the whole grid.
     fn columns(&self) -> impl Iterator<Item = (usize, (&Column, &PartitionView))> {
         let before = self.first_row_and_column.1;
-        (before + 1..).zip(self.layout.columns.iter().zip(self.view.partitions().skip(before)))
+        (before + 1..).zip(self.layout.columns.iter().zip(self.view.columns().skip(before)))
     }
 
     /// The rows, each with its 1-based index in the whole grid.
@@ -296,7 +313,10 @@ impl BrokerGrid<'_> {
     fn title(&self) -> Option<String> {
         let ((_, (_, from)), (_, (_, to))) = (self.columns().next()?, self.columns().last()?);
         let ((_, (_, top)), (_, (_, bottom))) = (self.rows().next()?, self.rows().last()?);
-        Some(format!("{} – {} · broker-{} – {}", from.partition, to.partition, top.id, bottom.id))
+        let brokers = format!(" · broker-{} – {}", top.id, bottom.id);
+        let room = (self.layout.rack.w - estimate_text_width(&brokers, FontFace::Mono, 11.0) - 20.0) / 2.0;
+        let [from, to] = [from, to].map(|column| truncate_partition_name(&column.partition, FontFace::Mono, 11.0, room));
+        Some(format!("{from} – {to}{brokers}"))
     }
 
     fn frame(&self) -> Rect {

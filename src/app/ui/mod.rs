@@ -8,6 +8,7 @@ pub(crate) mod settings;
 pub(crate) mod still;
 
 use crate::app::act::{Act, RailPage, Selected};
+use kafka_playground::scene::names::abbreviate_uuid;
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, format_clock};
@@ -19,6 +20,9 @@ use yew::prelude::*;
 
 /// The HTML namespace. Content of a `foreignObject` must declare it, because Yew lets children inherit the SVG namespace.
 pub(crate) const XHTML: &str = "http://www.w3.org/1999/xhtml";
+
+/// A longer name in a sentence may wrap, because it might not fit on one line of a phone.
+const MAX_UNBROKEN_NAME_BYTES: usize = 40;
 
 /// The page's language and the callback that receives the user's actions.
 #[derive(Clone, PartialEq)]
@@ -136,8 +140,13 @@ pub(crate) fn rich_with_tooltips(sentence: &Rich) -> Html {
 fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
     let piece = |piece: &kafka_playground::text::RichPiece| {
         let text = &*piece.text;
+        let is_long_name = text.len() > MAX_UNBROKEN_NAME_BYTES && !text.contains(' ');
         let set = match piece.kind {
             PieceStyle::Plain => plain(text),
+            PieceStyle::Name | PieceStyle::Strong if is_long_name => {
+                html! { <b class="long-name" title={text.to_owned()}>{ abbreviate_uuid(text) }</b> }
+            }
+            PieceStyle::Code if is_long_name => html! { <code class="long-name">{ text }</code> },
             PieceStyle::Name | PieceStyle::Strong => html! { <b>{ text }</b> },
             PieceStyle::Code => html! { <code>{ text }</code> },
         };

@@ -1,10 +1,16 @@
 //! Arranges the columns, the quorum's card, the producers and the consumers.
 
-use super::{CardSize, Column, GroupBox, Layout, LayoutMode, Rect, SceneCounts, TOPIC_GAP, TopicHead, Zoom, column_width};
+use super::{CardSize, Column, GroupBox, Layout, LayoutMode, Rect, SceneCounts, TopicHead, Zoom, column_width};
 use crate::scene::path::{Point, round_to_hundredths};
 
 /// The height of an external client's card: its header, its library, its last ack, and four lines about its writes.
 const OUTSIDE_CARD_HEIGHT: f64 = 142.0;
+/// The height of a consumer's compact card if it has a second line for its topics.
+const TWO_LINE_CARD_HEIGHT: f64 = 32.0;
+/// The maximum number of rows of members in a group's box, in the portrait layouts.
+const MAX_MEMBER_ROWS: usize = 3;
+/// The least distance between two names that run downwards.
+const MIN_VERTICAL_NAME_PITCH: f64 = 11.0;
 
 /// The geometry of the partition lanes within their columns.
 pub(super) struct LaneShape {
@@ -43,8 +49,26 @@ impl Layout {
             let (left, right) = (round_to_hundredths(begin + inset), round_to_hundredths(x - inset));
             let bracket = shape.bracket.filter(|_| *partitions > 0);
             let text = shape.text.filter(|_| *partitions > 0).map(|y| Point::new(left, y));
-            self.topics.push(TopicHead { left, right, bracket, text });
-            x += TOPIC_GAP;
+            self.topics.push(TopicHead { left, right, bracket, text, vertical_length: None });
+            x += counts.topic_gap();
+        }
+    }
+
+    /// Whether the topics are far enough apart for names that run downwards.
+    pub(super) fn has_room_between_topics(&self) -> bool {
+        self.topics.windows(2).all(|pair| (pair[1].left + pair[1].right - pair[0].left - pair[0].right) / 2.0 >= MIN_VERTICAL_NAME_PITCH)
+    }
+
+    /// Moves the topics' names into a band of this height below the rack, where they run downwards. A height of 0 changes nothing. A name
+    /// that would touch the previous one is left out.
+    pub(super) fn place_names_below(&mut self, height: f64) {
+        let mut previous = f64::MIN;
+        for topic in self.topics.iter_mut().filter(|_| height > 0.0) {
+            let x = round_to_hundredths((topic.left + topic.right) / 2.0);
+            let has_room = x - previous >= MIN_VERTICAL_NAME_PITCH;
+            previous = if has_room { x } else { previous };
+            topic.text = has_room.then(|| Point::new(x, self.rack.bottom() + 12.0));
+            topic.vertical_length = Some(height - 12.0);
         }
     }
 
@@ -71,7 +95,7 @@ impl Layout {
         let sizes = [
             (CardSize::Full, OUTSIDE_CARD_HEIGHT, CardSize::Full, 228.0, 14.0),
             (CardSize::Full, OUTSIDE_CARD_HEIGHT, CardSize::Short, 96.0, 10.0),
-            (CardSize::Short, 50.0, CardSize::Short, 96.0, 10.0),
+            (CardSize::Short, 64.0, CardSize::Short, 96.0, 10.0),
         ];
         let fits = |(_, of_outside, _, of_producer, gap): &(CardSize, f64, CardSize, f64, f64)| {
             outside * of_outside + producers * of_producer + gaps(*gap) <= room
@@ -111,38 +135,47 @@ impl Layout {
         let boxes: Vec<&Vec<usize>> = counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)).collect();
         let member = |card: CardSize, partitions: usize| match card {
             CardSize::Full => 53.0 + 19.0 * partitions.max(1) as f64,
+            CardSize::Short if counts.names_consumed_topics => TWO_LINE_CARD_HEIGHT,
             CardSize::Short => 26.0,
             CardSize::Line => 0.0,
         };
         let between = |card: CardSize| if card == CardSize::Full { 8.0 } else { 4.0 };
-        let height = |card: CardSize, members: &[usize]| match card {
+        // `rows` limits the rows of a box. If the box has more members, its last row counts the rest.
+        let height = |(card, rows): (CardSize, usize), members: &[usize]| match card {
             CardSize::Line => 40.0,
             _ if members.is_empty() => 60.0,
-            _ => 30.0 + members.iter().map(|p| member(card, *p) + between(card)).sum::<f64>(),
+            _ => {
+                let listed = listed_members(members.len(), rows);
+                let count_row = if listed < members.len() { 28.0 } else { 0.0 };
+                30.0 + count_row + members.iter().take(listed).map(|p| member(card, *p) + between(card)).sum::<f64>()
+            }
         };
-        let n = boxes.len();
         let room = bottom - top;
-        let least = |card: CardSize| boxes.iter().map(|b| height(card, b)).sum::<f64>() + 12.0 * n.saturating_sub(1) as f64;
-        let card = [CardSize::Full, CardSize::Short, CardSize::Line].into_iter().find(|c| least(*c) <= room).unwrap_or(CardSize::Line);
-        let total: f64 = boxes.iter().map(|b| height(card, b)).sum();
-        let gap = if n > 1 { ((room - total) / (n as f64 - 1.0)).clamp(4.0, 66.0) } else { 0.0 };
+        let fits = |size: &(CardSize, usize)| boxes.iter().map(|b| height(*size, b) + 12.0).sum::<f64>() - 12.0 <= room;
+        let largest = boxes.iter().map(|members| members.len()).max().unwrap_or(0).max(2);
+        let mut sizes = [(CardSize::Full, largest)].into_iter().chain((2..=largest).rev().map(|rows| (CardSize::Short, rows)));
+        let size = sizes.find(fits).unwrap_or((CardSize::Line, usize::from(!counts.names_consumed_topics)));
+        let (card, rows) = size;
+        let places = if card == CardSize::Line { ((room + 4.0) / 44.0) as usize } else { boxes.len() };
+        let shown = &boxes[..listed_members(boxes.len(), places)];
+        let total: f64 = shown.iter().map(|b| height(size, b)).sum();
+        let is_cut = shown.len() < boxes.len();
+        let gap = if is_cut { 4.0 } else { ((room - total) / (shown.len() as f64 - 1.0).max(1.0)).clamp(4.0, 66.0) };
         self.consumer_card = card;
         let mut y = top;
-        for members in boxes {
-            let rect = Rect::new(x, y, W, height(card, members));
+        for members in shown {
+            let (rect, listed) = (Rect::new(x, y, W, height(size, members)), listed_members(members.len(), rows));
             let mut at = y + if card == CardSize::Line { 11.0 } else { 28.0 };
-            let cards = members
-                .iter()
-                .map(|partitions| {
-                    let h = if card == CardSize::Line { 18.0 } else { member(card, *partitions) };
-                    let member = Rect::new(x + 8.0, at, W - 16.0, h);
-                    at += if card == CardSize::Line { 0.0 } else { h + between(card) };
-                    member
-                })
-                .collect();
-            self.groups.push(GroupBox { rect, members: cards });
+            let place = |(i, partitions): (usize, &usize)| {
+                let is_row = card != CardSize::Line && i < listed;
+                let place = Rect::new(x + 8.0, at, W - 16.0, if is_row { member(card, *partitions) } else { 18.0 });
+                at += if is_row { place.h + between(card) } else { 0.0 };
+                place
+            };
+            self.groups.push(GroupBox { rect, members: members.iter().enumerate().map(place).collect(), listed });
             y += rect.h + gap;
         }
+        self.more_groups = is_cut.then(|| Rect::new(x, y, W, 28.0));
     }
 
     /// Places the consumers under the rack, with groups side by side and wrapping into further rows. Returns the lower edge of the last
@@ -151,6 +184,9 @@ impl Layout {
         let narrow = self.mode == LayoutMode::Narrow;
         let (left, room, h, gap) = if narrow { (16.0, 328.0, 52.0, 8.0) } else { (30.0, 708.0, 58.0, 20.0) };
         let (each, own, most) = if narrow { (94.0, 8.0, 3) } else { (160.0, 104.0, 4) };
+        // Cards that name topics are wider on a phone, and taller otherwise.
+        let most = most - usize::from(narrow && counts.names_consumed_topics);
+        let taller = if counts.names_consumed_topics && !narrow { TWO_LINE_CARD_HEIGHT - 24.0 } else { 0.0 };
         self.consumer_card = CardSize::Short;
         let boxes: Vec<&Vec<usize>> = counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)).collect();
         let wants = |members: &Vec<usize>| members.len().clamp(1, most);
@@ -171,11 +207,12 @@ impl Layout {
             let mut tallest: f64 = h;
             for members in line {
                 let w = ((each * wants(members) as f64 + own) / total * free).round();
-                let rows = members.len().div_ceil(most).max(1);
+                let rows = members.len().div_ceil(most).clamp(1, MAX_MEMBER_ROWS);
+                let listed = listed_members(members.len(), rows * most);
                 // On a phone, a member's card has two lines of text.
-                let (inset, between, head, card_height) = if narrow { (5.0, 4.0, 18.0, 30.0) } else { (10.0, 8.0, 28.0, 24.0) };
+                let (inset, between, head, card_height) = if narrow { (5.0, 4.0, 18.0, 30.0) } else { (10.0, 8.0, 28.0, 24.0 + taller) };
                 let pitch = card_height + 4.0;
-                let height = h + (rows as f64 - 1.0) * pitch;
+                let height = h + taller + (rows as f64 - 1.0) * pitch;
                 tallest = tallest.max(height);
                 let rect = Rect::new(x, y, w, height);
                 let columns = wants(members);
@@ -188,8 +225,8 @@ impl Layout {
                         card_height,
                     )
                 };
-                let cards = (0..members.len()).map(place).collect();
-                self.groups.push(GroupBox { rect, members: cards });
+                let cards = (0..members.len()).map(|i| place(i.min(listed))).collect();
+                self.groups.push(GroupBox { rect, members: cards, listed });
                 x += w + gap;
             }
             bottom = y + tallest;
@@ -197,4 +234,9 @@ impl Layout {
         }
         bottom
     }
+}
+
+/// How many of `count` items get a place of their own. If there are too few places, the last place counts the rest.
+fn listed_members(count: usize, places: usize) -> usize {
+    if count <= places { count } else { places.saturating_sub(1) }
 }

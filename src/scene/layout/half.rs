@@ -73,7 +73,7 @@ pub(super) fn half_layout(width: f64, height: f64, counts: &SceneCounts) -> Layo
     let mut readers = stacked(readers, Rect::new(MARGIN, bottom + 16.0, rack_width, LINE_HEIGHT)).into_iter();
     for members in counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)) {
         let members: Vec<Rect> = readers.by_ref().take(members.len()).collect();
-        layout.groups.push(GroupBox { rect: members.first().copied().unwrap_or_default(), members });
+        layout.groups.push(GroupBox { rect: members.first().copied().unwrap_or_default(), listed: members.len(), members });
     }
     layout
 }

@@ -58,8 +58,7 @@ pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, id: i
     let follows = broker.replicas.values().filter(|r| r.leader_state().is_none() && !is_internal(&r.partition.topic));
     let nodes = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
     let zookeeper = world.zookeeper.is_some().then_some(ZOOKEEPER);
-    let outside = cluster.outside.iter().map(|outside| outside.node).filter(|node| cluster.consumer(*node).is_none());
-    let clients = cluster.producers.iter().map(|p| p.node).chain(outside).chain(cluster.consumers().map(|c| c.node));
+    let clients = cluster.clients().map(|(node, _)| node);
     let others = nodes.chain(zookeeper).filter(|other| *other != node).chain(clients);
     let rack = view.rack.as_ref().filter(|_| world.is_up(node));
     Some(BrokerPanel {

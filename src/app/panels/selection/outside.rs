@@ -5,13 +5,16 @@ use super::link::{CUT_ICON, DASHES_ICON, DOTS_ICON, LINE_ICON};
 use super::link_faults;
 use super::pieces::select_button;
 use crate::app::act::{Act, LinkFault, Selected};
+use crate::app::panels::clients::client_list;
 use crate::app::stage::group_card::positions_table;
 use crate::app::stage::outside_card::write_outcomes;
 use crate::app::ui::{Ui, description_entry};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::scene::view::{AckView, ClusterView, PositionView, WriteView};
+use kafka_playground::scene::names::{ClientName, MAX_WHOLE_NAME_CHARS};
+use kafka_playground::scene::outside::{ack, latest_writes, reader};
+use kafka_playground::scene::view::{AckView, Activity, ApplicationView, ClusterView, PositionView, WriteView};
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::{Word, outside};
 use std::rc::Rc;
@@ -24,6 +27,8 @@ const RATE_WINDOW_DURATION: Micros = 5 * SECOND;
 pub(crate) struct OutsidePanel {
     node: NodeId,
     name: Rc<str>,
+    /// The client's application, if it has other clients too.
+    application: Option<Rc<ApplicationView>>,
     library: Option<String>,
     is_up: bool,
     group: Option<Rc<str>>,
@@ -46,7 +51,9 @@ impl OutsidePanel {
 pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<OutsidePanel> {
     let world = lab.world();
     let client = world.outside_client(node)?;
-    let (writer, reader) = (cluster.outside_client(node), cluster.consumer(node));
+    let is_up = cluster.outside_client(node).is_some_and(|client| client.activity != Activity::Ended);
+    let is_shared =
+        |application: &&Rc<ApplicationView>| application.clients.len() > 1 && application.clients.iter().any(|client| client.node == node);
     let records = |fact: &Fact| match fact {
         Fact::BatchAcknowledged { base_offset, last_offset, .. } => last_offset - base_offset + 1,
         _ => 0,
@@ -62,12 +69,13 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Opti
         node,
         name: client.name.clone(),
         library: client.library.as_ref().map(ToString::to_string),
-        is_up: writer.map(|writer| writer.up).or(reader.map(|reader| reader.up)).unwrap_or(false),
+        application: cluster.applications.iter().find(is_shared).cloned(),
+        is_up,
         group: client.group.clone(),
         sends: client.writes.values().next().map(|write| (write.acks, per_second)),
-        ack: writer.map_or(AckView::None, |writer| writer.ack),
-        writes: writer.map(|writer| writer.writes.clone()).unwrap_or_default(),
-        reads: reader.map(|reader| reader.positions.clone()).unwrap_or_default(),
+        ack: ack(world.now, client),
+        writes: latest_writes(world, &[(node, client)]),
+        reads: reader(world, node, client, is_up).positions,
         faults: [LinkFault::Cut, LinkFault::Slow, LinkFault::Lossy].map(fault).into(),
     })
 }
@@ -76,10 +84,15 @@ pub(super) fn read_panel(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Opti
 /// instead.
 pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
     let group = |name: &Rc<str>| select_button(ui, Selected::Group(name.clone()), "mono", html! { &**name });
+    let is_long = panel.name.chars().count() > MAX_WHOLE_NAME_CHARS;
+    let title = if is_long { ClientName::parse(&panel.name).application } else { &panel.name };
     html! {
         <>
-            { ui.selection_header(ui.translate(Word::YourApplication), &panel.name, false) }
+            { ui.selection_header(ui.translate(Word::YourApplication), title, false) }
             <dl class="pairs">
+                if is_long {
+                    { description_entry(ui.translate(Word::ClientName), html! { <b>{ &*panel.name }</b> }) }
+                }
                 { description_entry(ui.translate(Word::ClientLibrary), html! { panel.library.as_deref().unwrap_or("–") }) }
                 if let Some((acks, per_second)) = panel.sends {
                     { description_entry(ui.translate(Word::Writes), html! { outside::acks_and_rate_label(ui.lang, acks, per_second) }) }
@@ -91,7 +104,7 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
                     { description_entry(ui.translate(Word::Group), group(name)) }
                 }
             </dl>
-            { write_outcomes(ui, panel.node, &panel.writes, usize::MAX) }
+            { write_outcomes(ui, &panel.writes, usize::MAX) }
             if !panel.reads.is_empty() {
                 { positions_table(ui, &panel.reads) }
             }
@@ -101,6 +114,10 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
                 <ul class="actions">{ for panel.faults.iter().map(|fault| row(ui, fault)) }</ul>
             } else {
                 <p class="dim">{ ui.translate(Word::EndedWhy) }</p>
+            }
+            if let Some(application) = &panel.application {
+                <h3>{ outside::application_clients_label(ui.lang, &application.name) }</h3>
+                { client_list(ui, application, Some(panel.node)) }
             }
         </>
     }

@@ -160,7 +160,7 @@ impl WhatIfState {
         set_if_changed(&mut self.view, view);
         let row = self.view.rows.get(self.selected?)?;
         let outcome = row.outcome.as_ref()?;
-        let impacts = cluster.partitions().map(|column| text::partition_impact(lang, &outcome.report, &column.partition)).collect();
+        let impacts = cluster.columns().map(|column| text::partition_impact(lang, &outcome.report, &column.partition)).collect();
         Some((WhatIfOverlay { brokers: row.brokers.clone(), impacts }, text::what_if_caption(lang, self.failure, row)))
     }
 

@@ -9,7 +9,7 @@ use crate::app::ui::arrow_keys::is_activation_key;
 use crate::app::ui::{Ui, aria_bool, badge, icon};
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::scene::compose::MessageKind;
-use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_to_width};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_name};
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::space_time::{Leadership, MessageLine, NavigationDirection, SpaceTime, StepPosition};
 use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis, TimelineSpan};
@@ -407,7 +407,7 @@ fn name(ui: &Ui, plane: Projection, lane: usize, name: &str, thing: &Selected) -
                     if let Some((kind, id)) = parts {
                         { kind }{ " " }<tspan class="text-11 dim" x="0" dy="14">{ id }</tspan>
                     } else {
-                        { truncate_to_width(name, FontFace::Strong, 12.0, room) }
+                        { truncate_name(name, FontFace::Strong, 12.0, room) }
                     }
                 </text>
             </g>
