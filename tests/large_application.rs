@@ -3,16 +3,20 @@
 //! A Kafka Streams application has dozens of clients and topics, whose long names differ only near their end. The names here are those
 //! of a run with Kafka Streams 4.4.
 
-use crate::stock_clients::{TestServer, batch, fetch, fetch_all, produce, produce_to};
+use crate::stock_clients::{TestServer, batch, fetch, fetch_all, partition, produce, produce_to};
+use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::record::Topic;
+use kafka_playground::scene::caption::Caption;
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{CardSize, Endpoint, Layout, LayoutInput, LayoutMode, Rect, SceneCounts, Zoom};
 use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_name};
 use kafka_playground::scene::memory::SceneHistory;
-use kafka_playground::scene::names::{ClientName, abbreviate_uuid, client_label, split_end};
+use kafka_playground::scene::names::{ClientName, client_label, shorten_name, split_end};
 use kafka_playground::scene::read::{ViewOptions, build_cluster_view};
 use kafka_playground::scene::view::{AckView, Activity, ClusterView};
+use kafka_playground::scene::waiting::WaitReason;
 use kafka_playground::sim::{MILLISECOND, SECOND};
+use kafka_playground::text::{Lang, describe_caption, describe_wait_reason};
 use std::rc::Rc;
 
 const INSTANCE: &str = "eos-c276870a-16ec-4326-9446-62faf05cf6a8";
@@ -88,11 +92,34 @@ fn a_shortened_name_keeps_its_end() {
     assert_eq!(label(&format!("{INSTANCE}-admin"), "eos"), ["", "c276…admin"]);
     assert_eq!(label("billing-east-consumer", "billing"), ["billing-east ", "consumer"], "the group does not name this application");
     assert_eq!(label("shop-consumer", "shop"), ["shop-consumer", ""]);
-    assert_eq!(abbreviate_uuid(&format!("{INSTANCE}-admin")), "eos-c276…-admin");
+    assert_eq!(shorten_name(&format!("{INSTANCE}-admin"), 40), "eos-c276…-admin");
     assert_eq!(split_end(&changelog(1)).1, "-changelog");
     assert_eq!(split_end("가나다라마바사아자차카타파하가나다").1.chars().count(), 12);
     let cut = truncate_name(&changelog(1), FontFace::Mono, 12.0, 130.0);
     assert!(cut.starts_with("eos-") && cut.ends_with("changelog") && estimate_text_width(&cut, FontFace::Mono, 12.0) <= 130.0, "{cut}");
+}
+
+// Why: the names of six members once ran off the page.
+#[test]
+fn a_caption_counts_the_members_that_it_has_no_room_for() {
+    let said = |missing: Vec<String>| {
+        let missing = missing.into_iter().map(Rc::from).collect();
+        describe_wait_reason(Lang::En, &WaitReason::Rebalance { group: "eos".into(), missing }).text()
+    };
+    let threads = (1..=6).map(|thread| format!("{INSTANCE}-StreamThread-{thread}-consumer")).collect();
+    assert!(said(threads).ends_with("StreamThread-1-consumer and 5 more to join."));
+    assert!(said(vec!["c1".into(), "c2".into()]).ends_with("waits for c1, c2 to join."));
+}
+
+// Why: transactional writes fail with NOT_ENOUGH_REPLICAS while their coordinator is down. The caption once blamed a complete ISR for it.
+#[test]
+fn a_refused_write_is_blamed_on_the_isr_only_if_that_is_too_small() {
+    let because = |isr: &[i32]| {
+        let refused = Caption::Refused { partition: partition(), error: ErrorCode::NotEnoughReplicas, isr: isr.to_vec(), min: 2 };
+        describe_caption(Lang::En, &refused, true).1.text()
+    };
+    assert!(because(&[1]).contains("min.insync.replicas"));
+    assert!(!because(&[1, 2, 3]).contains("min.insync.replicas") && because(&[1, 2, 3]).contains("transaction"));
 }
 
 // Why: admin clients connect first, and once took all the places while the working producers had no card.

@@ -3,6 +3,8 @@
 //! No request says which application a client belongs to. The patterns here are the client ids that Kafka Streams, Kafka Connect, the
 //! Java clients and librdkafka generate. A name that follows none of them is an application of its own.
 
+use super::measure::{FontFace, estimate_text_width, truncate_name};
+
 /// Names up to this length fit on a card, and are never shortened.
 pub const MAX_WHOLE_NAME_CHARS: usize = 16;
 /// The maximum length of the end that [`split_end`] keeps.
@@ -77,9 +79,13 @@ fn split_uuid(name: &str) -> Option<(&str, &str, &str)> {
     Some((&name[..start], &name[start..start + UUID_CHARS], &name[start + UUID_CHARS..]))
 }
 
-/// Shortens the UUID in a name to its first characters: `eos-c276…-admin`.
-pub fn abbreviate_uuid(name: &str) -> String {
-    split_uuid(name).map_or_else(|| name.to_owned(), |(before, uuid, after)| format!("{before}{}…{after}", &uuid[..UUID_PREFIX_CHARS]))
+/// Shortens a name for a sentence. A UUID is reduced to its first characters, as in `eos-c276…-admin`. A name without a UUID
+/// loses its middle if it has more than `max_chars` characters.
+pub fn shorten_name(name: &str, max_chars: usize) -> String {
+    match split_uuid(name) {
+        Some((before, uuid, after)) => format!("{before}{}…{after}", &uuid[..UUID_PREFIX_CHARS]),
+        None => truncate_name(name, FontFace::Mono, 1.0, estimate_text_width("x", FontFace::Mono, max_chars as f64)),
+    }
 }
 
 /// Splits a name into a start that may be cut and an end that must stay visible: its last words, or else its last characters. The end of
@@ -93,11 +99,11 @@ pub fn split_end(name: &str) -> (&str, &str) {
 }
 
 /// The label of a client, as a start that may be cut and an end that must stay visible. The application is left out if it equals
-/// `heading`, the name under which the client is listed.
+/// `heading`, the name under which the client is listed, or if the role takes all the room.
 pub fn client_label(name: &str, heading: &str) -> (String, String) {
     match ClientName::parse(name) {
         ClientName { application, role: Some(role) } if name.chars().count() > MAX_WHOLE_NAME_CHARS => {
-            (if application == heading { String::new() } else { format!("{application} ") }, role)
+            (if application == heading || role.chars().count() > MAX_END_CHARS { String::new() } else { format!("{application} ") }, role)
         }
         _ => {
             let (start, end) = split_end(name);

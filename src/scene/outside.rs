@@ -75,7 +75,9 @@ pub(super) fn read(world: &World) -> OutsideClients {
     let (mut found, mut cards) = (OutsideClients::default(), Vec::new());
     for (name, clients) in by_application {
         let entry = |client: &&Client| ClientView { node: client.node, name: client.state.name.clone(), activity: client.activity };
-        let application = Rc::new(ApplicationView { name: name.into(), clients: clients.iter().map(entry).collect() });
+        let mut entries: Vec<ClientView> = clients.iter().map(entry).collect();
+        entries.sort_by_cached_key(|client| (client.activity, client.name.clone()));
+        let application = Rc::new(ApplicationView { name: name.into(), clients: entries });
         // A consumer that has stopped reading needs no card of its own if other clients represent its application.
         let is_reader = |client: &&Client| reads(client.state) && (clients.len() == 1 || !has_stopped_reading(world.now, client.state));
         let readers = clients.iter().copied().filter(is_reader);

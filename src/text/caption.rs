@@ -398,6 +398,11 @@ fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         }
         Caption::Refused { partition, error, isr, min } => {
             let (why, ko_why) = match error {
+                // `ReplicaManager.handleProduceAppend` uses this error for transactions too, because producers retry it.
+                ErrorCode::NotEnoughReplicas if isr.len() as i32 >= *min => (
+                    "The ISR is large enough now. Kafka also uses this error if it cannot check a transaction with its coordinator.",
+                    "지금 ISR은 충분합니다. Kafka는 코디네이터에게 트랜잭션을 확인하지 못할 때도 이 오류를 씁니다.",
+                ),
                 ErrorCode::NotEnoughReplicas => (
                     "acks=all needs %2 replica|s in sync here (`min.insync.replicas`), and there is only %3.",
                     "acks=all에는 동기화된 복제본이 %2개 필요한데(`min.insync.replicas`) 지금은 %3뿐입니다.",

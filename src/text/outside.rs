@@ -33,11 +33,6 @@ pub fn application_size_label(lang: Lang, application: &ApplicationView) -> Stri
     say(lang, "%0 client|s, %1 active", "클라이언트 %0개, 활동 %1개", &[Arg::Text(&application.clients.len()), Arg::Text(&active)]).text()
 }
 
-/// The heading above the clients of an application.
-pub fn application_clients_label(lang: Lang, application: &str) -> String {
-    say(lang, "Clients of %0", "%0의 클라이언트", &[Arg::Text(&application)]).text()
-}
-
 /// The label of the button that opens the choice of topics: "3 of 30 topics".
 pub fn topics_in_view_label(lang: Lang, shown: usize, all: usize) -> String {
     say(lang, "%0 of %1 topics", "토픽 %1개 중 %0개", &[Arg::Text(&shown), Arg::Text(&all)]).text()
@@ -58,7 +53,7 @@ pub fn acks_and_rate_label(lang: Lang, acks: i16, per_second: i64) -> String {
     }
 }
 
-/// The label "and 3 more", which counts the clients that have no card of their own.
-pub fn more_clients_label(lang: Lang, count: usize) -> String {
+/// The label "and 3 more", which counts the items that are not shown.
+pub fn more_label(lang: Lang, count: usize) -> String {
     say(lang, "and %0 more", "외 %0개", &[Arg::Text(&count)]).text()
 }

@@ -1,11 +1,26 @@
 //! The texts that answer the page's question "Why not?" by saying what a client or partition is waiting for.
 
 use super::Lang;
+use super::outside::more_label;
 use super::rich::{Arg, Rich, format_list};
 use super::say::{broker_names, say};
 use super::time::{format_clock, format_duration_us};
 use crate::scene::waiting::WaitReason;
 use crate::sim::{EPOCH, Micros};
+use std::fmt::Display;
+
+/// A longer list of names would not fit into a caption.
+const MAX_LIST_BYTES: usize = 80;
+
+/// Lists the items. If the list is too long, names only the first item and counts the others.
+fn short_list(lang: Lang, items: &[impl Display]) -> String {
+    match (format_list(items), items) {
+        (list, [first, others @ ..]) if list.len() > MAX_LIST_BYTES && !others.is_empty() => {
+            format!("{first} {}", more_label(lang, others.len()))
+        }
+        (list, _) => list,
+    }
+}
 
 /// Describes a reason for waiting. If a timer will end the wait, also says when.
 pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
@@ -126,7 +141,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::MemberSession { group, partitions, until } => say(
             "Group %0 has not noticed yet. Until its session expires at %1, no member reads %2.",
             "그룹 %0|은 아직 이를 모릅니다. %1에 세션이 만료될 때까지 %2|은 아무도 읽지 않습니다.",
-            &[Code(group), Text(&clock_at(*until)), Code(&format_list(partitions))],
+            &[Code(group), Text(&clock_at(*until)), Code(&short_list(lang, partitions))],
         ),
         WaitReason::Rebalance { group, missing } if missing.is_empty() => say(
             "Group %0 is rebalancing: partitions are being assigned.",
@@ -136,7 +151,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::Rebalance { group, missing } => say(
             "Group %0 is rebalancing and waits for %1 to join.",
             "그룹 %0 리밸런스 중: %1의 참여를 기다립니다.",
-            &[Code(group), Name(&format_list(missing))],
+            &[Code(group), Name(&short_list(lang, missing))],
         ),
         WaitReason::Release { group, holders } if holders.is_empty() => say(
             "Group %0 is assigning partitions. This consumer gets its share with a later heartbeat.",
@@ -146,7 +161,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::Release { group, holders } => say(
             "It waits for partitions that %1 has not given up yet. The rest of group %0 keeps reading.",
             "%1|이 아직 반납하지 않은 파티션을 기다립니다. 그룹 %0의 다른 멤버는 계속 읽습니다.",
-            &[Code(group), Name(&format_list(holders))],
+            &[Code(group), Name(&short_list(lang, holders))],
         ),
         WaitReason::GroupType { group, is_share: true } => say(
             "Group %0 is a share group, which refuses ordinary consumers. It needs another `group.id`.",
@@ -172,7 +187,7 @@ pub fn describe_wait_reason(lang: Lang, waiting: &WaitReason) -> Rich {
         WaitReason::NewPartitions { group, partitions, every } => say(
             "No member of group %0 reads %1 yet. Members check for new partitions every %2 (`metadata.max.age.ms`).",
             "그룹 %0에서 아직 아무도 %1|을 읽지 않습니다. 멤버는 %2마다(`metadata.max.age.ms`) 새 파티션을 확인합니다.",
-            &[Code(group), Code(&format_list(partitions)), Text(&format_duration_us(lang, *every))],
+            &[Code(group), Code(&short_list(lang, partitions)), Text(&format_duration_us(lang, *every))],
         ),
         WaitReason::Transaction { partition, id, until } => {
             let id = id.as_deref().unwrap_or("?");

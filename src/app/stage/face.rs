@@ -232,7 +232,7 @@ impl BrokerGrid<'_> {
         }
         if self.view.topics.len() > 1 {
             let share = count_of_total(lang, count, self.view.partitions().count());
-            return [share.clone(), share];
+            return [share, format!("{count}/{}", self.view.partitions().count())];
         }
         let numbers = format_number_ranges(broker.leads.iter().map(|partition| partition.partition), 3);
         [partition_numbers_label(lang, &numbers, count), numbers]

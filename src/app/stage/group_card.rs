@@ -9,7 +9,7 @@ use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::scene::layout::CardSize;
 use kafka_playground::scene::names::client_label;
 use kafka_playground::scene::view::{ConsumerView, GroupView, PositionView, RequestFailure};
-use kafka_playground::text::outside::{member_count_label, more_clients_label};
+use kafka_playground::text::outside::{member_count_label, more_label};
 use kafka_playground::text::{Word, group_state_label, lag_aria_label, unread_records_label};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -48,7 +48,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
                 { ui.translate(Word::Group) }{ " " }
             }
             // The label of any other state leaves too little room for both ends of a name.
-            <span class="mono">if view.state == Some(GroupState::Stable) { { long_name(&view.name) } } else { { &*view.name } }</span>
+            <span class="mono">if view.state == Some(GroupState::Stable) || style.listed == 0 { { long_name(&view.name) } } else { { &*view.name } }</span>
         </button>
     };
     // The card says only "rebalancing". Kafka's exact name for the state is shown in the group's panel, which has more room.
@@ -100,7 +100,7 @@ fn member_cards(ui: &Ui, members: &[ConsumerView], group: Option<&GroupView>, st
     let count = match others {
         [only] if listed.is_empty() => client_name(&only.name, group.map_or("", |group| &group.name)),
         _ if listed.is_empty() => html! { member_count_label(ui.lang, others.len()).unwrap_or_default() },
-        _ => html! { more_clients_label(ui.lang, others.len()) },
+        _ => html! { more_label(ui.lang, others.len()) },
     };
     let total: i64 = others.iter().map(ConsumerView::lag).sum();
     html! {

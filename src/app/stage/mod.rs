@@ -286,7 +286,7 @@ fn topic_picker_button(props: &StageProps) -> Html {
 /// Renders the button that counts the cards for which there is no room, and opens the list of all clients.
 fn more_clients_button(ui: &Ui, at: Rect, count: usize) -> Html {
     let onclick = ui.callback(Act::Open(RailPage::Clients));
-    html_box(at, html! { <button type="button" class="more-clients" {onclick}>{ outside::more_clients_label(ui.lang, count) }</button> })
+    html_box(at, html! { <button type="button" class="more-clients" {onclick}>{ outside::more_label(ui.lang, count) }</button> })
 }
 
 /// The partition whose lane is highlighted.

@@ -61,6 +61,9 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
                     { library_label(&view.library) }
                 }
                 { last_ack(ui, view.ack) }
+                if *card != CardSize::Full && view.up && view.writes.is_empty() {
+                    <p class="outside-ack is-idle dim">{ ui.translate(Word::IsIdle) }</p>
+                }
                 { write_outcomes(ui, &view.writes, MAX_WRITE_LINES) }
             </div>
         </div>

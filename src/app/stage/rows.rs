@@ -153,7 +153,7 @@ impl BrokerGrid<'_> {
                     Zoom::Cells if layout.mode == LayoutMode::Strip => Html::default(),
                     Zoom::Cells => {
                         let differs = self.differences.is_some_and(|differs| differs.partitions.contains(&partition.partition));
-                        named_header(ui, head, partition, layout.mode == LayoutMode::Narrow, differs)
+                        named_header(ui, head, partition, layout, differs)
                     }
                     Zoom::Bars => html! {
                         <>
@@ -327,7 +327,8 @@ impl BrokerGrid<'_> {
 
 /// Renders a header with the partition's name and, below it, its replicas. For a healthy partition, the replicas are visible only when the
 /// user has turned on details.
-fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
+fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, layout: &Layout, differs: bool) -> Html {
+    let is_narrow = layout.mode == LayoutMode::Narrow;
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
     let (x, room) = (svg_number(head.x + inset), head.w - 2.0 * inset);
     let fits = |words: &str| estimate_text_width(words, FontFace::Sans, 11.0) <= room;
@@ -343,6 +344,11 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
             <tspan class={if is_bad { "fault-text" } else { "dim" }}>{ format!("ISR {}/{}", partition.isr.len(), partition.replicas.len()) }</tspan>
         },
     };
+    // Among many similar topics, a fragment of a name says nothing. The heading above the columns has room for more of it.
+    let name = match truncate_partition_name(&partition.partition, FontFace::Mono, size, room) {
+        name if name.contains('…') && layout.topic_picker.is_some() => partition.partition.partition.to_string(),
+        name => name,
+    };
     let (name_y, state_y) = if is_narrow { (12.0, 24.0) } else { (14.0, 27.0) };
     html! {
         <>
@@ -350,7 +356,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
                 <rect class="fill-fault" x={svg_number(head.x)} y={svg_number(head.y + state_y + 3.0)} width={svg_number(head.w)} height="3" />
             }
             <text class={classes!(class, (!is_bad).then_some("partition-head-name"))} x={x.clone()} y={svg_number(head.y + name_y)}>
-                { truncate_partition_name(&partition.partition, FontFace::Mono, size, room) }
+                { name }
             </text>
             <text
                 class={classes!("text-11", "num", (!is_bad).then_some("detail"), differs.then_some("is-different"))}

@@ -8,7 +8,7 @@ pub(crate) mod settings;
 pub(crate) mod still;
 
 use crate::app::act::{Act, RailPage, Selected};
-use kafka_playground::scene::names::abbreviate_uuid;
+use kafka_playground::scene::names::shorten_name;
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::{Lang, PieceStyle, Rich, Term, Word, format_clock};
@@ -21,8 +21,8 @@ use yew::prelude::*;
 /// The HTML namespace. Content of a `foreignObject` must declare it, because Yew lets children inherit the SVG namespace.
 pub(crate) const XHTML: &str = "http://www.w3.org/1999/xhtml";
 
-/// A longer name in a sentence may wrap, because it might not fit on one line of a phone.
-const MAX_UNBROKEN_NAME_BYTES: usize = 40;
+/// A longer name is shortened in a sentence, so that a caption keeps to its lines. Its tooltip has the whole name.
+const MAX_NAME_CHARS: usize = 40;
 
 /// The page's language and the callback that receives the user's actions.
 #[derive(Clone, PartialEq)]
@@ -140,13 +140,13 @@ pub(crate) fn rich_with_tooltips(sentence: &Rich) -> Html {
 fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
     let piece = |piece: &kafka_playground::text::RichPiece| {
         let text = &*piece.text;
-        let is_long_name = text.len() > MAX_UNBROKEN_NAME_BYTES && !text.contains(' ');
+        let has_long_name = text.split(' ').any(is_long_name);
         let set = match piece.kind {
             PieceStyle::Plain => plain(text),
-            PieceStyle::Name | PieceStyle::Strong if is_long_name => {
-                html! { <b class="long-name" title={text.to_owned()}>{ abbreviate_uuid(text) }</b> }
+            PieceStyle::Name | PieceStyle::Strong if has_long_name => {
+                html! { <b class="long-name" title={text.to_owned()}>{ shorten_names(text) }</b> }
             }
-            PieceStyle::Code if is_long_name => html! { <code class="long-name">{ text }</code> },
+            PieceStyle::Code if has_long_name => html! { <code class="long-name" title={text.to_owned()}>{ shorten_names(text) }</code> },
             PieceStyle::Name | PieceStyle::Strong => html! { <b>{ text }</b> },
             PieceStyle::Code => html! { <code>{ text }</code> },
         };
@@ -156,6 +156,16 @@ fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
         }
     };
     sentence.0.iter().map(piece).collect()
+}
+
+/// Whether a word is the long name of a client or a topic. The names of configs have no hyphens, and are never shortened.
+fn is_long_name(word: &str) -> bool {
+    word.len() > MAX_NAME_CHARS && word.contains('-') && !word.contains('=')
+}
+
+fn shorten_names(text: &str) -> String {
+    let shorten = |word: &str| if is_long_name(word) { shorten_name(word, MAX_NAME_CHARS) } else { word.to_owned() };
+    text.split(' ').map(shorten).collect::<Vec<_>>().join(" ")
 }
 
 /// Renders the numbered SVG badge for one step of a "Why?" causal chain. The last step is the event being explained.

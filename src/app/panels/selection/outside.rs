@@ -104,6 +104,12 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
                     { description_entry(ui.translate(Word::Group), group(name)) }
                 }
             </dl>
+            if let Some(application) = &panel.application {
+                <details class="application-clients">
+                    <summary>{ outside::application_size_label(ui.lang, application) }</summary>
+                    { client_list(ui, application, Some(panel.node)) }
+                </details>
+            }
             { write_outcomes(ui, &panel.writes, usize::MAX) }
             if !panel.reads.is_empty() {
                 { positions_table(ui, &panel.reads) }
@@ -111,13 +117,9 @@ pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
             { why }
             if panel.is_up {
                 <h3>{ ui.translate(Word::FaultsForClient) }</h3>
-                <ul class="actions">{ for panel.faults.iter().map(|fault| row(ui, fault)) }</ul>
+                <ul class={classes!("actions", is_long.then_some("has-long-commands"))}>{ for panel.faults.iter().map(|fault| row(ui, fault)) }</ul>
             } else {
                 <p class="dim">{ ui.translate(Word::EndedWhy) }</p>
-            }
-            if let Some(application) = &panel.application {
-                <h3>{ outside::application_clients_label(ui.lang, &application.name) }</h3>
-                { client_list(ui, application, Some(panel.node)) }
             }
         </>
     }
