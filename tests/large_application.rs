@@ -93,7 +93,7 @@ fn a_shortened_name_keeps_its_end() {
     assert_eq!(label("billing-east-consumer", "billing"), ["billing-east ", "consumer"], "the group does not name this application");
     assert_eq!(label("shop-consumer", "shop"), ["shop-consumer", ""]);
     assert_eq!(shorten_name(&format!("{INSTANCE}-admin"), 40), "eos-c276…-admin");
-    assert_eq!(split_end(&changelog(1)).1, "-changelog");
+    assert_eq!(split_end(&changelog(1)).1, "01-changelog");
     assert_eq!(split_end("가나다라마바사아자차카타파하가나다").1.chars().count(), 12);
     let cut = truncate_name(&changelog(1), FontFace::Mono, 12.0, 130.0);
     assert!(cut.starts_with("eos-") && cut.ends_with("changelog") && estimate_text_width(&cut, FontFace::Mono, 12.0) <= 130.0, "{cut}");

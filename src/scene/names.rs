@@ -95,7 +95,9 @@ pub fn split_end(name: &str) -> (&str, &str) {
         return (name, "");
     }
     let earliest = name.char_indices().rev().take(MAX_END_CHARS).last().map_or(0, |(at, _)| at);
-    name.split_at(earliest + name[earliest..].find(is_separator).unwrap_or(0))
+    let at = earliest + name[earliest..].find(is_separator).unwrap_or(0);
+    // The internal topics of Kafka Streams differ only in the number before their last word.
+    name.split_at(at - name[..at].bytes().rev().take(2).take_while(u8::is_ascii_digit).count())
 }
 
 /// The label of a client, as a start that may be cut and an end that must stay visible. The application is left out if it equals

@@ -5,7 +5,7 @@ mod report;
 use crate::app::act::{Act, RailPage, SummaryRange as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
-use crate::app::ui::{Ui, aria_bool, format_run_time, rich, set_if_changed};
+use crate::app::ui::{Ui, aria_bool, bold_name, format_run_time, rich, set_if_changed};
 use kafka_playground::scene::summary::{ImpactTracker, describe_faults_at, latest_outage_start};
 use kafka_playground::text::{ReportLine, Word, client_lines, loss_line, since_label, wait_explanations};
 use kafka_playground::world::account::{ClientImpactReport, ReportedClient};
@@ -102,7 +102,7 @@ pub(crate) fn client_impacts(ui: &Ui, report: &ClientImpactReport) -> Html {
             <p class={losses.is_trouble.then_some("bad")}><b>{ rich(&losses.text) }</b></p>
             <dl>
                 for client in report.top_level_clients() {
-                    <dt><span class="dim">{ ui.translate(kind(&client.client)) }</span>{ " " }<b>{ client.name.clone() }</b></dt>
+                    <dt><span class="dim">{ ui.translate(kind(&client.client)) }</span>{ " " }{ bold_name(&client.name) }</dt>
                     { for client_lines(ui.lang, client).into_iter().map(line) }
                 }
             </dl>

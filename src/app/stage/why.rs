@@ -1,7 +1,7 @@
 //! The answer to "Why?": a numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
 
 use crate::app::act::{Act, Selected, TimeAct};
-use crate::app::ui::{Ui, format_run_time, rich};
+use crate::app::ui::{Ui, bold_name, format_run_time, rich};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::{CauseKind, CauseStep, WhyTarget, combined_cause_chain};
 use kafka_playground::scene::cursor::FactCursor;
@@ -143,7 +143,7 @@ pub(crate) fn render_row_with_action(ui: &Ui, (index, line): (usize, &ChainLine)
 
 /// Renders a subject's name followed by a sentence about it. Korean needs a colon between them, because the name has no particle.
 pub(crate) fn render_statement(ui: &Ui, who: &str, sentence: &Rich) -> Html {
-    html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(sentence) }</> }
+    html! { <>{ bold_name(who) }{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(sentence) }</> }
 }
 
 /// The CSS class for a sentence whose subject has the given role.

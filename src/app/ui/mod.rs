@@ -140,14 +140,12 @@ pub(crate) fn rich_with_tooltips(sentence: &Rich) -> Html {
 fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
     let piece = |piece: &kafka_playground::text::RichPiece| {
         let text = &*piece.text;
-        let has_long_name = text.split(' ').any(is_long_name);
         let set = match piece.kind {
             PieceStyle::Plain => plain(text),
-            PieceStyle::Name | PieceStyle::Strong if has_long_name => {
-                html! { <b class="long-name" title={text.to_owned()}>{ shorten_names(text) }</b> }
+            PieceStyle::Name | PieceStyle::Strong => bold_name(text),
+            PieceStyle::Code if text.split(' ').any(is_long_name) => {
+                html! { <code class="long-name" title={text.to_owned()}>{ shorten_names(text) }</code> }
             }
-            PieceStyle::Code if has_long_name => html! { <code class="long-name" title={text.to_owned()}>{ shorten_names(text) }</code> },
-            PieceStyle::Name | PieceStyle::Strong => html! { <b>{ text }</b> },
             PieceStyle::Code => html! { <code>{ text }</code> },
         };
         match piece.kind {
@@ -156,6 +154,15 @@ fn render_pieces(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
         }
     };
     sentence.0.iter().map(piece).collect()
+}
+
+/// Renders a name, or a list of names, in bold. Long names are shortened.
+pub(crate) fn bold_name(text: &str) -> Html {
+    if text.split(' ').any(is_long_name) {
+        html! { <b class="long-name" title={text.to_owned()}>{ shorten_names(text) }</b> }
+    } else {
+        html! { <b>{ text }</b> }
+    }
 }
 
 /// Whether a word is the long name of a client or a topic. The names of configs have no hyphens, and are never shortened.

@@ -10,6 +10,7 @@ use crate::app::ui::{Ui, aria_bool, badge, icon};
 use kafka_playground::lab::messages::DeliveryStatus;
 use kafka_playground::scene::compose::MessageKind;
 use kafka_playground::scene::measure::{FontFace, estimate_text_width, truncate_name};
+use kafka_playground::scene::names::MAX_WHOLE_NAME_CHARS;
 use kafka_playground::scene::path::svg_number;
 use kafka_playground::scene::space_time::{Leadership, MessageLine, NavigationDirection, SpaceTime, StepPosition};
 use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis, TimelineSpan};
@@ -405,7 +406,8 @@ fn name(ui: &Ui, plane: Projection, lane: usize, name: &str, thing: &Selected) -
                 <rect class="hit-area" x={svg_number(left)} y="-12" width={svg_number(room)} height="24" rx="4" />
                 <text class="text-12 strong" y={if parts.is_some() { "-2" } else { "4" }} text-anchor={anchor}>
                     if let Some((kind, id)) = parts {
-                        { kind }{ " " }<tspan class="text-11 dim" x="0" dy="14">{ id }</tspan>
+                        { if name.len() > MAX_WHOLE_NAME_CHARS { truncate_name(kind, FontFace::Strong, 12.0, room) } else { kind.to_owned() } }
+                        { " " }<tspan class="text-11 dim" x="0" dy="14">{ id }</tspan>
                     } else {
                         { truncate_name(name, FontFace::Strong, 12.0, room) }
                     }
