@@ -116,6 +116,8 @@ fn the_user_picks_the_topics_in_view() -> TestResult {
     browser.wait_for("return !!one('button', '2 of 12 topics')")?;
     browser.click("one('checkbox', 'eos-counts-store-7')")?;
     browser.wait_for(&format!("return {TOPICS} === 'orders,payments,eos-counts-store-7-changelog'"))?;
+    let names = browser.accessible_names("hits('t').slice(-1)")?;
+    ensure(names == ["topic eos-counts-store-7-changelog"], || format!("a screen reader says {names:?} for a shortened name"))?;
     axe::inject(&browser)?;
     let violations = axe::violations(&browser)?;
     ensure(violations.is_empty(), || violations.join("\n"))?;

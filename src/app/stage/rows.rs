@@ -57,11 +57,11 @@ pub(super) fn render_topic_heading(ui: &Ui, head: &TopicHead, topic: &TopicColum
                 class={classes!("topic-head", is_selected.then_some("is-selected"))}
                 role="button"
                 tabindex="0"
-                aria-label={(!is_whole).then(|| format!("{kind}{}", topic.name))}
                 data-hit={HitTarget::Topic(topic.name.clone()).to_string()}
             >
+                // The title is also the button's accessible name.
                 if !is_whole {
-                    <title>{ &*topic.name }</title>
+                    <title>{ format!("{kind}{}", topic.name) }</title>
                 }
                 <rect class="hit-area" x={svg_number(at.x - 4.0)} y={svg_number(at.y - 17.0)} width={svg_number(room.min(380.0) + 8.0)} height="24" rx="5" />
                 <text class="text-12" x={svg_number(at.x)} y={svg_number(at.y)}>
