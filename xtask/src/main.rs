@@ -37,7 +37,8 @@ cargo xtask docs                                                 build the docum
 cargo xtask shot [--out FOLDER]                                  take screenshots of the lab in dist/ in every size, language and theme
 cargo xtask pictures                                             record the README's animation and the preview images
 cargo xtask bench-page                                           measure the page's frames with many messages in flight
-cargo xtask record FILE...                                       run scenarios on a real Kafka cluster and write its answers into them
+cargo xtask record FILE...                                       run scenarios or conversations on real Kafka, and write its answers into them
+cargo xtask record --random REQUESTS [SEED]                      send random requests to real Kafka and to the server, and print the differences
 ";
 
 /// A command's arguments: flags, and options with their values.

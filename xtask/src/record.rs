@@ -1,4 +1,4 @@
-//! `cargo xtask record FILE…`: runs scenarios on real Kafka clusters on this machine and writes the answers into the files.
+//! `cargo xtask record FILE…`: runs scenarios and conversations on real Kafka clusters on this machine and writes the answers into the files.
 //!
 //! Each scenario runs twice, and words that differ between the two runs become `*`. Every node and client is a process in its own network
 //! namespace. A run has private network, mount and PID namespaces, so it can't reach the network and leaves no processes behind.
@@ -6,11 +6,13 @@
 
 mod client;
 mod cluster;
+mod conversation;
 mod disk;
 mod network;
 mod run;
 
 use crate::needs::{self, KAFKA_VERSION};
+use kafka_conversation::{Conversation, random};
 use kafka_lab::world::command;
 use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, ScriptStep};
@@ -62,12 +64,25 @@ impl Paths {
 pub(crate) fn run(files: &[String]) -> Result<(), String> {
     match files {
         [inside, scenario, out] if inside == "--inside" => return inside_namespaces(Path::new(scenario), Path::new(out)),
+        [inside, first, last, out] if inside == "--inside" => {
+            return conversation::record_random(number(first)?..number(last)?, &Paths::new(), Path::new(out));
+        }
         [] => return Err("found no file after record, expected the scenarios to record".to_string()),
         _ => check_needs()?,
     }
     let paths = Paths::new();
+    if files[0] == "--random" {
+        return compare_random_requests(&paths, &files[1..]);
+    }
     for file in files {
         let file = Path::new(file);
+        let text = read_text(file)?;
+        if Conversation::is_conversation(&text) {
+            prepare(&paths, text.contains("-zk"))?;
+            println!("recording {}", file.display());
+            fs::write(file, record_once(&paths, file, 1)?).map_err(|e| format!("{}: {e}", file.display()))?;
+            continue;
+        }
         let has_zookeeper =
             |step: &ScriptStep| matches!(&step.command, command::Command::Cluster(cluster) if cluster.profile.is_zookeeper());
         prepare(&paths, read(file)?.steps.iter().any(has_zookeeper))?;
@@ -87,9 +102,37 @@ pub(crate) fn run(files: &[String]) -> Result<(), String> {
     Ok(())
 }
 
+/// Records random requests on a real cluster, replays them against the server, and prints the differences by kind.
+fn compare_random_requests(paths: &Paths, arguments: &[String]) -> Result<(), String> {
+    let (requests, seed) = match arguments {
+        [requests] => (number(requests)?, std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() % 1_000_000 * 1_000),
+        [requests, seed] => (number(requests)?, number(seed)?),
+        _ => return Err("expected a number of requests after --random, and optionally a seed".to_string()),
+    };
+    prepare(paths, false)?;
+    let folder = paths.scratch.join(format!("random-{seed}"));
+    let seeds = [seed, seed + requests.div_ceil(random::REQUESTS as u64)].map(|seed| seed.to_string());
+    println!("recording {requests} random requests in {}", folder.display());
+    run_checked(namespaced_command()?.args(seeds).arg(&folder).stderr(log_file(&folder)?))?;
+    let mut replay = Command::new("cargo");
+    run_checked(replay.args(["test", "--test", "conversations", "every_response", "--", "--nocapture"]).env("CONVERSATION_DIR", &folder))
+}
+
+fn number(word: &str) -> Result<u64, String> {
+    word.parse().map_err(|_| format!("found {word:?}, expected a number"))
+}
+
+fn read_text(file: &Path) -> Result<String, String> {
+    fs::read_to_string(file).map_err(|e| format!("{}: {e}", file.display()))
+}
+
+fn log_file(beside: &Path) -> Result<fs::File, String> {
+    let log = beside.with_extension("log");
+    fs::File::create(&log).map_err(|e| format!("{}: {e}", log.display()))
+}
+
 fn read(scenario: &Path) -> Result<Script, String> {
-    let text = fs::read_to_string(scenario).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    Script::parse(&text).map_err(|ScenarioError { line, cause: why }| format!("{}:{line}: {why}", scenario.display()))
+    Script::parse(&read_text(scenario)?).map_err(|ScenarioError { line, cause: why }| format!("{}:{line}: {why}", scenario.display()))
 }
 
 /// Fails with a list of all prerequisites that are missing on this machine.
@@ -137,7 +180,7 @@ fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
         fs::create_dir_all(&new).map_err(|e| format!("{}: {e}", new.display()))?;
         let scenario = paths.scratch.join("warm-up.txt");
         fs::write(&scenario, WARM_UP).map_err(|e| format!("{}: {e}", scenario.display()))?;
-        run_checked(namespaced_command(&scenario, &paths.scratch.join("warm-up.out"))?.env("RECORD_ARCHIVES", "1"))?;
+        run_checked(namespaced_command()?.arg(&scenario).arg(paths.scratch.join("warm-up.out")).env("RECORD_ARCHIVES", "1"))?;
         fs::rename(&new, paths.archives_dir()).map_err(|e| format!("{}: {e}", new.display()))?;
     }
     Ok(())
@@ -149,27 +192,31 @@ fn run_checked(command: &mut Command) -> Result<(), String> {
 }
 
 /// Builds a command that reruns this program as PID 1 in private namespaces. When PID 1 exits, all its child processes exit too.
-fn namespaced_command(scenario: &Path, out: &Path) -> Result<Command, String> {
+fn namespaced_command() -> Result<Command, String> {
     fs::create_dir_all("/run/netns").map_err(|e| format!("/run/netns: {e}"))?;
     let this = std::env::current_exe().map_err(|e| format!("finding this program: {e}"))?;
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c"]);
     command.args(["mount -t tmpfs tmpfs /run/netns && ip link set lo up && exec \"$@\"", "sh"]);
-    command.arg(this).args(["record", "--inside"]).arg(scenario).arg(out);
+    command.arg(this).args(["record", "--inside"]);
     Ok(command)
 }
 
 /// Runs a scenario once, and logs its commands, answers and times.
 fn record_once(paths: &Paths, file: &Path, turn: usize) -> Result<String, String> {
     let out = paths.scratch.join(format!("{}.{turn}.txt", file.file_stem().unwrap_or_default().to_string_lossy()));
-    let log = out.with_extension("log");
-    let said = fs::File::create(&log).map_err(|e| format!("{}: {e}", log.display()))?;
-    run_checked(namespaced_command(file, &out)?.stderr(said)).map_err(|why| format!("{why}; see {}", log.display()))?;
-    fs::read_to_string(&out).map_err(|e| format!("{}: {e}", out.display()))
+    let finished = run_checked(namespaced_command()?.arg(file).arg(&out).stderr(log_file(&out)?));
+    finished.map_err(|why| format!("{why}; see {}", out.with_extension("log").display()))?;
+    read_text(&out)
 }
 
 fn inside_namespaces(scenario: &Path, out: &Path) -> Result<(), String> {
-    let answered = run::record_answers(&read(scenario)?, &Paths::new(), &out.with_extension(""))?;
+    let (text, paths, folder) = (read_text(scenario)?, Paths::new(), out.with_extension(""));
+    let answered = if Conversation::is_conversation(&text) {
+        conversation::record(&text, &paths, &folder)?
+    } else {
+        run::record_answers(&read(scenario)?, &paths, &folder)?
+    };
     fs::write(out, answered).map_err(|e| format!("{}: {e}", out.display()))
 }
 

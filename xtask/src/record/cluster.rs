@@ -44,7 +44,7 @@ pub(crate) struct RealCluster<'a> {
     pub(crate) nodes: BTreeMap<String, Child>,
     pub(crate) clients: BTreeMap<String, JavaClient>,
     admin: Option<JavaClient>,
-    bootstrap: String,
+    pub(crate) bootstrap: String,
 }
 
 impl<'a> RealCluster<'a> {

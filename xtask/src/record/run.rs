@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 /// Runs the scenario and returns its text with the recorded answers. The nodes' data and logs go to `folder`.
 pub(crate) fn record_answers(script: &Script, paths: &Paths, folder: &Path) -> Result<String, String> {
-    let mut run = RealClusterRunner { paths, folder, cluster: None };
+    let mut run = RealClusterRunner::new(paths, folder);
     let mut answers = Vec::new();
     for step in &script.steps {
         if let Some(when) = step.when {
@@ -68,14 +68,24 @@ fn lines(value: &Value) -> Vec<String> {
     value.as_array().map_or_else(|| vec![plain(value)], |list| list.iter().map(plain).collect())
 }
 
-struct RealClusterRunner<'a> {
+/// Runs commands on a real cluster, which the first command starts.
+pub(super) struct RealClusterRunner<'a> {
     paths: &'a Paths,
     folder: &'a Path,
     cluster: Option<RealCluster<'a>>,
 }
 
-impl RealClusterRunner<'_> {
-    fn command(&mut self, command: &Command) -> Result<Vec<String>, String> {
+impl<'a> RealClusterRunner<'a> {
+    pub(super) fn new(paths: &'a Paths, folder: &'a Path) -> RealClusterRunner<'a> {
+        RealClusterRunner { paths, folder, cluster: None }
+    }
+
+    /// The addresses of the brokers, separated by commas.
+    pub(super) fn bootstrap(&self) -> &str {
+        self.cluster.as_ref().map_or("", |cluster| &cluster.bootstrap)
+    }
+
+    pub(super) fn command(&mut self, command: &Command) -> Result<Vec<String>, String> {
         if let Command::Cluster(cluster) = command {
             self.cluster = Some(RealCluster::start(self.paths, self.folder, cluster)?);
             return Ok(Vec::new());
