@@ -1,7 +1,7 @@
 //! Generates a Rust type for each Kafka protocol message from Kafka's JSON definitions in `messages/`.
 
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::{env, fs, path::Path};
 
 /// An inclusive range of message versions.
@@ -70,13 +70,16 @@ impl Field {
             name => (name, "Default::default()"),
         };
         let (kind, zero) = if is_array { (format!("Vec<{kind}>"), "Vec::new()") } else { (kind.to_owned(), zero) };
-        let versions = message.intersect(VersionRange::parse(json.text("versions")));
+        let versions = if json["versions"].is_null() { "taggedVersions" } else { "versions" };
+        let versions = message.intersect(VersionRange::parse(json.text(versions)));
         let nullable = versions.intersect(VersionRange::parse(json.text("nullableVersions")));
         let tagged = versions.intersect(VersionRange::parse(json.text("taggedVersions")));
         assert!(tagged.is_empty() || tagged == versions, "the field is tagged in only some of its versions: {json}");
         let name = snake_case(json.text("name"));
         let (kind, default) = match &json["default"] {
-            _ if !nullable.is_empty() => (format!("Option<{kind}>"), "None".to_owned()),
+            // As in Kafka, a nullable field is empty by default, unless its definition says null.
+            default if !nullable.is_empty() && default == "null" => (format!("Option<{kind}>"), "None".to_owned()),
+            _ if !nullable.is_empty() => (format!("Option<{kind}>"), format!("Some({zero})")),
             Value::String(default) if !default.is_empty() => (kind, default.clone()),
             default @ (Value::Number(_) | Value::Bool(_)) => (kind, default.to_string()),
             _ => (kind, zero.to_owned()),
@@ -148,11 +151,11 @@ fn write_struct(name: &str, fields: &[Value], versions: VersionRange, out: &mut 
     );
 }
 
-/// Collects the names of the struct types that are used in nullable fields.
-fn nullable_structs(fields: &[Value], found: &mut BTreeSet<String>) {
+/// Collects the struct types that are used in nullable fields, each with the byte that stands for null.
+fn nullable_structs(fields: &[Value], found: &mut BTreeMap<String, i8>) {
     for field in fields {
         if !field.list("fields").is_empty() && !field.text("type").starts_with("[]") && !field.text("nullableVersions").is_empty() {
-            found.insert(field.text("type").to_owned());
+            found.insert(field.text("type").to_owned(), if field["tag"].is_null() { -1 } else { 0 });
         }
         nullable_structs(field.list("fields"), found);
     }
@@ -197,6 +200,8 @@ fn main() {
         let mut versions = VersionRange::parse(json.text("validVersions"));
         // Leave out an unstable latest version: brokers offer it only when configured to.
         versions.1 -= i16::from(json["latestVersionUnstable"] == true);
+        let first = versions.0;
+        versions.0 = first.min(VersionRange::parse(json.text("removedVersions")).0);
         let name = json.text("name");
         let module = snake_case(name);
         out += &format!("#[allow(clippy::all)]\npub mod {module} {{ use crate::value::*;\n");
@@ -204,15 +209,25 @@ fn main() {
             write_struct(common.text("name"), common.list("fields"), versions, &mut out);
         }
         write_struct(name, json.list("fields"), versions, &mut out);
-        let mut nullable = BTreeSet::new();
+        let mut nullable = BTreeMap::new();
         nullable_structs(json.list("fields"), &mut nullable);
-        out.extend(nullable.iter().map(|name| format!("nullable_struct!({name});\n")));
+        out.extend(nullable.iter().map(|(name, null)| format!("nullable_struct!({name}, {null});\n")));
         out += &format!("}}\npub use {module}::{name};\n");
 
+        let (VersionRange(oldest, last), flexible) = (versions, VersionRange::parse(json.text("flexibleVersions")).0);
+        let key = json["apiKey"].as_i64().expect("a definition has a key");
         if let Some(api) = name.strip_suffix("Request") {
-            let (VersionRange(first, last), flexible) = (versions, VersionRange::parse(json.text("flexibleVersions")).0);
-            let key = json["apiKey"].as_i64().expect("a request has a key");
-            apis.insert(key, format!("{api} = {key}, {first}..={last}, {flexible}, {name}, {api}Response;\n"));
+            apis.insert(key, format!("{api} = {key}, {oldest}, {first}..={last}, {flexible}, {name}, {api}Response;\n"));
+        }
+        match json.text("type") {
+            "coordinator-key" => {
+                out += &format!("impl {name} {{ pub fn to_bytes(&self) -> Vec<u8> {{ record_part({key}, 0, false, self) }} }}\n")
+            }
+            "coordinator-value" => {
+                let body = format!("record_part(version, version, ({flexible}..).contains(&version), self)");
+                out += &format!("impl {name} {{ pub fn to_bytes(&self, version: i16) -> Vec<u8> {{ {body} }} }}\n");
+            }
+            _ => {}
         }
     }
     out.extend(["apis! {\n".to_owned()].into_iter().chain(apis.into_values()).chain(["}\n".to_owned()]));

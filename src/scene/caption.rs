@@ -307,7 +307,7 @@ pub(super) fn caption_for_fact(world: &World, view: &ClusterView, changes: &[Rc<
         Fact::FaultInjected { api, client, fault } => {
             Some(Caption::Injected { server: world.name(entry.node), api: *api, client: world.name(*client), fault: *fault })
         }
-        Fact::ProduceRefused { partition, error } => {
+        Fact::ProduceRefused { partition, error, .. } => {
             let (isr, min) = (view.partition(partition)?.isr.clone(), world.min_insync_replicas(&partition.topic));
             Some(Caption::Refused { partition: partition.clone(), error: *error, isr, min })
         }

@@ -233,12 +233,17 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%0|은 이미 저장된 레코드라 중복 저장하지 않음",
             &[Code(&format_position(partition, *base_offset))],
         ),
-        Fact::ProduceRefused { partition, error: error @ ErrorCode::NotEnoughReplicas } => leader(
+        Fact::ProduceRefused { partition, error: error @ ErrorCode::NotEnoughReplicas, is_unverified: false } => leader(
             "refuses a write to %0: %1, because fewer replicas are in sync than `min.insync.replicas` requires",
             "%0 쓰기 거부: %1, ISR이 `min.insync.replicas`보다 작음",
             &[Code(partition), Code(&error.name())],
         ),
-        Fact::ProduceRefused { partition, error } => {
+        Fact::ProduceRefused { partition, error, is_unverified: true } => leader(
+            "refuses a write to %0: %1, because it could not verify the transaction",
+            "%0 쓰기 거부: %1, 트랜잭션을 확인하지 못함",
+            &[Code(partition), Code(&error.name())],
+        ),
+        Fact::ProduceRefused { partition, error, .. } => {
             leader("refuses a write to %0: %1", "%0 쓰기 거부: %1", &[Code(partition), Code(&error.name())])
         }
         Fact::Replicated { partition, base_offset, last_offset } => {

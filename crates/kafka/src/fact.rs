@@ -173,7 +173,12 @@ pub enum Fact {
     /// A leader detected a duplicate batch and returned the offsets of the original.
     DuplicateFound { partition: TopicPartition, base_offset: i64 },
     /// A leader refused a batch.
-    ProduceRefused { partition: TopicPartition, error: ErrorCode },
+    ProduceRefused {
+        partition: TopicPartition,
+        error: ErrorCode,
+        /// Whether the leader could not verify the batch's transaction. It reports some of these failures as NOT_ENOUGH_REPLICAS.
+        is_unverified: bool,
+    },
     /// A follower copied batches from the leader.
     Replicated { partition: TopicPartition, base_offset: i64, last_offset: i64 },
     /// A follower discarded the records of a stale fetch response (`AbstractFetcherThread.processFetchRequest`). `leads` is true if the

@@ -258,6 +258,8 @@ fn a_static_member_need_not_repeat_its_instance() {
             rebalance_timeout_ms: joins.then_some(60_000),
             topics: joins.then(|| vec!["orders".into()]),
             regex: None,
+            rack: None,
+            matches: Vec::new(),
             assignor: None,
             owned: joins.then(Vec::new),
         };
@@ -371,13 +373,14 @@ fn damaged_batches_are_refused_and_never_break_anything() {
     assert_eq!(error(&changed(70, 9)), Some(ErrorCode::CorruptMessage), "the checksum is wrong");
     assert_eq!(error(&good[..70]), Some(ErrorCode::CorruptMessage), "it is cut off");
     assert_eq!(error(&[good.clone(), good.clone()].concat()), Some(ErrorCode::InvalidRecord), "a request has one batch for each partition");
-    for (at, to, why) in
-        [(22, 0x20, "a marker"), (22, 7, "an unknown compression"), (60, 3, "a wrong count"), (57, 0x80, "a negative count")]
-    {
+    for (at, to, why) in [(22, 0x20, "a marker"), (60, 3, "a wrong count"), (57, 0x80, "a negative count")] {
         let mut batch = changed(at, to);
         seal(&mut batch);
         assert_eq!(error(&batch), Some(ErrorCode::InvalidRecord), "{why}");
     }
+    let mut unknown_codec = changed(22, 7);
+    seal(&mut unknown_codec);
+    assert_eq!(error(&unknown_codec), Some(ErrorCode::UnknownServerError), "as recorded in conversations/records.txt");
     let mut rng = Rng::stream(1, "damage");
     for codec in 0..5 {
         for _ in 0..2_000 {
@@ -585,11 +588,7 @@ fn the_clocks_of_clients_and_cluster_agree() {
     let log = server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
     assert_eq!(log.start_offset(), 0, "the records are new, so they stay");
     assert_eq!(log.find_by_timestamp(0, now_ms + 1 - ahead_ms), Some((1, now_ms + 1 - ahead_ms)));
-    assert_eq!(
-        log.find_max_timestamp(log.end_offset()),
-        Some((2, now_ms + 2 - ahead_ms, log.latest_epoch())),
-        "the max-timestamp lookup of Kafka's tools"
-    );
+    assert_eq!(log.find_max_timestamp(), Some((2, now_ms + 2 - ahead_ms, log.latest_epoch())), "the max-timestamp lookup of Kafka's tools");
     let (_, rest) = log.batches(0, 1).next().and_then(|batch| batch.to_bytes(ahead_ms)).expect("the bytes");
     assert_eq!(rest, sent[16..], "the client's timestamps are untouched");
     assert_eq!(server.replay().state_hash(), server.world.state_hash());

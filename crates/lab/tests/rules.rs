@@ -146,7 +146,7 @@ fn sequence_numbers_wrap_and_markers_end_transactions() {
         records: Vec::new().into(),
     };
     let last = batch(0, i32::MAX - 1, BatchKind::Transactional);
-    assert_eq!(states.check(&last), AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber), "a transaction begins with 0");
+    assert_eq!(states.check(&last), AppendCheck::Append);
     states.replay(&last);
     assert_eq!(states.get(7).and_then(|s| s.current_transaction_first_offset), Some(0));
     let wrapped = batch(2, 0, BatchKind::Transactional);

@@ -4,6 +4,8 @@
 //! Kafka's definitions in `messages/`; to add an API, put its request and response files there. A field that a version lacks is omitted
 //! when encoding and gets its default when decoding. Trailing bytes in a frame are ignored, because librdkafka sends some.
 //!
+//! The keys and values of the coordinators' records, such as [`OffsetCommitKey`], are generated in the same way.
+//!
 //! Decoded strings and records share the frame's buffer instead of copying it.
 
 #![forbid(unsafe_code)]
@@ -101,6 +103,20 @@ impl Response {
     }
 }
 
+/// Kafka's text for an error code (`Errors.message`), or `None` for code 0 and unknown codes.
+pub fn error_message(code: i16) -> Option<&'static str> {
+    let prefix = format!("{code} ");
+    include_str!("../errors.txt").lines().find_map(|line| Some(line.strip_prefix(&prefix)?.split_once(' ')?.1))
+}
+
+/// Encodes the key or value of a coordinator's record. A key begins with its record type, and a value with its version
+/// (`CoordinatorRecordSerde`).
+fn record_part(prefix: i16, version: i16, flexible: bool, content: &dyn Value) -> Vec<u8> {
+    let mut to = Writer { bytes: prefix.to_be_bytes().into(), version, flexible };
+    content.encode(&mut to);
+    to.bytes
+}
+
 fn frame(version: i16, content: impl FnOnce(&mut Writer)) -> Vec<u8> {
     let mut to = Writer { bytes: vec![0; 4], version, flexible: false };
     content(&mut to);
@@ -109,9 +125,10 @@ fn frame(version: i16, content: impl FnOnce(&mut Writer)) -> Vec<u8> {
     to.bytes
 }
 
-/// Defines `ApiKey`, `Request` and `Response`. Each input line has an API's name, key, versions, first flexible version and message types.
+/// Defines `ApiKey`, `Request` and `Response`. Each input line has an API's name, key, oldest version, current versions, first flexible
+/// version and message types.
 macro_rules! apis {
-    ($($api:ident = $key:literal, $versions:expr, $flexible:literal, $request:ident, $response:ident;)*) => {
+    ($($api:ident = $key:literal, $oldest:literal, $versions:expr, $flexible:literal, $request:ident, $response:ident;)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
         pub enum ApiKey {
@@ -128,6 +145,14 @@ macro_rules! apis {
                 }
             }
 
+            /// The oldest version that can be decoded. Kafka 4.0 removed the versions from this one up to [`ApiKey::versions`].
+            pub fn oldest_version(self) -> i16 {
+                match self {
+                    $(ApiKey::$api => $oldest,)*
+                }
+            }
+
+            /// The versions that Kafka 4.4 supports.
             pub fn versions(self) -> RangeInclusive<i16> {
                 match self {
                     $(ApiKey::$api => $versions,)*

@@ -60,7 +60,7 @@ impl Reader {
 
     /// Creates a reader for a message of this API and version. Fails if the version is unsupported.
     pub(crate) fn for_version(api: ApiKey, version: i16, left: Bytes) -> Result<Self> {
-        let is_supported = api.versions().contains(&version);
+        let is_supported = (api.oldest_version()..=*api.versions().end()).contains(&version);
         let reader = Reader { version, flexible: api.is_flexible(version), ..Reader::new(left) };
         if is_supported { Ok(reader) } else { Err(Error::UnsupportedVersion(version)) }
     }
@@ -293,10 +293,10 @@ pub(crate) fn encode_plain<T: Value + Default>(value: &Option<T>, to: &mut Write
 
 /// Implements `Value` for a nullable struct, which is preceded by a byte that indicates whether it is null.
 macro_rules! nullable_struct {
-    ($name:ident) => {
+    ($name:ident, $null:literal) => {
         impl Value for Option<$name> {
             fn decode(from: &mut Reader) -> Result<Self> {
-                if i8::decode(from)? < 0 { Ok(None) } else { $name::decode(from).map(Some) }
+                if i8::decode(from)? <= 0 { Ok(None) } else { $name::decode(from).map(Some) }
             }
 
             fn encode(&self, to: &mut Writer) {
@@ -305,7 +305,7 @@ macro_rules! nullable_struct {
                         1i8.encode(to);
                         value.encode(to);
                     }
-                    None => (-1i8).encode(to),
+                    None => i8::encode(&$null, to),
                 }
             }
         }

@@ -1,6 +1,7 @@
 //! A client connection: decodes request frames and writes responses. Invalid input affects only the connection that sent it.
 
 use super::live::ServerInput;
+use super::release::api_name;
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -110,8 +111,11 @@ impl RequestReader {
             let Ok(mut place) = places.clone().acquire_owned().await else { return Ok(()) };
             let frame = timeout(IDLE_TIMEOUT, self.read_frame()).await;
             let Some(mut frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
-            let header = RequestHeader::decode(&mut frame).map_err(|error| error.to_string())?;
-            let request = decode(&header, frame).map_err(|error| error.to_string())?;
+            let header = RequestHeader::decode(&mut frame).map_err(|error| match error {
+                Error::UnknownApi(key) => api_name(key).map_or(error.to_string(), |name| format!("the API {name} is not served")),
+                error => error.to_string(),
+            })?;
+            let request = decode(&header, frame).map_err(|error| format!("in a request of the API {:?}: {error}", header.api))?;
             // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
             if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) {
                 let Ok(others) = places.clone().acquire_many_owned(MAX_IN_FLIGHT_REQUESTS - 1).await else { return Ok(()) };

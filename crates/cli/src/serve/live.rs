@@ -2,11 +2,14 @@
 
 use super::api;
 use super::connection::{ConnectionInfo, OutgoingResponse, RequestPermit};
-use super::plan::{self, RequestContext, RequestPlan};
+use super::context::RequestContext;
+use super::memory;
+use super::plan::{self, RequestPlan};
 use super::ports::BrokerPorts;
 use super::recording::{Bookmark, Recording, RecordingChunk, SnapshotPosition};
+use super::release::Release;
 use super::test::TestCommandRun;
-use kafka_playground::kafka::fact::Fact;
+use kafka_playground::kafka::fact::{Fact, RemovalReason};
 use kafka_playground::kafka::protocol::{self, Response};
 use kafka_playground::kafka::record::is_internal;
 use kafka_playground::lab::player::{ParsedInput, Player};
@@ -17,8 +20,8 @@ use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::error::LineError;
 use kafka_playground::world::store::pack;
 use kafka_playground::world::{OutsideReply, World};
-use kafka_wire::{Request, RequestHeader};
-use std::collections::{BTreeMap, VecDeque};
+use kafka_wire::{ApiKey, Request, RequestHeader};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 use std::process::ExitStatus;
 use std::rc::Rc;
@@ -121,6 +124,7 @@ pub(super) struct LiveCluster {
     /// The wall-clock time minus the simulation time. The offset can be large, because the simulation may have started in a different year.
     clock_offset: Micros,
     pub(super) ports: BrokerPorts,
+    release: Release,
     connections: BTreeMap<u64, Connection>,
     /// Lines from standard input that have not run yet. They stay queued while a `wait` command is unfinished.
     lines: VecDeque<String>,
@@ -133,6 +137,8 @@ pub(super) struct LiveCluster {
     pub(super) test: Option<TestCommandRun>,
     inputs: Sender<ServerInput>,
     last_warning_at: Option<Instant>,
+    /// The warnings about ignored settings that have been printed.
+    ignored_settings: BTreeSet<String>,
     stats: ServerStats,
 }
 
@@ -141,6 +147,7 @@ impl LiveCluster {
     pub(super) fn new(world: World, ports: BrokerPorts, recording: Recording, inputs: Sender<ServerInput>) -> LiveCluster {
         LiveCluster {
             clock_offset: wall_clock() - world.now,
+            release: world.created.as_ref().map_or_else(|| Release::new(Default::default(), None), |of| Release::new(of.profile, of.elr)),
             world,
             ports,
             connections: BTreeMap::new(),
@@ -152,6 +159,7 @@ impl LiveCluster {
             test: None,
             inputs,
             last_warning_at: None,
+            ignored_settings: BTreeSet::new(),
             stats: ServerStats::default(),
         }
     }
@@ -169,6 +177,11 @@ impl LiveCluster {
 
     /// Serves clients until the user stops the server or the test run is finished.
     pub(super) fn run(&mut self, inputs: &Receiver<ServerInput>, out: &mut impl Write) -> io::Result<()> {
+        for (delete, warning) in memory::omitted_records(&self.world) {
+            eprintln!("{warning}");
+            // If the records cannot be deleted, a fetch that reaches them fails.
+            _ = self.apply(&delete);
+        }
         loop {
             let idle = self.advance(out)?;
             if self.finish_test_if_done() {
@@ -183,11 +196,7 @@ impl LiveCluster {
                         self.record_request_wait(since.elapsed());
                         self.on_request(connection, header, *request, place);
                     }
-                    ServerInput::Close(connection) => {
-                        if self.connections.remove(&connection).is_some() {
-                            self.apply_client_input(Outside::Close { connection });
-                        }
-                    }
+                    ServerInput::Close(connection) => self.close(connection),
                     ServerInput::Line(line) => self.lines.push_back(line),
                     ServerInput::Command { line, answer } => self.run_line(&line, CommandOrigin::Web(answer)),
                     ServerInput::Poll { bookmark, with_state, answer } => {
@@ -230,12 +239,18 @@ impl LiveCluster {
         if let Some(test) = &mut self.test {
             test.on_facts(&self.world, &facts);
         }
-        for fact in facts {
-            if let Fact::Appended { partition, base_offset, last_offset, .. } = fact.fact
-                && !is_internal(&partition.topic)
-            {
-                self.stats.records += last_offset - base_offset + 1;
-            }
+        for entry in facts {
+            let warning = match &entry.fact {
+                Fact::Appended { partition, base_offset, last_offset, .. } if !is_internal(&partition.topic) => {
+                    self.stats.records += last_offset - base_offset + 1;
+                    None
+                }
+                Fact::RecordsRemoved { partition, from, to, by: RemovalReason::Retention } => {
+                    memory::limit_warning(&self.world, entry.node.0, partition, *from, *to)
+                }
+                fact => ignored_setting(fact).filter(|warning| self.ignored_settings.insert(warning.clone())),
+            };
+            warning.into_iter().for_each(|warning| eprintln!("{warning}"));
         }
         self.process_commands(out)?;
         self.snapshot_if_due();
@@ -278,7 +293,17 @@ impl LiveCluster {
     fn on_request(&mut self, connection: u64, header: RequestHeader, request: Request, place: RequestPermit) {
         self.stats.requests += 1;
         let Some(open) = self.connections.get_mut(&connection) else { return };
-        let RequestPlan { requests, build_response: answer } = api::plan_request(request, &open.context(&self.world, &self.ports, &header));
+        // ApiVersions is the only request that gets a response in an unsupported version (KIP-511).
+        if header.api != ApiKey::ApiVersions && !self.release.supports(header.api, header.version) {
+            let RequestHeader { api, version, .. } = header;
+            eprintln!(
+                "Closing the connection of {}: this cluster's profile does not support version {version} of {api:?}.",
+                open.opened.client
+            );
+            return self.close(connection);
+        }
+        let Some(context) = open.context(&self.world, &self.ports, &self.release, &header) else { return };
+        let RequestPlan { requests, build_response: answer, closes } = api::plan_request(request, &context);
         let requests: Vec<_> = requests.into_iter().map(Rc::new).collect();
         if let Some(answer) = answer {
             open.waiting.push_back(PendingRequest { header, place, requests: requests.clone(), responses: Vec::new(), answer });
@@ -286,6 +311,15 @@ impl LiveCluster {
         // Responses arrive in request order, so the call numbers are not needed to match them.
         for (call, request) in (0..).zip(requests) {
             self.apply_client_input(Outside::Request { connection, call, request });
+        }
+        if closes {
+            self.close(connection);
+        }
+    }
+
+    fn close(&mut self, connection: u64) {
+        if self.connections.remove(&connection).is_some() {
+            self.apply_client_input(Outside::Close { connection });
         }
     }
 
@@ -324,9 +358,10 @@ impl LiveCluster {
                 continue;
             }
             let PendingRequest { header, place, responses, answer, .. } = first;
-            let response = answer(responses, &open.context(&self.world, &self.ports, &header));
+            let Some(context) = open.context(&self.world, &self.ports, &self.release, &header) else { continue };
+            let response = answer(responses, &context);
             // Only ApiVersions can get here with an unsupported version. It is answered in version 0 (KIP-511).
-            let version = if header.api.versions().contains(&header.version) { header.version } else { 0 };
+            let version = if self.release.supports(header.api, header.version) { header.version } else { 0 };
             // The client may have closed the connection meanwhile.
             _ = open.opened.response_sender.send(OutgoingResponse { response, version, correlation_id: header.correlation_id, place });
         }
@@ -438,10 +473,20 @@ pub(super) fn wall_clock() -> Micros {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as Micros
 }
 
+/// Returns the warning for a fact about a configuration that the simulation accepts and ignores.
+pub(super) fn ignored_setting(fact: &Fact) -> Option<String> {
+    let Fact::ConfigNotSimulated { name, value } = fact else { return None };
+    Some(format!("{name}={value} has no effect here, because it is not simulated."))
+}
+
 impl Connection {
-    fn context<'a>(&self, world: &'a World, ports: &'a BrokerPorts, header: &'a RequestHeader) -> RequestContext<'a> {
-        let ConnectionInfo { broker, host, .. } = self.opened;
-        let client_id = header.client_id.as_deref().unwrap_or_default();
-        RequestContext { world, ports, broker, host, client_id, version: header.version }
+    fn context<'a>(
+        &self,
+        world: &'a World,
+        ports: &'a BrokerPorts,
+        release: &'a Release,
+        header: &'a RequestHeader,
+    ) -> Option<RequestContext<'a>> {
+        RequestContext::new(world, ports, release, (self.opened.broker, self.opened.host), header)
     }
 }

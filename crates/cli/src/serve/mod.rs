@@ -2,10 +2,13 @@
 
 mod api;
 mod connection;
+mod context;
 mod live;
+mod memory;
 mod plan;
 mod ports;
 mod recording;
+mod release;
 pub(crate) mod server;
 mod test;
 mod web;
@@ -19,6 +22,7 @@ use kafka_playground::world::error::ScenarioError;
 use live::{LiveCluster, ServerInput, wall_clock};
 use ports::{BrokerPorts, connectable_address};
 use recording::Recording;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -147,7 +151,10 @@ fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
         Player::open(&lines.join("\n")).map_err(|error| error.cause.at_line(error.line - first.lines().count()))
     };
     let length = open(0)?.elapsed();
-    open(wall_clock() - length)
+    let player = open(wall_clock() - length)?;
+    let ignored = player.lab.facts().since(0).filter_map(|(_, entry)| live::ignored_setting(&entry.fact));
+    BTreeSet::from_iter(ignored).into_iter().for_each(|warning| eprintln!("{warning}"));
+    Ok(player)
 }
 
 /// Parses a positive duration in the syntax of the scenario language.
@@ -159,29 +166,20 @@ fn span(text: &str) -> Result<Micros, String> {
 }
 
 /// Adds default settings for real clients to a `cluster` line, without overriding the line's own settings. Other lines are returned
-/// unchanged. The defaults limit the log size, because logs are held in memory.
+/// unchanged.
 fn with_serve_defaults(line: &str, start: Micros) -> String {
     let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return line.to_owned() };
     let defaults = [
         ("default.replication.factor", cluster.brokers.min(3)),
         ("min.insync.replicas", cluster.brokers.min(2)),
         ("group.initial.rebalance.delay.ms", 0),
-        ("log.retention.bytes", 256 << 20),
-        // Disable time-based retention, because tests often write records with timestamps from years ago. Real Kafka takes minutes to
-        // delete such records.
-        ("log.retention.ms", -1),
-        ("log.segment.bytes", 32 << 20),
-        ("log.retention.check.interval.ms", 1_000),
-        ("log.initial.task.delay.ms", 1_000),
-        // Use small segments, because only closed segments are compacted. A group would take days to fill Kafka's default of 100 MB.
-        ("offsets.topic.segment.bytes", 1 << 20),
-        ("transaction.state.log.segment.bytes", 1 << 20),
     ];
     for (name, value) in defaults {
         if cluster.configs.iter().all(|(given, _)| **given != *name) {
             cluster.configs.push((name.into(), value.to_string().into()));
         }
     }
+    memory::add_limits(&mut cluster.configs);
     cluster.start_ms.get_or_insert(start / MILLISECOND);
     cluster.latency.get_or_insert(DEFAULT_LATENCY);
     Command::Cluster(cluster).to_string()

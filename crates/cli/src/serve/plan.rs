@@ -1,16 +1,13 @@
 //! Describes how to handle a stock client's request: which requests go to the simulation, and how their responses become the client's
 //! response.
 
-use super::ports::BrokerPorts;
-use kafka_playground::kafka::broker::Broker;
+use super::context::RequestContext;
+use kafka_playground::kafka::config::{ConfigError, ConfigRequirement, ConfigType, ValidValues};
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::metadata::MetadataImage;
 use kafka_playground::kafka::protocol::{AdminError, AdminRequest, ReadOnlyApi, Request, Response};
-use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
-use kafka_playground::world::World;
+use kafka_playground::kafka::record::{Topic, TopicPartition};
 use kafka_wire::{self as wire, ByteString};
-use std::collections::BTreeSet;
-use std::net::IpAddr;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// Builds the client's response from the simulation's responses, one for each of the plan's requests.
@@ -21,6 +18,8 @@ pub(super) struct RequestPlan {
     pub(super) requests: Vec<Request>,
     /// The callback that builds the client's response, or `None` if the client expects no response.
     pub(super) build_response: Option<ResponseBuilder>,
+    /// Whether to close the connection once the requests are sent.
+    pub(super) closes: bool,
 }
 
 impl RequestPlan {
@@ -54,102 +53,90 @@ impl RequestPlan {
             requests.push(Request::Inquiry(ReadOnlyApi::Other));
         }
         let answer = |responses: Vec<Response>, at: &RequestContext| answer(things.into_iter().zip(responses).collect(), at).into();
-        RequestPlan { requests, build_response: Some(Box::new(answer)) }
+        RequestPlan { requests, build_response: Some(Box::new(answer)), closes: false }
     }
 
     /// Creates a plan that sends several admin requests in order. An `Err` entry in `requests` is not sent; its error becomes that entry's
     /// outcome.
     pub(super) fn admin<T: 'static, A: Into<wire::Response>>(
-        requests: Vec<(T, Result<AdminRequest, ErrorCode>)>,
+        requests: Vec<(T, Result<AdminRequest, AdminError>)>,
         answer: impl FnOnce(Vec<(T, AdminOutcome)>, &RequestContext) -> A + 'static,
     ) -> RequestPlan {
-        let (mut refused, mut asked) = (Vec::new(), Vec::new());
-        for (thing, request) in requests {
-            match request {
-                Ok(request) => asked.push((thing, Request::Admin(request))),
-                Err(error) => refused.push((thing, AdminOutcome::from(Response::Error(error)))),
-            }
-        }
-        RequestPlan::multiple(asked, |responses, at| {
-            let outcomes = responses.into_iter().map(|(thing, response)| (thing, AdminOutcome::from(response)));
-            answer(outcomes.chain(refused).collect(), at)
+        let sent = requests.iter().filter_map(|(_, request)| Some(((), Request::Admin(request.as_ref().ok()?.clone())))).collect();
+        RequestPlan::multiple(sent, |responses, at| {
+            let mut responses = responses.into_iter().map(|((), response)| response);
+            let mut outcome = |request: Result<AdminRequest, AdminError>| match request.map(|_| responses.next()) {
+                Err(refused) => AdminOutcome::from(refused),
+                Ok(Some(Response::Refused(refused))) => AdminOutcome::from(*refused),
+                Ok(Some(Response::Error(error))) => AdminOutcome::from(AdminError::from(error)),
+                Ok(_) => AdminOutcome::default(),
+            };
+            answer(requests.into_iter().map(|(key, request)| (key, outcome(request))).collect(), at)
         })
     }
 
-    /// Creates a plan that sends one request and gives the client no response.
-    pub(super) fn without_response(request: Request) -> RequestPlan {
-        RequestPlan { requests: vec![request], build_response: None }
+    /// Creates a plan that gives the client a fixed response, such as the rejection of an invalid request.
+    pub(super) fn fixed(response: impl Into<wire::Response> + 'static) -> RequestPlan {
+        RequestPlan::from_state(ReadOnlyApi::Other, |_| response)
+    }
+
+    /// Creates a plan that gives the client no response. If `closes` is true, the connection is closed after the request.
+    pub(super) fn without_response(request: Request, closes: bool) -> RequestPlan {
+        RequestPlan { requests: vec![request], build_response: None, closes }
+    }
+
+    /// Creates a plan that closes the connection, as a broker does when it cannot parse a request.
+    pub(super) fn close() -> RequestPlan {
+        RequestPlan { requests: Vec::new(), build_response: None, closes: true }
     }
 }
 
 /// The result of an admin request: the error code and error message for the Kafka response.
+#[derive(Default)]
 pub(super) struct AdminOutcome {
     pub(super) error_code: i16,
     pub(super) error_message: Option<ByteString>,
 }
 
-impl From<Response> for AdminOutcome {
-    fn from(response: Response) -> AdminOutcome {
-        let (error, error_message) = match response {
-            Response::Refused(refused) => {
-                let AdminError { error, message, config } = *refused;
-                (error, message.map(|message| (&*message).into()).or_else(|| config.map(|config| config.to_string().into())))
-            }
-            Response::Error(error) => (error, None),
-            _ => (ErrorCode::None, None),
-        };
-        AdminOutcome { error_code: error.code(), error_message }
+impl AdminOutcome {
+    /// Fills in the error code's default message, which Kafka does for some APIs (`ApiError.messageWithFallback`).
+    pub(super) fn with_default_message(self) -> AdminOutcome {
+        AdminOutcome { error_message: self.error_message.or_else(|| wire::error_message(self.error_code).map(Into::into)), ..self }
     }
 }
 
-/// The context of a request: the client, the receiving broker, and the cluster state for building the response.
-pub(super) struct RequestContext<'a> {
-    pub(super) world: &'a World,
-    pub(super) ports: &'a BrokerPorts,
-    /// The id of the broker that received the request.
-    pub(super) broker: i32,
-    /// The IP address at which the client reached this broker. Responses advertise this address as the host of every broker.
-    pub(super) host: IpAddr,
-    pub(super) client_id: &'a str,
-    /// The request's API version. Most handlers can ignore it, because encoding omits the fields that a version lacks.
-    pub(super) version: i16,
-}
-
-impl RequestContext<'_> {
-    pub(super) fn broker(&self) -> Option<&Broker> {
-        self.world.brokers.get(&self.broker)
-    }
-
-    /// The receiving broker's current metadata image, which may lag behind the controller's.
-    pub(super) fn image(&self) -> Rc<MetadataImage> {
-        self.broker().map(|broker| broker.image.clone()).unwrap_or_default()
-    }
-
-    /// Returns a broker's advertised host and port, or an empty host and -1 for an unknown broker.
-    pub(super) fn endpoint(&self, broker: i32) -> (ByteString, i32) {
-        self.ports.port_of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
-    }
-
-    /// Returns the id, host and port of each leader, for the `NodeEndpoints` field (KIP-951). Each leader appears once, because Java
-    /// clients throw on a duplicate.
-    pub(super) fn leader_endpoints(&self, leaders: impl Iterator<Item = i32>) -> impl Iterator<Item = (i32, (ByteString, i32))> {
-        BTreeSet::from_iter(leaders.filter(|leader| *leader >= 0)).into_iter().map(|leader| (leader, self.endpoint(leader)))
-    }
-
-    /// Resolves a topic by name or, if `uuid` is not 0, by topic id (KIP-516). Returns `None` if the id is unknown.
-    pub(super) fn topic(&self, name: &str, uuid: u128) -> Option<Topic> {
-        if uuid == 0 {
-            return Some(name.into());
-        }
-        let image = self.image();
-        image.topics.iter().find(|(_, topic)| self::topic_uuid(topic.id) == uuid).map(|(name, _)| name.clone())
+impl From<AdminError> for AdminOutcome {
+    fn from(AdminError { error, message, config }: AdminError) -> AdminOutcome {
+        let message = message.map(|message| message.to_string()).or_else(|| config.map(|config| config_error_message(&config)));
+        AdminOutcome { error_code: error.code(), error_message: message.map(Into::into) }
     }
 }
 
-/// Converts an internal topic id to the UUID that clients see.
-pub(super) fn topic_uuid(id: TopicId) -> u128 {
-    // Kafka reserves the smallest UUIDs, so mix the id with a constant.
-    if id == TopicId::default() { 0 } else { u128::from_be_bytes(*b"kafka-playground") ^ u128::from(id.0) }
+/// An INVALID_REQUEST error with a message.
+pub(super) fn invalid_request(message: impl Into<String>) -> AdminError {
+    (ErrorCode::InvalidRequest, message.into()).into()
+}
+
+/// The default message of an error code.
+pub(super) fn default_message(error: ErrorCode) -> Option<ByteString> {
+    wire::error_message(error.code()).map(Into::into)
+}
+
+/// Describes an invalid configuration in the words of Kafka's `ConfigDef`, which some clients parse.
+fn config_error_message(error: &ConfigError) -> String {
+    let ConfigError { name, found, expected } = error;
+    let reason = match expected {
+        ConfigRequirement::Name { scope, .. } => return format!("Unknown {scope} config name: {name}"),
+        ConfigRequirement::Type(ConfigType::Boolean) => "Expected value to be either true or false".to_owned(),
+        ConfigRequirement::Type(kind) => format!("Not a number of type {}", format!("{kind:?}").to_uppercase()),
+        ConfigRequirement::Valid(ValidValues::OneOf(valid)) => format!("String must be one of: {}", valid.replace(',', ", ")),
+        ConfigRequirement::Valid(ValidValues::Range { low, high, .. }) => match high {
+            Some(high) if found.trim().parse::<f64>().ok() > high.parse().ok() => format!("Value must be no more than {high}"),
+            _ => format!("Value must be at least {low}"),
+        },
+        ConfigRequirement::Valid(_) | ConfigRequirement::Rule(_) => return error.to_string(),
+    };
+    format!("Invalid value {found} for configuration {name}: {reason}")
 }
 
 /// Converts a nullable protocol string to the simulation's string type.
@@ -157,14 +144,32 @@ pub(super) fn nullable_string(text: &Option<ByteString>) -> Option<Rc<str>> {
     text.as_deref().map(Into::into)
 }
 
-/// Groups per-partition values by topic, as Kafka's messages do.
-pub(super) fn group_by_topic<T>(partitions: impl IntoIterator<Item = (TopicPartition, T)>) -> Vec<(Topic, Vec<T>)> {
-    let mut topics: Vec<(Topic, Vec<T>)> = Vec::new();
-    for (TopicPartition { topic, .. }, partition) in partitions {
-        match topics.iter_mut().rfind(|(name, _)| *name == topic) {
-            Some((_, partitions)) => partitions.push(partition),
-            None => topics.push((topic, vec![partition])),
+/// Keeps one element for each key, in the order in which the keys first occur. The last element with a key wins, as in a Java map, and
+/// comes with the information whether the key occurs several times.
+pub(super) fn distinct<K: Ord, T>(items: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<(T, bool)> {
+    let (mut positions, mut kept) = (BTreeMap::new(), Vec::new());
+    for item in items {
+        match *positions.entry(key(&item)).or_insert(kept.len()) {
+            position if position < kept.len() => kept[position] = (item, true),
+            _ => kept.push((item, false)),
         }
     }
-    topics
+    kept
+}
+
+/// Groups values by a key such as their topic, in the order in which the keys first occur.
+pub(super) fn group_by<K: PartialEq, T>(items: impl IntoIterator<Item = (K, T)>) -> Vec<(K, Vec<T>)> {
+    let mut groups: Vec<(K, Vec<T>)> = Vec::new();
+    for (key, item) in items {
+        match groups.iter_mut().rfind(|(other, _)| *other == key) {
+            Some((_, items)) => items.push(item),
+            None => groups.push((key, vec![item])),
+        }
+    }
+    groups
+}
+
+/// Groups per-partition values by topic, as Kafka's messages do.
+pub(super) fn group_by_topic<T>(partitions: impl IntoIterator<Item = (TopicPartition, T)>) -> Vec<(Topic, Vec<T>)> {
+    group_by(partitions.into_iter().map(|(partition, item)| (partition.topic, item)))
 }

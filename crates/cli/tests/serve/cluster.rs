@@ -4,14 +4,17 @@ use kafka_wire::{Request, RequestHeader, Response};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::thread::sleep;
+use std::time::Duration;
 
 pub(crate) struct ServerProcess {
     process: Child,
     pub(crate) bootstrap: String,
     /// The host and port of the HTTP server.
     pub(crate) http_address: String,
+    log: PathBuf,
 }
 
 impl ServerProcess {
@@ -24,15 +27,22 @@ impl ServerProcess {
     pub(crate) fn start_with(name: &str, scenario: &str, arguments: &[&str]) -> ServerProcess {
         let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
         fs::write(&file, scenario).expect("the scenario can be written");
-        let log = File::create(file.with_extension("log")).expect("the log can be written");
+        let log = file.with_extension("log");
+        let stderr = File::create(&log).expect("the log can be written");
         let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
-        command.arg("serve").arg(file).args(["--port", "0"]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
+        command.arg("serve").arg(file).args(["--port", "0"]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(stderr);
         let mut process = command.spawn().expect("the program starts");
         let mut lines = BufReader::new(process.stdout.take().expect("stdout is piped")).lines();
         let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
         let bootstrap = after("bootstrap.servers=").expect("the address");
         let page = after("page=http://").expect("the page's address");
-        ServerProcess { process, bootstrap, http_address: page }
+        ServerProcess { process, bootstrap, http_address: page, log }
+    }
+
+    /// Waits until the server has printed `text` to its standard error.
+    pub(crate) fn assert_prints(&self, text: &str) {
+        let printed = || fs::read_to_string(&self.log).expect("the log can be read");
+        wait_until(&format!("{} contains {text:?}", self.log.display()), || printed().contains(text));
     }
 
     /// Writes a command line to the server's standard input.
@@ -46,6 +56,17 @@ impl Drop for ServerProcess {
         _ = self.process.kill();
         _ = self.process.wait();
     }
+}
+
+/// Waits up to 20 seconds for a condition.
+pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
+    for _ in 0..400 {
+        if holds() {
+            return;
+        }
+        sleep(Duration::from_millis(50));
+    }
+    panic!("timed out waiting until {what}");
 }
 
 /// Sends a request in its newest version and returns the response, or `None` if the connection fails or closes.

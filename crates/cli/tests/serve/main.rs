@@ -2,6 +2,7 @@
 
 mod cluster;
 mod hostile;
+mod notices;
 mod test_run;
 mod web;
 
@@ -122,7 +123,8 @@ fn api_versions_3_lists_no_feature_with_minimum_0() {
     // Why: Java clients 3.3 to 3.7 use ApiVersions version 3. They throw on a feature whose minimum level is 0, and then cannot connect at
     // all.
     let cluster = ServerProcess::start("old-features", SCENARIO);
-    let minimums = |version: i16| match send_request_with_version(&cluster.bootstrap, ApiVersionsRequest::default().into(), version) {
+    let request = ApiVersionsRequest { client_software_name: "java".into(), client_software_version: "3.7".into(), ..Default::default() };
+    let minimums = |version: i16| match send_request_with_version(&cluster.bootstrap, request.clone().into(), version) {
         Some(Response::ApiVersions(response)) => response.supported_features.iter().map(|feature| feature.min_version).collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };

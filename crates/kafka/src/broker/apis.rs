@@ -1,7 +1,9 @@
 //! Routes requests and replies (`KafkaApis`), and serves the simpler APIs: Metadata, ListOffsets, OffsetForLeaderEpoch, InitProducerId, and
 //! admin requests, which are forwarded to the controller.
 
+use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use super::disk::DiskWrite;
+use super::share::STATE_TOPIC as SHARE_STATE_TOPIC;
 use super::{Broker, Forwarded};
 use crate::effect::{Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
@@ -11,9 +13,9 @@ use crate::protocol::{
     AdminRequest, BrokerInfo, CreatableTopic, Isolation, ListedOffset, MetadataResponse, OffsetQuery, PartitionMetadata, Placement,
     Request, Response, TopicMetadata,
 };
-use crate::record::{Topic, TopicId, TopicPartition, is_valid_topic_name};
+use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
 use crate::sim::network::Ticket;
-use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
 use crate::timer::BrokerTimer;
 use std::rc::Rc;
 
@@ -46,6 +48,11 @@ impl Broker {
                 self.on_metadata(now, ticket, topics, *allow_auto_topic_creation, out)
             }
             Request::Inquiry(_) => out.respond(ticket, Response::Inquiry),
+            Request::Relay { broker: None, api } => self.forward(now, ticket, Rc::new(Request::Inquiry(*api)), now + FORWARD_TIMEOUT, out),
+            Request::Relay { broker: Some(broker), api } => {
+                let call = out.call(NodeId(*broker), Channel::Verification, Request::Inquiry(*api), self.settings.request_timeout);
+                self.forwarded.insert(call, Forwarded { ticket, deadline: now });
+            }
             Request::Produce { transactional_id: Some(_), .. } | Request::Group(GroupRequest::TxnOffsetCommit { .. }) => {
                 self.verify_transaction(now, incoming, out)
             }
@@ -104,7 +111,7 @@ impl Broker {
             Request::Transaction(request) => self.on_transaction_reply(now, request, &reply, out),
             Request::Share(_) => self.on_share_reply(now, &reply, out),
             Request::Produce { .. } => self.on_dead_letter_reply(now, &reply, out),
-            Request::Admin(_) => self.on_forward_reply(now, reply, out),
+            Request::Admin(_) | Request::Inquiry(_) => self.on_forward_reply(now, reply, out),
             Request::Zk(_) => self.on_zk_reply(now, &reply, out),
             Request::Control(_) => self.on_control_reply(now, &reply, out),
             Request::ControlledShutdown { .. } => self.on_controlled_shutdown(now, &reply, out),
@@ -121,14 +128,7 @@ impl Broker {
                 if !is_valid_topic_name(topic) {
                     error = ErrorCode::InvalidTopicException;
                 } else if auto_create && self.settings.auto_create_topics_enable {
-                    self.auto_create_topic(
-                        now,
-                        topic,
-                        self.settings.num_partitions,
-                        self.settings.default_replication_factor,
-                        Vec::new(),
-                        out,
-                    );
+                    self.auto_create_topic(now, topic, Vec::new(), out);
                 }
                 answer.push(TopicMetadata { error, topic: topic.clone(), topic_id: TopicId::default(), partitions: Vec::new() });
                 continue;
@@ -159,20 +159,42 @@ impl Broker {
         Response::Metadata(Box::new(MetadataResponse { brokers, controller, topics }))
     }
 
-    /// Asks the controller to create a missing topic, unless such a request is already pending.
-    pub(super) fn auto_create_topic(
-        &mut self,
-        now: Micros,
-        topic: &Topic,
-        partitions: i32,
-        replication_factor: i16,
-        configs: Vec<(Rc<str>, Rc<str>)>,
-        out: &mut Effects,
-    ) {
+    /// Asks the controller to create a missing topic, unless such a request is already pending. An internal topic gets the settings of its
+    /// coordinator, even if a client asks for it (`DefaultAutoTopicCreationManager.creatableTopic`).
+    pub(super) fn auto_create_topic(&mut self, now: Micros, topic: &Topic, mut configs: Vec<(Rc<str>, Rc<str>)>, out: &mut Effects) {
         if self.auto_creating.insert(topic.clone()) {
+            let (settings, transactions, share) = (&self.settings, &self.settings.transactions, &self.settings.share);
+            let mut set = |name: &str, value: &dyn ToString| configs.push((name.into(), value.to_string().into()));
+            let (partitions, replication_factor) = match &**topic {
+                OFFSETS_TOPIC => {
+                    set("cleanup.policy", &"compact");
+                    set("segment.bytes", &settings.offsets_topic_segment_bytes);
+                    (settings.offsets_topic_num_partitions, settings.offsets_topic_replication_factor)
+                }
+                TRANSACTION_TOPIC => {
+                    set("cleanup.policy", &"compact");
+                    set("min.insync.replicas", &transactions.min_isr);
+                    set("segment.bytes", &transactions.segment_bytes);
+                    set("unclean.leader.election.enable", &false);
+                    (transactions.num_partitions, transactions.replication_factor)
+                }
+                SHARE_STATE_TOPIC => {
+                    set("cleanup.policy", &"delete");
+                    set("retention.ms", &-1);
+                    set("min.insync.replicas", &share.state_topic_min_isr);
+                    (share.state_topic_num_partitions, share.state_topic_replication_factor)
+                }
+                _ => (settings.num_partitions, settings.default_replication_factor),
+            };
             let placement = Placement::Automatic { partitions, replication_factor };
             let request = AdminRequest::CreateTopics(vec![CreatableTopic { topic: topic.clone(), placement, configs }]);
-            self.forward(now, Ticket::default(), Rc::new(Request::Admin(request)), now + FORWARD_TIMEOUT, out);
+            let (request, deadline) = (Rc::new(Request::Admin(request)), now + FORWARD_TIMEOUT);
+            if is_internal(topic) {
+                self.forward(now, Ticket::default(), request, deadline, out);
+            } else {
+                // Kafka takes 50 ms or more, and some clients rely on not finding the topic with their very next request.
+                self.forward_later(now, Forwarded { ticket: Ticket::default(), deadline }, request, out);
+            }
         }
     }
 
@@ -197,13 +219,7 @@ impl Broker {
         query: OffsetQuery,
         isolation: Isolation,
     ) -> Result<(i64, i32), ErrorCode> {
-        let r = self.replicas.get(partition).ok_or_else(|| self.missing_replica_error(partition))?;
-        if epoch >= 0 && epoch < r.leader_epoch {
-            return Err(ErrorCode::FencedLeaderEpoch);
-        }
-        if epoch > r.leader_epoch {
-            return Err(ErrorCode::UnknownLeaderEpoch);
-        }
+        let r = self.leader_replica(partition, epoch)?;
         let leader = r.leader_state().ok_or(ErrorCode::NotLeaderOrFollower)?;
         let bound = match isolation {
             Isolation::LogEnd => r.log.end_offset(),
@@ -219,7 +235,7 @@ impl Broker {
             OffsetQuery::At(time_ms) => {
                 let found = r.log.batches(r.log.start_offset(), bound).find_map(|b| {
                     b.iter()
-                        .find(|(offset, record)| *offset < bound && record.timestamp_ms >= time_ms)
+                        .find(|(offset, record)| (r.log.start_offset()..bound).contains(offset) && record.timestamp_ms >= time_ms)
                         .map(|(offset, _)| (offset, b.leader_epoch))
                 });
                 found.unwrap_or((-1, -1))
@@ -229,14 +245,7 @@ impl Broker {
 
     pub(super) fn on_offset_for_leader_epoch(&mut self, ticket: Ticket, partitions: &[(TopicPartition, i32, i32)], out: &mut Effects) {
         let answer = partitions.iter().map(|(partition, current, asked)| {
-            let found = match self.replicas.get(partition) {
-                None => Err(self.missing_replica_error(partition)),
-                Some(r) if *current >= 0 && *current < r.leader_epoch => Err(ErrorCode::FencedLeaderEpoch),
-                Some(r) if *current > r.leader_epoch => Err(ErrorCode::UnknownLeaderEpoch),
-                Some(r) if r.leader_state().is_none() => Err(ErrorCode::NotLeaderOrFollower),
-                Some(r) => Ok(r.log.epochs.end_offset_for(*asked, r.log.end_offset())),
-            };
-            match found {
+            match self.leader_replica(partition, *current).map(|r| r.log.epochs.end_offset_for(*asked, r.log.end_offset())) {
                 Ok((epoch, end)) => (partition.clone(), ErrorCode::None, epoch, end),
                 Err(error) => (partition.clone(), error, -1, -1),
             }

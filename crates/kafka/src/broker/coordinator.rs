@@ -4,7 +4,6 @@
 use super::{Broker, share};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::group;
 use crate::group::coordinator::group_error_response;
 use crate::group::effects::{AppendId, CoordinatorAppend, CoordinatorEffects};
 use crate::metadata::registration::NO_LEADER;
@@ -34,7 +33,7 @@ pub(super) enum AppendCallback {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct UncommittedAppend {
     purpose: AppendCallback,
-    partition: TopicPartition,
+    pub(super) partition: TopicPartition,
     required_offset: i64,
 }
 
@@ -48,13 +47,18 @@ impl Broker {
             out.respond(ticket, Response::Group(Box::new(GroupResponse::FindCoordinator { error, broker })));
             return;
         }
-        // A group keeps its type even when empty, so a share group cannot be joined with another protocol.
+        // A group keeps its type even when empty, so a share group cannot be joined with another protocol, and has no committed offsets.
         let refused = match request {
             GroupRequest::JoinGroup(join) => Some((&join.group, ErrorCode::InconsistentGroupProtocol)),
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some((&heartbeat.group, ErrorCode::GroupIdNotFound)),
+            GroupRequest::OffsetCommit { group, .. } | GroupRequest::TxnOffsetCommit { group, .. } => {
+                Some((group, ErrorCode::GroupIdNotFound))
+            }
             _ => None,
         };
-        if let Some((_, error)) = refused.filter(|(group, _)| self.share.groups.get(group).is_some()) {
+        if let Some((_, error)) =
+            refused.filter(|(group, _)| self.share.groups.get(group).is_some() && self.groups.validate(group, request).is_none())
+        {
             return out.respond(ticket, Response::Group(Box::new(group_error_response(request, error))));
         }
         let mut effects = CoordinatorEffects::default();
@@ -79,13 +83,10 @@ impl Broker {
     fn find_coordinator(&mut self, now: Micros, group: &str, out: &mut Effects) -> Option<i32> {
         let image = self.image.clone();
         let Some(topic) = image.topics.get(OFFSETS_TOPIC) else {
-            let segment_bytes = self.settings.offsets_topic_segment_bytes.to_string().into();
-            let configs = vec![("cleanup.policy".into(), "compact".into()), ("segment.bytes".into(), segment_bytes)];
-            let (partitions, factor) = (self.settings.offsets_topic_num_partitions, self.settings.offsets_topic_replication_factor);
-            self.auto_create_topic(now, &OFFSETS_TOPIC.into(), partitions, factor, configs, out);
+            self.auto_create_topic(now, &OFFSETS_TOPIC.into(), Vec::new(), out);
             return None;
         };
-        let partition = group::partition_for(group, topic.partitions.len() as u32) as usize;
+        let partition = self.groups.partition_for(group) as usize;
         topic.partitions.get(partition).map(|r| r.leader).filter(|l| *l != NO_LEADER && image.brokers.contains_key(l))
     }
 
@@ -125,7 +126,7 @@ impl Broker {
         purpose: AppendCallback,
         out: &mut Effects,
     ) -> bool {
-        match self.append(partition, batch, true, None, out) {
+        match self.append(now, partition, batch, true, None, out) {
             Ok(appended) => {
                 self.await_append(purpose, partition, appended.last_offset + 1);
                 self.advance_high_watermark(now, partition, out);

@@ -32,7 +32,7 @@ impl DelayedFetch {
 impl Broker {
     pub(super) fn on_fetch(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, out: &mut Effects) {
         let Request::Fetch(fetch) = &*request else { return };
-        let mut session = self.take_session(ticket);
+        let (mut session, is_follower) = (self.take_session(ticket), fetch.replica.is_some());
         if let Err(error) = session.update(fetch) {
             self.fetch_sessions.remove(&ticket.connection);
             return out.respond(ticket, Response::Error(error));
@@ -50,6 +50,12 @@ impl Broker {
             self.set_request_timer(deadline, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
+        // After the read, the follower's progress may have committed a coordinator's write, and caused the next one.
+        if is_follower && self.fetches.contains_key(&ticket) {
+            for partition in self.coordinator_appends.iter().map(|append| append.partition.clone()).collect::<Vec<_>>() {
+                self.complete_fetches(&partition, out);
+            }
+        }
     }
 
     /// Takes a connection's fetch session out of `fetch_sessions`. An empty placeholder is left in the map, so that putting the session
@@ -137,7 +143,7 @@ impl Broker {
                 0 => answer.extend(fetch.partitions.iter().filter_map(|asked| news(session.partition(&asked.partition)?))),
                 _ => answer.extend(session.partitions().iter().filter_map(news)),
             }
-            truncate_response(&mut answer, fetch.max_bytes);
+            truncate_response(&mut answer, fetch);
         }
         answer
     }
@@ -174,10 +180,12 @@ impl Broker {
 
     /// Completes the fetch requests that were waiting for a partition.
     pub(super) fn complete_fetches(&mut self, partition: &TopicPartition, out: &mut Effects) {
-        let Some(replica) = self.replicas.get(partition) else { return };
+        let replica = self.replicas.get(partition);
         let with_news = self.fetches.iter().filter(|(ticket, delayed)| {
             let cached = self.fetch_sessions.get(&ticket.connection).and_then(|session| session.partition(partition));
-            cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| may_have_data(replica, fetch, &cached.requested))
+            cached
+                .zip(delayed.fetch())
+                .is_some_and(|(cached, fetch)| replica.is_none_or(|replica| may_have_data(replica, fetch, &cached.requested)))
         });
         for ticket in with_news.map(|(ticket, _)| *ticket).collect::<ShortVec<_>>() {
             self.try_complete_fetch(ticket, false, out);
@@ -200,14 +208,15 @@ impl Broker {
     }
 }
 
-/// Truncates a response to `max_bytes`. The first batch is always kept (`ReplicaManager.readFromLog`).
-fn truncate_response(answer: &mut [FetchedPartition], max_bytes: i32) {
+/// Truncates a response to its size limits. Only the first batch of the whole response may exceed them (`ReplicaManager.readFromLog`).
+fn truncate_response(answer: &mut [FetchedPartition], fetch: &FetchRequest) {
     let mut bytes = 0;
     for batches in answer.iter_mut().map(|p| &mut p.batches) {
+        let limit = i64::from(fetch.max_bytes).min(bytes + i64::from(fetch.partition_max_bytes));
         let fitting = batches.iter().take_while(|batch| {
             let is_first = bytes == 0;
             bytes += i64::from(batch.size_bytes());
-            is_first || bytes <= i64::from(max_bytes)
+            is_first || bytes <= limit
         });
         let count = fitting.count();
         batches.truncate(count);
@@ -239,11 +248,8 @@ fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedP
     if p.topic_id != replica.topic_id {
         return partition_error(&p.partition, ErrorCode::UnknownTopicId);
     }
-    if p.current_leader_epoch >= 0 && p.current_leader_epoch < replica.leader_epoch {
-        return partition_error(&p.partition, ErrorCode::FencedLeaderEpoch);
-    }
-    if p.current_leader_epoch > replica.leader_epoch {
-        return partition_error(&p.partition, ErrorCode::UnknownLeaderEpoch);
+    if let Err(error) = replica.check_leader_epoch(p.current_leader_epoch) {
+        return partition_error(&p.partition, error);
     }
     // Consumers may read from followers (KIP-392).
     if replica.leader_state().is_none() && fetch.replica.is_some() {

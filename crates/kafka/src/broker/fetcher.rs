@@ -210,6 +210,13 @@ impl Broker {
             truncate(r, to, out);
             return;
         }
+        // The leader's log can start in the middle of a batch, which an empty follower must store whole
+        // (`Partition.appendRecordsToFollowerOrFutureReplica`).
+        if let Some(batch) = fetched.batches.first().filter(|batch| batch.base_offset < r.log.end_offset())
+            && r.log.start_offset() == r.log.end_offset()
+        {
+            r.log.restart_at(batch.base_offset);
+        }
         let first = r.log.end_offset();
         for batch in &fetched.batches {
             // Batches from a newer leader epoch must wait until this broker's metadata has that epoch (KAFKA-18723).

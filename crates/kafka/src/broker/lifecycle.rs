@@ -153,8 +153,11 @@ impl Broker {
                     self.mark_directories_reported(offline_directories);
                 }
                 if *should_shut_down {
-                    self.shut_down(now, out);
-                    return;
+                    // Closing the connections releases the records of share groups, and the broker lives long enough to store that.
+                    self.end_all_share_sessions(now, out);
+                    if !self.is_writing_share_state() {
+                        return self.shut_down(now, out);
+                    }
                 }
                 let mut pause = self.settings.heartbeat_interval;
                 if self.state == BrokerState::ControlledShutdown {

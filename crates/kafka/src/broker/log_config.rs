@@ -13,9 +13,15 @@ use std::rc::Rc;
 
 /// A topic's effective log configuration. Precedence: topic configuration, dynamic broker configuration, `server.properties`.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct LogConfig {
+pub struct LogConfig {
     pub(super) min_insync_replicas: i32,
     pub(super) max_message_bytes: i32,
+    /// Whether the leader replaces the records' timestamps with its own time (`message.timestamp.type`).
+    pub uses_log_append_time: bool,
+    /// `message.timestamp.before.max.ms`.
+    pub timestamp_before_max_ms: i64,
+    /// `message.timestamp.after.max.ms`.
+    pub timestamp_after_max_ms: i64,
     /// Determines when an append flushes the log.
     pub(super) flush: FlushPolicy,
     /// `flush.ms`: the time after which the background flusher flushes the log.
@@ -50,7 +56,8 @@ impl Broker {
         config
     }
 
-    fn read_log_config(&self, topic: &Topic) -> LogConfig {
+    /// Computes a topic's log configuration without the cache.
+    pub fn read_log_config(&self, topic: &Topic) -> LogConfig {
         let mut config = (*self.settings.topic_defaults).clone();
         for key in config::keys(Scope::Topic) {
             let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(self.id, synonym));
@@ -74,6 +81,9 @@ impl LogConfig {
         LogConfig {
             min_insync_replicas: config.int("min.insync.replicas"),
             max_message_bytes: config.int("max.message.bytes"),
+            uses_log_append_time: config.text("message.timestamp.type") == "LogAppendTime",
+            timestamp_before_max_ms: config.long("message.timestamp.before.max.ms"),
+            timestamp_after_max_ms: config.long("message.timestamp.after.max.ms"),
             flush: FlushPolicy {
                 messages: config.long("flush.messages"),
                 segment_bytes: config.long("segment.bytes"),
@@ -87,6 +97,22 @@ impl LogConfig {
             },
             compaction: policy.contains(&"compact").then_some(compaction),
         }
+    }
+
+    /// Whether `cleanup.policy` contains `compact`.
+    pub fn is_compacted(&self) -> bool {
+        self.compaction.is_some()
+    }
+
+    /// `retention.bytes`, or -1 if the log's size has no limit.
+    pub fn retention_bytes(&self) -> i64 {
+        self.retention.bytes
+    }
+
+    /// Whether a producer may give a record this timestamp (`LogValidator.validateTimestamp`).
+    pub fn accepts_timestamp(&self, timestamp_ms: i64, now_ms: i64) -> bool {
+        let age_ms = now_ms.saturating_sub(timestamp_ms);
+        self.uses_log_append_time || (-self.timestamp_after_max_ms..=self.timestamp_before_max_ms).contains(&age_ms)
     }
 
     /// Whether DeleteRecords is allowed. It is rejected for topics whose only cleanup policy is `compact`

@@ -2,6 +2,7 @@
 //! `ReplicaManager.applyDelta`).
 
 use super::Broker;
+use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use super::replica::{IsrEligibility, Replica, ReplicaRole};
 use crate::effect::{Channel, Effects, Reply};
 use crate::fact::Fact;
@@ -115,6 +116,13 @@ impl Broker {
     pub(super) fn apply_all_metadata(&mut self, now: Micros, out: &mut Effects) {
         self.publishing = true;
         let image = self.image.clone();
+        // The coordinators keep these numbers until the broker restarts (`BrokerMetadataPublisher.initializeManagers`).
+        if let Some(topic) = image.topics.get(OFFSETS_TOPIC) {
+            self.groups.set_num_partitions(topic.partitions.len() as i32);
+        }
+        if let Some(topic) = image.topics.get(TRANSACTION_TOPIC) {
+            self.transactions.set_num_partitions(topic.partitions.len() as i32);
+        }
         // Logs of topics that were deleted, or deleted and recreated, are removed.
         self.disk.logs.retain(|p, (id, _)| image.topics.get(&p.topic).is_some_and(|t| t.id == *id));
         self.load_logs();
@@ -233,12 +241,17 @@ impl Broker {
         self.on_leadership_lost(now, partition, was_leader, out);
         self.replicas.remove(partition);
         self.disk.high_watermarks.remove(partition);
+        // Consumers can read from a follower, so their fetches still wait.
+        self.complete_fetches(partition, out);
     }
 
     /// Completes the delayed requests for a partition after this broker has stopped leading it.
     pub(super) fn on_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, was_leader: bool, out: &mut Effects) {
         self.complete_produces(now, partition, out);
         self.complete_fetches(partition, out);
+        if let Some(replica) = self.replicas.get_mut(partition) {
+            replica.verifications = Default::default();
+        }
         if was_leader {
             self.resign_coordinator(now, partition, out);
             self.on_share_leadership_lost(now, partition, out);

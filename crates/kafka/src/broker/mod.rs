@@ -10,7 +10,7 @@ mod fetcher;
 mod high_watermark;
 mod isr;
 mod lifecycle;
-mod log_config;
+pub mod log_config;
 mod metadata;
 mod produce;
 mod refuse;

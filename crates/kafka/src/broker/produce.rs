@@ -1,6 +1,7 @@
 //! Produce requests: appending to the log (`ReplicaManager.appendRecords`), and waiting until the records are committed (`DelayedProduce`).
 
 use super::Broker;
+use super::replica::Replica;
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
@@ -9,7 +10,7 @@ use crate::protocol::transaction::TransactionResponse;
 use crate::protocol::{LeaderIdAndEpoch, ProducedPartition, Request, Response};
 use crate::record::{BatchKind, BatchRecords, RecordBatch, Topic, TopicId, TopicPartition, is_internal};
 use crate::sim::network::Ticket;
-use crate::sim::{Micros, NodeId, ShortVec};
+use crate::sim::{MILLISECOND, Micros, NodeId, ShortVec};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -58,19 +59,20 @@ impl Broker {
         let (ticket, acks, timeout) = (incoming.ticket, *acks, *timeout);
         let mut statuses = Vec::with_capacity(batches.len());
         for (partition, batch) in batches {
-            let done = if !(-1..=1).contains(&acks) {
-                Err(ErrorCode::InvalidRequiredAcks)
+            let unverified = refused.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);
+            let done = if !(-1..=1).contains(&acks) && self.image.partition(partition).is_some() {
+                Err(unverified.unwrap_or(ErrorCode::InvalidRequiredAcks))
             } else if is_internal(&partition.topic) {
                 Err(ErrorCode::InvalidTopicException)
             } else if topic_ids.get(&partition.topic).is_some_and(|id| !self.knows_topic(&partition.topic, *id)) {
                 Err(ErrorCode::UnknownTopicId)
-            } else if let Some((_, error)) = refused.iter().find(|(of, _)| of == partition) {
-                Err(*error)
+            } else if let Some(error) = unverified {
+                Err(error)
             } else {
-                self.append(partition, batch, acks == -1, Some(incoming.from), out)
+                self.append(now, partition, batch, acks == -1, Some(incoming.from), out)
             };
             if let Err(error) = done {
-                out.fact(Fact::ProduceRefused { partition: partition.clone(), error });
+                out.fact(Fact::ProduceRefused { partition: partition.clone(), error, is_unverified: unverified == Some(error) });
             }
             statuses.push(ProducePartitionStatus::new(partition, done, acks == -1));
         }
@@ -108,6 +110,7 @@ impl Broker {
     /// members. `client` is the sender, or `None` if the broker writes the batch itself.
     pub(super) fn append(
         &mut self,
+        now: Micros,
         partition: &TopicPartition,
         batch: &RecordBatch,
         all: bool,
@@ -128,6 +131,12 @@ impl Broker {
         if config.compaction.is_some() && !is_marker && batch.lacks_key() {
             return Err(ErrorCode::InvalidRecord);
         }
+        let now_ms = now.div_euclid(MILLISECOND);
+        // A batch whose records have no timestamps has a minimum above its maximum.
+        let range = batch.min_timestamp_ms().zip(batch.max_timestamp_ms()).filter(|(min, max)| client.is_some() && min <= max);
+        if range.is_some_and(|(min, max)| !config.accepts_timestamp(min, now_ms) || !config.accepts_timestamp(max, now_ms)) {
+            return Err(ErrorCode::InvalidTimestamp);
+        }
         match replica.log.producers.check(batch) {
             AppendCheck::Append => {}
             AppendCheck::Duplicate { base_offset, last_offset } => {
@@ -136,10 +145,16 @@ impl Broker {
             }
             AppendCheck::Refused(error) => return Err(error),
         }
+        let known = replica.log.producers.get(batch.producer_id);
+        if replica.verifications.get(&batch.producer_id).is_some_and(|verified| verified.is_overtaken_by(batch, known)) {
+            return Err(ErrorCode::OutOfOrderSequenceNumber);
+        }
+        replica.verifications.remove(&batch.producer_id);
         let base_offset = replica.log.end_offset();
         let last_offset = base_offset + (batch.last_offset - batch.base_offset);
         let leader_epoch = replica.leader_epoch;
-        let written = RecordBatch { base_offset, last_offset, leader_epoch, ..batch.clone() };
+        let records = if config.uses_log_append_time { batch.records_appended_at(now_ms) } else { batch.records.clone() };
+        let written = RecordBatch { base_offset, last_offset, leader_epoch, records, ..*batch };
         replica.log.append_and_flush(Rc::new(written), config.flush);
         if !is_internal(&partition.topic) {
             let ids: ShortVec<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
@@ -156,11 +171,22 @@ impl Broker {
     }
 
     /// The error for a partition that has no local replica: its directory failed, another broker hosts it, or it doesn't exist.
-    pub(super) fn missing_replica_error(&self, partition: &TopicPartition) -> ErrorCode {
+    pub fn missing_replica_error(&self, partition: &TopicPartition) -> ErrorCode {
         if self.offline.contains(partition) {
             return ErrorCode::KafkaStorageError;
         }
         if self.image.partition(partition).is_some() { ErrorCode::NotLeaderOrFollower } else { ErrorCode::UnknownTopicOrPartition }
+    }
+
+    /// Returns the replica of a partition that this broker leads. `epoch` is the leader epoch that the client knows, or -1
+    /// (`Partition.getLocalLog`).
+    ///
+    /// # Errors
+    /// Fails if the partition has no replica here, the epochs differ, or another broker is the leader.
+    pub fn leader_replica(&self, partition: &TopicPartition, epoch: i32) -> Result<&Replica, ErrorCode> {
+        let replica = self.replicas.get(partition).ok_or_else(|| self.missing_replica_error(partition))?;
+        replica.check_leader_epoch(epoch)?;
+        replica.leader_state().map(|_| replica).ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
     /// Completes the produce requests that were waiting for a partition.

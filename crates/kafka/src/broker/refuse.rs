@@ -42,6 +42,9 @@ impl Broker {
                 Request::Transaction(TransactionRequest::AddPartitions { .. }) => {
                     Response::Transaction(TransactionResponse::AddPartitions { error, missing: Vec::new() })
                 }
+                Request::Transaction(TransactionRequest::WriteMarkers(markers)) => Response::Transaction(
+                    TransactionResponse::WriteMarkers(markers.partitions.iter().map(|partition| (partition.clone(), error)).collect()),
+                ),
                 Request::Transaction(_) => Response::Transaction(TransactionResponse::Producer { error, producer: None }),
                 _ => Response::Error(error),
             },

@@ -1,6 +1,8 @@
 //! A replica of a partition as leader or follower: its high watermark and its ISR (Partition).
 
+use crate::errors::ErrorCode;
 use crate::log::Log;
+use crate::log::producer_state::VerificationState;
 use crate::protocol::BrokerEpoch;
 use crate::record::{TopicId, TopicPartition};
 use crate::sim::network::Ticket;
@@ -96,6 +98,8 @@ pub struct Replica {
     pub role: ReplicaRole,
     /// The Produce requests that wait for the high watermark, oldest first.
     pub waiting_produces: Vec<Ticket>,
+    /// The transactions that are being verified, by producer id.
+    pub(crate) verifications: SortedMap<i64, VerificationState>,
     /// The earliest time at which the follower may fetch again after an error.
     pub(crate) fetch_not_before: Micros,
     /// Whether fetching is stopped for this partition until the metadata changes.
@@ -106,6 +110,15 @@ pub struct Replica {
 }
 
 impl Replica {
+    /// Compares the leader epoch in a request with this replica's. -1 means that the sender knows none.
+    pub(super) fn check_leader_epoch(&self, epoch: i32) -> Result<(), ErrorCode> {
+        match epoch {
+            _ if epoch == -1 || epoch == self.leader_epoch => Ok(()),
+            _ if epoch < self.leader_epoch => Err(ErrorCode::FencedLeaderEpoch),
+            _ => Err(ErrorCode::UnknownLeaderEpoch),
+        }
+    }
+
     /// Creates a replica with no leader yet. Its high watermark is `checkpoint`, clamped to the log's offset range.
     pub(crate) fn new(partition: TopicPartition, topic_id: TopicId, log: Log, checkpoint: i64) -> Replica {
         let high_watermark = checkpoint.clamp(log.start_offset(), log.end_offset());
@@ -119,6 +132,7 @@ impl Replica {
             partition_epoch: -1,
             role: ReplicaRole::Follower { leader: -1 },
             waiting_produces: Vec::new(),
+            verifications: SortedMap::new(),
             fetch_not_before: 0,
             fetch_failed: false,
             needs_epoch_end_offset: false,

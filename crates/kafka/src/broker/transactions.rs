@@ -6,9 +6,9 @@ use super::coordinator::{AppendCallback, OFFSETS_TOPIC, TRANSACTION_TOPIC};
 use super::produce::{DelayedProduce, ProducePartitionStatus};
 use crate::effect::{CallId, Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
-use crate::group;
 use crate::group::coordinator::group_error_response;
 use crate::group::effects::AppendId;
+use crate::log::producer_state::VerificationState;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::group::GroupRequest;
 use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
@@ -73,17 +73,10 @@ impl Broker {
     fn find_transaction_coordinator(&mut self, now: Micros, id: &str, out: &mut Effects) -> Option<i32> {
         let image = self.image.clone();
         let Some(topic) = image.topics.get(TRANSACTION_TOPIC) else {
-            let config = self.settings.transactions.clone();
-            let configs = vec![
-                ("cleanup.policy".into(), "compact".into()),
-                ("min.insync.replicas".into(), config.min_isr.to_string().into()),
-                ("segment.bytes".into(), config.segment_bytes.to_string().into()),
-                ("unclean.leader.election.enable".into(), "false".into()),
-            ];
-            self.auto_create_topic(now, &TRANSACTION_TOPIC.into(), config.num_partitions, config.replication_factor, configs, out);
+            self.auto_create_topic(now, &TRANSACTION_TOPIC.into(), Vec::new(), out);
             return None;
         };
-        let partition = group::partition_for(id, topic.partitions.len() as u32) as usize;
+        let partition = self.transactions.partition_for(id) as usize;
         topic.partitions.get(partition).map(|r| r.leader).filter(|l| *l != NO_LEADER && image.brokers.contains_key(l))
     }
 
@@ -248,7 +241,7 @@ impl Broker {
             let refused = known.and_then(|replica| replica.log.producers.marker_error(producer, coordinator_epoch, strict));
             let done = match refused {
                 Some(error) => Err(error),
-                None => self.append(partition, &batch, true, None, out),
+                None => self.append(now, partition, &batch, true, None, out),
             };
             if let Ok(appended) = &done
                 && &*partition.topic == OFFSETS_TOPIC
@@ -274,19 +267,35 @@ impl Broker {
     pub(super) fn verify_transaction(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let (id, producer, adds, wanted) = match &*incoming.request {
             Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
-                let first = batches.first().map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
-                let Some(producer) = first else { return out.end_without_response(incoming.ticket, true) };
-                (id.clone(), producer, *adds_partitions, batches.iter().map(|(partition, _)| partition.clone()).collect())
+                let transactional = || batches.iter().filter(|(_, batch)| batch.kind == BatchKind::Transactional);
+                let first =
+                    transactional().next().map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
+                let Some(producer) = first else { return self.on_produce(now, &incoming, &[], out) };
+                (
+                    id.clone(),
+                    producer,
+                    *adds_partitions,
+                    transactional().map(|(partition, batch)| (partition.clone(), batch.base_sequence)).collect(),
+                )
             }
-            Request::Group(GroupRequest::TxnOffsetCommit { id, producer, group, adds_partition, .. }) => {
-                (id.clone(), *producer, *adds_partition, vec![TopicPartition::new(&OFFSETS_TOPIC.into(), self.groups.partition_for(group))])
+            Request::Group(request @ GroupRequest::TxnOffsetCommit { id, producer, group, adds_partition, offsets, .. }) => {
+                // A request that is rejected in any case does not begin a transaction.
+                if group.is_empty() || offsets.iter().all(|(partition, _)| self.image.partition(partition).is_none()) {
+                    return self.on_group_request(now, incoming.ticket, request, out);
+                }
+                (
+                    id.clone(),
+                    *producer,
+                    *adds_partition,
+                    vec![(TopicPartition::new(&OFFSETS_TOPIC.into(), self.groups.partition_for(group)), -1)],
+                )
             }
             _ => return,
         };
         let (partitions, refused) = (Vec::new(), Vec::new());
         let mut verification = Verification { incoming, id, producer, partitions, refused, verify_only: !adds, since: now };
-        for partition in wanted {
-            let Some(replica) = self.replicas.get(&partition) else {
+        for (partition, sequence) in wanted {
+            let Some(replica) = self.replicas.get_mut(&partition) else {
                 verification.refused.push((partition.clone(), self.missing_replica_error(&partition)));
                 continue;
             };
@@ -295,6 +304,11 @@ impl Broker {
             } else if replica.log.producers.get(producer.id).is_some_and(|known| producer.epoch < known.epoch) {
                 verification.refused.push((partition, ErrorCode::InvalidProducerEpoch));
             } else if !replica.log.producers.has_transaction(producer) {
+                let state = VerificationState { epoch: producer.epoch, lowest_sequence: sequence, bumps_epoch: adds };
+                let known = replica.verifications.entry(producer.id).or_insert(state);
+                if producer.epoch > known.epoch || (producer.epoch == known.epoch && sequence < known.lowest_sequence) {
+                    *known = VerificationState { bumps_epoch: known.bumps_epoch, ..state };
+                }
                 verification.partitions.push(partition);
             }
         }

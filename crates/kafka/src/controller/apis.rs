@@ -34,6 +34,7 @@ impl Controller {
                 self.write(MetadataRecord::ProducerIds { next: first + i64::from(count) });
                 Ok(Response::AllocateProducerIds { first, count })
             }
+            Request::Inquiry(_) => Ok(Response::Inquiry),
             Request::Admin(request) => Ok(self.administer(request, out)),
             _ => Err(ErrorCode::UnsupportedVersion),
         }

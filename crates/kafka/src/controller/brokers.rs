@@ -68,7 +68,7 @@ impl Controller {
 
     pub(super) fn unregister_broker(&mut self, broker: i32) -> Result<(), AdminError> {
         if !self.image.brokers.contains_key(&broker) {
-            return Err(ErrorCode::BrokerIdNotRegistered.into());
+            return Err((ErrorCode::BrokerIdNotRegistered, format!("Broker ID {broker} is not currently registered")).into());
         }
         self.change_partitions(|p, rules, active| partition_change::broker_unregistered(p, broker, rules, active));
         self.write(MetadataRecord::UnregisterBroker { broker });

@@ -7,6 +7,7 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
 use crate::protocol::{AdminError, AlterConfigOp};
+use crate::record::is_valid_topic_name;
 use crate::sim::SortedMap;
 use std::rc::Rc;
 
@@ -59,9 +60,10 @@ pub(crate) fn compute_new_values(
     out: &mut Effects,
 ) -> Result<Vec<NewValue>, AdminError> {
     if let ConfigResource::Topic(topic) = resource
-        && !image.topics.contains_key(topic)
+        && !is_valid_topic_name(topic)
+        && !topic.is_empty()
     {
-        return Err((ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist.")).into());
+        return Err(AdminError::invalid_topic_name(topic));
     }
     let mut present = image.configs.get(resource).cloned().unwrap_or_default();
     let (mut values, mut set) = (Vec::new(), Configs::new());
@@ -79,13 +81,21 @@ pub(crate) fn compute_new_values(
         values.push((name.clone(), value));
     }
     check_configs(resource, Some(&present), &set, server)?;
+    if let ConfigResource::Topic(topic) = resource
+        && !image.topics.contains_key(topic)
+    {
+        return Err((ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist.")).into());
+    }
     report_not_simulated(scope_of(resource), &set, out);
     Ok(values)
 }
 
 /// Adds items to a list configuration, or removes items from it. Starts from the default list if the resource has no value.
 fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, AdminError> {
-    let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or(ErrorCode::InvalidConfig)?;
+    let no_list = || {
+        (ErrorCode::InvalidConfig, format!("Can't {} to key {name} because its type is not LIST.", if add { "APPEND" } else { "SUBTRACT" }))
+    };
+    let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or_else(no_list)?;
     let present = present.map(|value| &**value).or(key.default).unwrap_or_default();
     let mut list: Vec<&str> = present.split(',').filter(|item| !item.is_empty()).collect();
     for item in items.split(',') {

@@ -97,7 +97,10 @@ impl Controller {
 
     pub(super) fn elect_leaders(&mut self, election: ElectionType, partition: &TopicPartition) -> Result<(), AdminError> {
         let image = self.image.clone();
-        let unknown = || (ErrorCode::UnknownTopicOrPartition, format!("No such partition as {partition}"));
+        let unknown = || match image.topics.contains_key(&partition.topic) {
+            true => (ErrorCode::UnknownTopicOrPartition, format!("No such partition as {partition}")),
+            false => (ErrorCode::UnknownTopicOrPartition, format!("No such topic as {}", partition.topic)),
+        };
         let registration = image.partition(partition).ok_or_else(unknown)?;
         let election = match election {
             ElectionType::Preferred => Election::Preferred,
@@ -145,11 +148,23 @@ impl Controller {
 
     pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), AdminError> {
         let image = self.image.clone();
-        let registration = image.partition(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let rules = self.election_rules(&partition.topic);
+        let TopicPartition { topic, partition: index } = partition;
+        let unknown = || match image.topics.contains_key(topic) {
+            true => (ErrorCode::UnknownTopicOrPartition, format!("Unable to find partition {topic}:{index}.")),
+            false => (ErrorCode::UnknownTopicOrPartition, format!("Unable to find a topic named {topic}.")),
+        };
+        let registration = image.partition(partition).ok_or_else(unknown)?;
+        let rules = self.election_rules(topic);
         let active = |id: i32| image.may_lead(id, registration);
+        let explain = |error: ErrorCode| match error {
+            ErrorCode::InvalidReplicaAssignment => AdminError::from((
+                error,
+                format!("Unable to revert partition assignment for {topic}:{index} because it would require an unclean leader election."),
+            )),
+            error => error.into(),
+        };
         let change = match target {
-            None => reassignment::cancel(registration, &rules, &active)?,
+            None => reassignment::cancel(registration, &rules, &active).map_err(explain)?,
             Some(target) => {
                 placement::check_manual_replicas(target, None, &|id| image.brokers.contains_key(&id))?;
                 reassignment::start(registration, target, &rules, &active)

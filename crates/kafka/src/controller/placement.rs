@@ -137,7 +137,7 @@ impl StripedReplicaPlacer {
         };
         if wanted > self.brokers {
             return refuse(format!(
-                "The target replication factor of {wanted} cannot be reached because only {} broker(s) are registered.",
+                "The target replication factor of {wanted} cannot be reached because only {} broker(s) are registered or some brokers have all their log directories cordoned.",
                 self.brokers
             ));
         }
@@ -221,6 +221,8 @@ pub(crate) fn check_manual_replicas(replicas: &[i32], size: Option<usize>, regis
     if replicas.is_empty() {
         return Err(invalid("The manual partition assignment includes an empty replica list.".to_string()));
     }
+    let mut replicas = replicas.to_vec();
+    replicas.sort_unstable();
     for (i, broker) in replicas.iter().enumerate() {
         if !registered(*broker) {
             return Err(invalid(format!("The manual partition assignment includes broker {broker}, but no such broker is registered.")));

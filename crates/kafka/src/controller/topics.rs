@@ -24,21 +24,10 @@ fn collision<'a>(new: &Topic, mut topics: impl Iterator<Item = &'a Topic>) -> Op
     topics.find(|topic| new.contains(['.', '_']) && unified(topic) == unified(new))
 }
 
-/// Builds the error for an invalid topic name (`Topic.detectInvalidTopic`).
-fn invalid_name(name: &str) -> AdminError {
-    let reason = match name {
-        "" => "the empty string is not allowed".to_owned(),
-        "." | ".." => format!("'{name}' is not allowed"),
-        _ if name.len() > 249 => format!("the length of '{name}' is longer than the max allowed length 249"),
-        _ => format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
-    };
-    (ErrorCode::InvalidTopicException, format!("Topic name is invalid: {reason}")).into()
-}
-
 impl Controller {
     pub(super) fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), AdminError> {
         if !is_valid_topic_name(&topic.topic) {
-            return Err(invalid_name(&topic.topic));
+            return Err(AdminError::invalid_topic_name(&topic.topic));
         }
         if self.image.topics.contains_key(&topic.topic) {
             return Err((ErrorCode::TopicAlreadyExists, format!("Topic '{}' already exists.", topic.topic)).into());
@@ -52,13 +41,18 @@ impl Controller {
             Placement::Automatic { partitions, replication_factor } => {
                 let partitions = if *partitions == -1 { self.settings.num_partitions } else { *partitions };
                 let factor = if *replication_factor == -1 { self.settings.default_replication_factor } else { *replication_factor };
+                if factor <= 0 {
+                    let message = "Replication factor must be larger than 0, or -1 to use the default value.";
+                    return Err((ErrorCode::InvalidReplicationFactor, message.to_owned()).into());
+                }
                 if partitions <= 0 {
-                    return Err(ErrorCode::InvalidPartitions.into());
+                    return Err((
+                        ErrorCode::InvalidPartitions,
+                        "Number of partitions was set to an invalid non-positive value.".to_owned(),
+                    )
+                        .into());
                 }
-                if partitions > MAX_NEW_PARTITIONS {
-                    return Err(ErrorCode::PolicyViolation.into());
-                }
-                self.registrations(&self.place(partitions, i32::from(factor), out)?, false)?
+                self.registrations(&self.place(partitions, i32::from(factor), out)?, 0, false)?
             }
             Placement::Manual(assignments) => {
                 let by_partition: SortedMap<i32, Vec<i32>> = (0..).zip(assignments.iter().cloned()).collect();
@@ -67,7 +61,7 @@ impl Controller {
                 }
                 let image = self.image.clone();
                 placement::check_manual_assignment(&by_partition, &|id| image.brokers.contains_key(&id))?;
-                self.registrations(assignments, true)?
+                self.registrations(assignments, 0, true)?
             }
             Placement::Existing(partitions) => {
                 let may_be = |p: &PartitionRegistration| {
@@ -107,6 +101,9 @@ impl Controller {
 
     /// Chooses the replicas of new partitions.
     fn place(&self, partitions: i32, replication_factor: i32, out: &mut Effects) -> Result<Vec<Vec<i32>>, AdminError> {
+        if partitions > MAX_NEW_PARTITIONS {
+            return Err((ErrorCode::PolicyViolation, "Excessively large number of partitions per request.".to_owned()).into());
+        }
         // A broker in controlled shutdown becomes usable again once it is fenced (`BrokerHeartbeatManager.touch`).
         let usable = self.image.brokers.iter().filter(|(_, b)| b.fenced || !b.in_controlled_shutdown);
         let brokers: Vec<_> = usable.map(|(id, b)| UsableBroker { id: *id, rack: b.rack.clone(), fenced: b.fenced }).collect();
@@ -115,16 +112,25 @@ impl Controller {
         (0..partitions).map(|_| placer.place(replication_factor, out.rng).map_err(refused)).collect()
     }
 
-    /// The initial state of new partitions: all active replicas are in sync, and the first of them is the leader.
-    fn registrations(&self, assignments: &[Vec<i32>], manual: bool) -> Result<Vec<PartitionRegistration>, AdminError> {
-        let no_active_replica = if manual { ErrorCode::InvalidReplicaAssignment } else { ErrorCode::InvalidReplicationFactor };
-        let registration = |replicas: &Vec<i32>| {
+    /// The initial state of new partitions: all active replicas are in sync, and the first of them is the leader. `first` is the
+    /// number of the first partition.
+    fn registrations(&self, assignments: &[Vec<i32>], first: i32, manual: bool) -> Result<Vec<PartitionRegistration>, AdminError> {
+        let no_active_replica = |partition: i32| match manual {
+            true => AdminError::from((
+                ErrorCode::InvalidReplicaAssignment,
+                format!(
+                    "All brokers specified in the manual partition assignment for partition {partition} are fenced or in controlled shutdown."
+                ),
+            )),
+            false => ErrorCode::InvalidReplicationFactor.into(),
+        };
+        let registration = |(partition, replicas): (i32, &Vec<i32>)| {
             let isr: Vec<i32> = replicas.iter().copied().filter(|id| self.image.is_active(*id)).collect();
-            let leader = *isr.first().ok_or(no_active_replica)?;
+            let leader = *isr.first().ok_or_else(|| no_active_replica(partition))?;
             let directories = self.directories(replicas, &PartitionRegistration::default());
             Ok(PartitionRegistration { replicas: replicas.clone(), directories, isr, leader, ..PartitionRegistration::default() })
         };
-        assignments.iter().map(registration).collect()
+        (first..).zip(assignments).map(registration).collect()
     }
 
     pub(super) fn create_partitions(
@@ -138,21 +144,25 @@ impl Controller {
         let t = image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let from = t.partitions.len() as i32;
         if count <= from {
-            let message = format!("The topic {topic} currently has {from} partition(s); {count} would not be an increase.");
+            let message = match count == from {
+                true => format!("Topic already has {from} partition(s)."),
+                false => format!("The topic {topic} currently has {from} partition(s); {count} would not be an increase."),
+            };
             return Err((ErrorCode::InvalidPartitions, message).into());
-        }
-        if count - from > MAX_NEW_PARTITIONS {
-            return Err(ErrorCode::PolicyViolation.into());
         }
         let factor = t.partitions.first().map_or(1, |p| p.replicas.len());
         let registrations = match replicas {
-            None => self.registrations(&self.place(count - from, factor as i32, out)?, false)?,
-            Some(assignments) if assignments.len() as i32 != count - from => return Err(ErrorCode::InvalidReplicaAssignment.into()),
+            None => self.registrations(&self.place(count - from, factor as i32, out)?, from, false)?,
+            Some(assignments) if assignments.len() as i32 != count - from => {
+                let (added, given) = (count - from, assignments.len());
+                let message = format!("Attempted to add {added} additional partition(s), but only {given} assignment(s) were specified.");
+                return Err((ErrorCode::InvalidReplicaAssignment, message).into());
+            }
             Some(assignments) => {
                 for replicas in assignments {
                     placement::check_manual_replicas(replicas, Some(factor), &|id| image.brokers.contains_key(&id))?;
                 }
-                self.registrations(assignments, true)?
+                self.registrations(assignments, from, true)?
             }
         };
         self.defer_fact(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });

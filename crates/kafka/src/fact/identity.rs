@@ -80,7 +80,7 @@ impl Fact {
             | Fact::TransactionExtended { id: _, partitions: _, began: _ }
             | Fact::TransactionDecided { id: _, commit: _, by: _ }
             | Fact::TransactionCompleted { id: _, commit: _ }
-            | Fact::ProduceRefused { partition: _, error: _ }
+            | Fact::ProduceRefused { partition: _, error: _, is_unverified: _ }
             | Fact::ReplicaFailed { partition: _ }
             | Fact::IsrProposed { partition: _, from: _, to: _ }
             | Fact::BrokerRunning { broker: _ }

@@ -66,6 +66,8 @@ pub struct ConsumerGroup {
     pub(super) assigned_at_ms: i64,
     pub(super) target: SortedMap<Rc<str>, Vec<TopicPartition>>,
     pub(super) members: SortedMap<Rc<str>, ConsumerMember>,
+    /// The topics that match each resolved subscription pattern, and the time in milliseconds at which they were found.
+    pub(super) regexes: SortedMap<Rc<str>, (Vec<Topic>, i64)>,
 }
 
 impl ConsumerGroup {
@@ -80,6 +82,7 @@ impl ConsumerGroup {
             assigned_at_ms: 0,
             target: SortedMap::new(),
             members: SortedMap::new(),
+            regexes: SortedMap::new(),
         }
     }
 
@@ -99,6 +102,22 @@ impl ConsumerGroup {
     /// Returns a member's target assignment.
     pub fn target_assignment(&self, member: &str) -> &[TopicPartition] {
         self.target.get(member).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// The topics that a subscription pattern matched when it was last resolved, or `None` if it has not been resolved.
+    pub fn topics_matching(&self, regex: &str) -> Option<&[Topic]> {
+        self.regexes.get(regex).map(|(topics, _)| topics.as_slice())
+    }
+
+    /// The topics that a member subscribes to, by name or by pattern. A topic can occur twice.
+    pub(super) fn topics_of<'a>(&'a self, member: &'a ConsumerMember) -> impl Iterator<Item = &'a Topic> {
+        let matching = member.metadata.regex.as_ref().and_then(|regex| self.topics_matching(regex));
+        member.metadata.topics.iter().chain(matching.unwrap_or_default())
+    }
+
+    /// Whether any member subscribes to a topic.
+    pub(super) fn is_subscribed_to(&self, topic: &Topic) -> bool {
+        self.members.values().any(|member| self.topics_of(member).any(|other| other == topic))
     }
 
     pub(super) fn state(&self) -> GroupState {
@@ -140,6 +159,8 @@ impl ConsumerGroup {
             ConsumerGroupRecord::Member(id, None) => {
                 self.members.remove(id);
             }
+            ConsumerGroupRecord::Regex(regex, Some(resolved)) => _ = self.regexes.insert(regex.clone(), resolved.clone()),
+            ConsumerGroupRecord::Regex(regex, None) => _ = self.regexes.remove(regex),
             ConsumerGroupRecord::Current(id, current) => {
                 if let Some(member) = self.members.get_mut(id) {
                     member.current = current.clone().unwrap_or_default();
@@ -171,11 +192,13 @@ impl ConsumerGroup {
     /// The records that delete the group (ConsumerGroup.createGroupTombstoneRecords).
     pub(super) fn tombstones(&self) -> Vec<CoordinatorRecord> {
         let members = self.members.keys().flat_map(ConsumerGroup::member_tombstones);
-        let records = members.chain([ConsumerGroupRecord::TargetEpoch(None), ConsumerGroupRecord::Epoch(None)]);
+        let regexes = self.regexes.keys().map(|regex| ConsumerGroupRecord::Regex(regex.clone(), None));
+        let records = members.chain(regexes).chain([ConsumerGroupRecord::TargetEpoch(None), ConsumerGroupRecord::Epoch(None)]);
         records.map(|record| CoordinatorRecord::ConsumerGroup { group: self.id.clone(), record }).collect()
     }
 
-    pub(super) fn static_member(&self, instance: &str) -> Option<(&Rc<str>, &ConsumerMember)> {
+    /// Finds the member that has a `group.instance.id`.
+    pub fn static_member(&self, instance: &str) -> Option<(&Rc<str>, &ConsumerMember)> {
         self.members.iter().find(|(_, member)| member.metadata.instance_id.as_deref() == Some(instance))
     }
 
@@ -186,7 +209,7 @@ impl ConsumerGroup {
 
     /// Returns the partition count of each subscribed topic that exists.
     pub(super) fn subscribed_topics(&self, image: &MetadataImage) -> SortedMap<Topic, i32> {
-        let names = self.members.values().flat_map(|member| &member.metadata.topics);
+        let names = self.members.values().flat_map(|member| self.topics_of(member));
         names.filter_map(|name| Some((name.clone(), image.topics.get(name)?.partitions.len() as i32))).collect()
     }
 
@@ -214,12 +237,12 @@ impl ConsumerGroup {
             let member = self.members.get(&id)?;
             Some(MemberSpec {
                 instance_id: member.metadata.instance_id.clone(),
-                topics: member.metadata.topics.iter().filter(|topic| self.topics.contains_key(*topic)).cloned().collect(),
+                topics: self.topics.keys().filter(|topic| self.topics_of(member).any(|other| other == *topic)).cloned().collect(),
                 current: self.target_assignment(&id).to_vec(),
                 id,
             })
         };
-        let mut subscriptions = self.members.values().map(|member| &member.metadata.topics);
+        let mut subscriptions = self.members.values().map(|member| (&member.metadata.topics, &member.metadata.regex));
         let first = subscriptions.next();
         GroupSpec {
             topics,

@@ -13,10 +13,10 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::{ConfigResource, MetadataImage};
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse};
-use crate::record::TopicPartition;
 use crate::record::coordinator::{
     ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, OwnedPartitions, ReconciliationState,
 };
+use crate::record::{Topic, TopicPartition};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
 use crate::timer::GroupTimer;
@@ -26,6 +26,8 @@ use std::rc::Rc;
 pub(super) const JOIN_GROUP_MEMBER_EPOCH: i32 = 0;
 /// The member epoch of a member that leaves.
 const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
+/// A group's patterns are resolved at most this often (GroupMetadataManager.REGEX_BATCH_REFRESH_MIN_INTERVAL_MS).
+const MIN_REGEX_REFRESH_INTERVAL_MS: i64 = 10_000;
 
 /// The response to a failed heartbeat.
 pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
@@ -121,6 +123,7 @@ impl ConsumerGroup {
             client_id: heartbeat.client_id.clone(),
             // franz-go omits the instance id when it has not changed.
             instance_id: heartbeat.instance_id.clone().or(known.and_then(|m| m.instance_id.clone())),
+            rack: heartbeat.rack.clone().or(known.and_then(|m| m.rack.clone())),
             rebalance_timeout_ms: heartbeat.rebalance_timeout_ms.or(known.map(|m| m.rebalance_timeout_ms)).unwrap_or(-1),
             topics: heartbeat.topics.clone().or(known.map(|m| m.topics.clone())).unwrap_or_default(),
             regex: heartbeat.regex.clone().or(known.and_then(|m| m.regex.clone())).filter(|regex| !regex.is_empty()),
@@ -130,7 +133,9 @@ impl ConsumerGroup {
         self.update_member(id, metadata, heartbeat.owned.as_deref(), &config, image, &mut change, cx);
         self.restart_session(id, &config, cx);
         let Some(member) = self.members.get(id) else { return };
-        let is_full = heartbeat.rebalance_timeout_ms.is_some() && heartbeat.topics.is_some() && heartbeat.owned.is_some();
+        let is_full = heartbeat.rebalance_timeout_ms.is_some()
+            && (heartbeat.topics.is_some() || heartbeat.regex.is_some())
+            && heartbeat.owned.is_some();
         let wants_all = heartbeat.epoch == JOIN_GROUP_MEMBER_EPOCH || is_full || member.current.assigned != former;
         let response = GroupResponse::ConsumerGroupHeartbeat {
             error: ErrorCode::None,
@@ -138,7 +143,44 @@ impl ConsumerGroup {
             heartbeat_interval_ms: config.heartbeat_interval_ms,
             assignment: wants_all.then(|| member.current.assigned.keys().cloned().collect()),
         };
+        self.resolve_regexes(&heartbeat.matches, image, &mut change, cx);
         self.end_change(change, Some((ticket, response)), cx);
+    }
+
+    /// Stores the topics that match the group's patterns, and starts a new group epoch if they have changed. Kafka does this in the
+    /// background, so it takes effect with the next heartbeat (GroupMetadataManager.handleRegularExpressionsResult).
+    fn resolve_regexes(
+        &mut self,
+        matches: &[(Rc<str>, Vec<Topic>)],
+        image: &MetadataImage,
+        change: &mut GroupChange,
+        cx: &mut GroupContext,
+    ) {
+        let now_ms = cx.now_ms();
+        if matches.is_empty() || self.regexes.values().any(|(_, at_ms)| now_ms <= at_ms + MIN_REGEX_REFRESH_INTERVAL_MS) {
+            return;
+        }
+        let mut has_changed = false;
+        for (regex, topics) in matches {
+            if self.is_subscribed_to_regex(regex) {
+                has_changed |= self.topics_matching(regex).unwrap_or_default() != topics;
+                self.stage_record(ConsumerGroupRecord::Regex(regex.clone(), Some((topics.clone(), now_ms))), change, cx);
+            }
+        }
+        if has_changed {
+            self.stage_record(ConsumerGroupRecord::Epoch(Some((self.epoch + 1, self.subscribed_topics(image)))), change, cx);
+        }
+    }
+
+    fn is_subscribed_to_regex(&self, regex: &Rc<str>) -> bool {
+        self.members.values().any(|member| member.metadata.regex.as_ref() == Some(regex))
+    }
+
+    fn delete_unused_regexes(&mut self, change: &mut GroupChange, cx: &mut GroupContext) {
+        let unused: Vec<_> = self.regexes.keys().filter(|regex| !self.is_subscribed_to_regex(regex)).cloned().collect();
+        for regex in unused {
+            self.stage_record(ConsumerGroupRecord::Regex(regex, None), change, cx);
+        }
     }
 
     /// Validates the member id and epoch of a heartbeat. A returning static member replaces the previous member with its instance id.
@@ -151,7 +193,8 @@ impl ConsumerGroup {
     ) -> Result<(), ErrorCode> {
         let id = &heartbeat.member_id;
         let is_full = self.members.len() >= usize::try_from(config.max_size).unwrap_or(0);
-        if is_full && !self.members.contains_key(id) {
+        let is_known = self.members.contains_key(id) || heartbeat.instance_id.as_ref().is_some_and(|id| self.static_member(id).is_some());
+        if is_full && !is_known {
             return Err(ErrorCode::GroupMaxSizeReached);
         }
         let Some(instance) = &heartbeat.instance_id else {
@@ -207,20 +250,26 @@ impl ConsumerGroup {
         cx: &mut GroupContext,
     ) {
         let known = self.members.get(id).map(|member| member.metadata.clone());
-        let subscription_changed = known.as_ref().map(|known| &known.topics) != Some(&metadata.topics);
+        let names_changed = known.as_ref().map_or(&[][..], |known| &known.topics) != metadata.topics;
+        let regex_changed = known.as_ref().and_then(|known| known.regex.as_ref()) != metadata.regex.as_ref();
+        // A new pattern gets its group epoch when it is resolved.
+        let is_resolved = metadata.regex.as_ref().is_none_or(|regex| self.regexes.contains_key(regex));
         if known.is_none() {
             cx.emit_fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
         }
+        let assignor = self.assignor_name(cx.default_assignor());
         if known.as_deref() != Some(&metadata) {
             self.stage_record(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))), change, cx);
         }
+        self.delete_unused_regexes(change, cx);
         let topics = self.subscribed_topics(image);
-        if subscription_changed || topics != self.topics {
+        let assignor_changed = self.assignor_name(cx.default_assignor()) != assignor;
+        if names_changed || (regex_changed && is_resolved) || assignor_changed || topics != self.topics || self.target_epoch == 0 {
             let epoch = self.epoch + 1;
             self.stage_record(ConsumerGroupRecord::Epoch(Some((epoch, topics))), change, cx);
         }
         self.assign_if_due(config, change, cx);
-        self.reconcile(id, owned, subscription_changed, change, cx);
+        self.reconcile(id, owned, names_changed || regex_changed, change, cx);
     }
 
     /// Computes a new target assignment if the group has a new epoch, but not more often than the assignment interval allows (KIP-1263).
@@ -260,7 +309,7 @@ impl ConsumerGroup {
         let step = Reconciliation {
             target_epoch: self.target_epoch,
             target: self.target_assignment(id),
-            subscribes: &|topic| member.metadata.topics.contains(topic) && self.topics.contains_key(topic),
+            subscribes: &|topic| self.topics_of(member).any(|other| other == topic) && self.topics.contains_key(topic),
             subscription_changed,
             owned,
             is_owned: &|partition| self.is_owned(partition),
@@ -356,10 +405,14 @@ impl ConsumerGroup {
         for record in ids.iter().flat_map(ConsumerGroup::member_tombstones) {
             self.stage_record(record, &mut change, cx);
         }
-        let is_subscribed = |topic: &Rc<str>| self.members.values().any(|member| member.metadata.topics.contains(topic));
-        let topics = self.topics.iter().filter(|(topic, _)| is_subscribed(topic)).map(|(topic, count)| (topic.clone(), *count)).collect();
+        self.delete_unused_regexes(&mut change, cx);
+        let topics =
+            self.topics.iter().filter(|(topic, _)| self.is_subscribed_to(topic)).map(|(topic, count)| (topic.clone(), *count)).collect();
         let epoch = self.epoch + 1;
         self.stage_record(ConsumerGroupRecord::Epoch(Some((epoch, topics))), &mut change, cx);
+        if self.members.is_empty() {
+            self.stage_record(ConsumerGroupRecord::TargetEpoch(Some((epoch, 0))), &mut change, cx);
+        }
         self.end_change(change, answer, cx);
         None
     }
@@ -388,12 +441,10 @@ impl ConsumerGroup {
         &self,
         epoch: i32,
         member_id: &str,
-        transactional: bool,
+        is_anonymous: bool,
         partitions: &[&TopicPartition],
         cx: &GroupContext,
     ) -> ErrorCode {
-        // A transactional commit may omit the member id.
-        let is_anonymous = transactional && member_id.is_empty();
         if epoch < 0 && (is_anonymous || self.members.is_empty()) {
             return ErrorCode::None;
         }

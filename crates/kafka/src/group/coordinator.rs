@@ -63,6 +63,11 @@ impl GroupCoordinator {
         }
     }
 
+    /// Sets the number of partitions of `__consumer_offsets`. Call this before any partition is loaded.
+    pub(crate) fn set_num_partitions(&mut self, partitions: i32) {
+        self.config.offsets_topic_num_partitions = partitions;
+    }
+
     /// The partition of `__consumer_offsets` that holds this group.
     pub fn partition_for(&self, group: &str) -> i32 {
         let partitions = u32::try_from(self.config.offsets_topic_num_partitions).unwrap_or(0);
@@ -214,11 +219,8 @@ impl GroupCoordinator {
             return out.answers.push((ticket, group_error_response(request, ErrorCode::InvalidRequest)));
         };
         let partition = self.partition_for(id);
-        let error = match self.check_is_coordinator(id) {
-            Ok(()) => self.validate(id, request),
-            Err(error) => error,
-        };
-        if !error.is_none() {
+        let invalid = Some(self.validate(id, request)).filter(|error| !error.is_none());
+        if let Some(error) = invalid.or(self.check_is_coordinator(id).err()) {
             return out.answers.push((ticket, group_error_response(request, error)));
         }
         let (groups, mut cx) = self.groups_and_context(now, out);
@@ -235,7 +237,8 @@ impl GroupCoordinator {
             }
             GroupRequest::JoinGroup(join) => {
                 let is_new = !groups.contains_key(id);
-                if is_new && !join.member_id.is_empty() {
+                let is_replaced = groups.get(id).and_then(|group| group.as_consumer_group()).is_some_and(|group| group.members.is_empty());
+                if (is_new || is_replaced) && !join.member_id.is_empty() {
                     return cx.respond(ticket, join_error(ErrorCode::UnknownMemberId, &join.member_id));
                 }
                 let group = get_or_create_group(groups, id, partition, cx);
@@ -306,10 +309,11 @@ impl GroupCoordinator {
         }
     }
 
-    fn validate(&self, group: &str, request: &GroupRequest) -> ErrorCode {
+    /// Checks the fields of a request that do not depend on the state of the group.
+    pub(crate) fn validate(&self, group: &str, request: &GroupRequest) -> ErrorCode {
         match request {
-            // Offset commits and fetches are allowed with an empty group id.
-            GroupRequest::OffsetCommit { .. } | GroupRequest::OffsetFetch { .. } => ErrorCode::None,
+            // A group that only has committed offsets may have an empty id.
+            GroupRequest::OffsetCommit { .. } | GroupRequest::OffsetFetch { .. } | GroupRequest::DeleteGroup { .. } => ErrorCode::None,
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => match &self.config.consumer {
                 None => ErrorCode::UnsupportedVersion,
                 Some(_) if !has_required_fields(heartbeat) => ErrorCode::InvalidRequest,
@@ -568,7 +572,9 @@ fn commit(
     let error = match groups.get_mut(id).map(|group| &mut group.kind) {
         Some(GroupKind::Consumer(group)) => {
             let partitions: Vec<_> = offsets.iter().map(|(of, _)| of).filter(|of| is_known(of)).collect();
-            group.validate_commit(generation, member_id, producer.is_some(), &partitions, cx)
+            // A transactional commit may omit the member.
+            let is_anonymous = producer.is_some() && member_id.is_empty() && instance_id.is_none();
+            group.validate_commit(generation, member_id, is_anonymous, &partitions, cx)
         }
         Some(GroupKind::Classic(group)) => group.validate_commit(generation, member_id, instance_id.as_deref(), producer.is_some(), cx),
         // The commit comes from a consumer with manually assigned partitions, or from an admin client.
@@ -658,8 +664,8 @@ fn append_group_tombstones(
     asked: Option<(Ticket, Box<Group>)>,
     cx: &mut GroupContext,
 ) {
-    records.extend(group.as_consumer_group().map(ConsumerGroup::tombstones).unwrap_or_default());
-    records.push(CoordinatorRecord::Group { group: name.clone(), metadata: None });
+    let classic = || vec![CoordinatorRecord::Group { group: name.clone(), metadata: None }];
+    records.extend(group.as_consumer_group().map_or_else(classic, ConsumerGroup::tombstones));
     cx.append(group.partition, name, records, AppendPurpose::Deleted(asked));
 }
 
@@ -735,7 +741,7 @@ fn has_required_fields(heartbeat: &ConsumerGroupHeartbeat) -> bool {
         && match heartbeat.epoch {
             JOIN_GROUP_MEMBER_EPOCH => {
                 heartbeat.rebalance_timeout_ms.is_some()
-                    && heartbeat.topics.is_some()
+                    && (heartbeat.topics.is_some() || heartbeat.regex.is_some())
                     && heartbeat.owned.as_ref().is_some_and(|owned| owned.is_empty())
             }
             LEAVE_GROUP_STATIC_MEMBER_EPOCH => heartbeat.instance_id.is_some(),

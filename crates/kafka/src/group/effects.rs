@@ -198,6 +198,7 @@ fn consumer_group_record_text(record: &ConsumerGroupRecord) -> (String, Option<S
         }
         R::TargetEpoch(value) => ("targetEpoch".into(), value.map(|(epoch, _)| epoch.to_string())),
         R::Target(id, value) => (format!("target {id}"), value.as_ref().map(|target| list(&mut target.iter()))),
+        R::Regex(regex, value) => (format!("regex {regex}"), value.as_ref().map(|(topics, _)| topics.join(","))),
         R::Current(id, value) => {
             let text = |c: &CurrentAssignment| format!("epoch={} partitions={}", c.epoch, list(&mut c.assigned.keys()));
             (format!("current {id}"), value.as_ref().map(text))

@@ -120,7 +120,7 @@ impl Group {
     /// Whether any member subscribes to this topic (Group.isSubscribedToTopic).
     pub(super) fn is_subscribed_to(&self, topic: &Rc<str>) -> bool {
         match &self.kind {
-            GroupKind::Consumer(group) => group.members.values().any(|member| member.metadata.topics.contains(topic)),
+            GroupKind::Consumer(group) => group.is_subscribed_to(topic),
             GroupKind::Classic(group) => group.subscribed_topics().map_or(group.is_consumer_group(), |topics| topics.contains(topic)),
         }
     }

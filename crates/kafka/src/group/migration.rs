@@ -69,6 +69,7 @@ impl ClassicGroup {
                 rebalance_timeout_ms: member.rebalance_timeout_ms,
                 topics,
                 regex: None,
+                rack: None,
                 assignor: None,
                 classic: Some(ClassicMember { session_timeout_ms: member.session_timeout_ms, protocols: member.protocols.clone() }),
             };
@@ -205,6 +206,7 @@ impl ConsumerGroup {
             rebalance_timeout_ms: join.rebalance_timeout_ms,
             topics,
             regex: None,
+            rack: None,
             assignor: None,
             classic: Some(ClassicMember { session_timeout_ms: join.session_timeout_ms, protocols: join.protocols.clone() }),
         };

@@ -37,6 +37,8 @@ pub(crate) struct ShareHeartbeat<'a> {
     pub(crate) group: &'a Rc<str>,
     pub(crate) member_id: &'a Rc<str>,
     pub(crate) client_id: &'a Rc<str>,
+    /// `client.rack`; `None` if it is unchanged.
+    pub(crate) rack: Option<&'a Rc<str>>,
     pub epoch: i32,
     /// The subscribed topics; `None` if they are unchanged.
     pub(crate) topics: Option<&'a [Topic]>,
@@ -74,7 +76,7 @@ impl ShareGroup {
     fn new(partition: i32) -> ShareGroup {
         ShareGroup {
             partition,
-            metadata: ShareGroupMetadata::default(),
+            metadata: ShareGroupMetadata { epoch: 1, assignment_epoch: 1, ..ShareGroupMetadata::default() },
             initializing: SortedMap::new(),
             topics: SortedMap::new(),
             assigned_at: None,
@@ -105,6 +107,11 @@ impl ShareGroup {
         &self.metadata.members
     }
 
+    /// The partitions whose state a share coordinator has initialized.
+    pub fn initialized_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.metadata.initialized.iter().map(|(partition, _)| partition)
+    }
+
     /// Builds the `__consumer_offsets` record that stores the group.
     pub(crate) fn to_record(&self, name: &Rc<str>, now: Micros) -> Record {
         let metadata = &self.metadata;
@@ -122,6 +129,7 @@ impl ShareGroup {
         self.metadata.epoch += 1;
         facts.push(Fact::MemberLeft { group: name.clone(), member: member.clone(), expired });
         if self.metadata.members.is_empty() {
+            (self.metadata.assignment_epoch, self.assigned_at) = (self.metadata.epoch, None);
             facts.push(Fact::GroupEmpty { group: name.clone() });
         }
         true
@@ -158,13 +166,16 @@ impl ShareGroup {
         let before = self.metadata.clone();
         let member = ShareMember {
             client_id: beat.client_id.clone(),
+            rack: None,
             epoch: 0,
             previous_epoch: 0,
             topics: Vec::new(),
             target: Vec::new(),
             assignment: Vec::new(),
         };
-        self.metadata.members.entry(beat.member_id.clone()).or_insert(member).topics = topics;
+        let member = self.metadata.members.entry(beat.member_id.clone()).or_insert(member);
+        (member.client_id, member.topics) = (beat.client_id.clone(), topics);
+        member.rack = beat.rack.cloned().or(member.rack.take());
         let wanted: BTreeSet<&Topic> = self.metadata.members.values().flat_map(|member| &member.topics).collect();
         let there = |topic: &&Topic| Some(((*topic).clone(), image.topics.get(*topic)?.partitions.len()));
         let topics: SortedMap<Topic, usize> = wanted.iter().filter_map(there).collect();
@@ -185,6 +196,8 @@ impl ShareGroup {
                 (member.previous_epoch, member.epoch) = (member.epoch, epoch);
                 member.assignment = member.target.clone();
             }
+            // A member loses the partitions of a topic as soon as it unsubscribes, even if the next assignment is not due yet.
+            member.assignment.retain(|partition| member.topics.contains(&partition.topic));
             (beaten.epoch, beaten.assignment) = (member.epoch, member.assignment.clone());
         }
         if self.metadata.assignment_epoch != before.assignment_epoch {

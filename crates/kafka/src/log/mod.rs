@@ -143,10 +143,10 @@ impl Log {
         found.map(|(offset, record)| (offset, record.timestamp_ms))
     }
 
-    /// Finds the record with the largest timestamp among those before offset `before` (`ListOffsetsRequest.MAX_TIMESTAMP`). Returns its
-    /// offset, timestamp and leader epoch. On a tie, the earliest record wins.
-    pub fn find_max_timestamp(&self, before: i64) -> Option<(i64, i64, i32)> {
-        let batches = self.batches(self.start_offset, before);
+    /// Finds the record with the largest timestamp (`ListOffsetsRequest.MAX_TIMESTAMP`). Returns its offset, timestamp and leader epoch.
+    /// On a tie, the earliest record wins. As in Kafka, it can be before the log start offset, in a segment that is not deleted yet.
+    pub fn find_max_timestamp(&self) -> Option<(i64, i64, i32)> {
+        let batches = self.batches(0, self.end_offset);
         let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
         let found = batch.decode().ok()?.into_iter().find(|(_, record)| Some(record.timestamp_ms) == batch.max_timestamp_ms());
         found.map(|(offset, record)| (offset, record.timestamp_ms, batch.leader_epoch))

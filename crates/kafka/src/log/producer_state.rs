@@ -44,6 +44,23 @@ struct CompletedTransaction {
     last_offset: i64,
 }
 
+/// What a leader remembers from verifying a transaction until it appends the transaction's first batch (`VerificationStateEntry`, KIP-890).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct VerificationState {
+    pub(crate) epoch: i16,
+    pub(crate) lowest_sequence: i32,
+    /// Whether each transaction has an epoch of its own, and so starts at sequence 0.
+    pub(crate) bumps_epoch: bool,
+}
+
+impl VerificationState {
+    /// Whether a batch would overtake an earlier one, such as a batch that failed its verification and will be retried.
+    pub(crate) fn is_overtaken_by(&self, batch: &RecordBatch, known: Option<&ProducerState>) -> bool {
+        let is_first = known.is_none_or(|known| known.batches.is_empty());
+        batch.base_sequence > self.lowest_sequence || (self.bumps_epoch && is_first && batch.base_sequence > 0)
+    }
+}
+
 /// The result of validating a batch against its producer's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendCheck {
@@ -51,7 +68,7 @@ pub enum AppendCheck {
     Append,
     /// The log already has the batch: return these offsets and append nothing.
     Duplicate { base_offset: i64, last_offset: i64 },
-    /// The batch is rejected with INVALID_PRODUCER_EPOCH or OUT_OF_ORDER_SEQUENCE_NUMBER.
+    /// The batch is rejected with INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_TXN_STATE.
     Refused(ErrorCode),
 }
 
@@ -88,13 +105,8 @@ impl ProducerStates {
     /// Validates a batch's producer epoch and sequence numbers (`ProducerAppendInfo`). Data batches without a producer id always pass.
     pub fn check(&self, batch: &RecordBatch) -> AppendCheck {
         let (first, last) = (batch.base_sequence, batch.last_sequence());
-        // Each transaction starts at sequence 0. If an unknown producer's first batch has a higher sequence number, its transaction began
-        // on a different topic (KIP-890).
-        let joins_late = batch.kind == BatchKind::Transactional && first > 0;
-        let known = match self.producers.get(&batch.producer_id) {
-            Some(known) if batch.producer_id != NO_PRODUCER_ID => known,
-            _ if joins_late => return AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber),
-            _ => return AppendCheck::Append,
+        let Some(known) = self.producers.get(&batch.producer_id).filter(|_| batch.producer_id != NO_PRODUCER_ID) else {
+            return AppendCheck::Append;
         };
         // A group coordinator's transactional batches have no sequence numbers.
         let numbered = first >= 0;
@@ -107,9 +119,7 @@ impl ProducerStates {
         if batch.producer_epoch < known.epoch {
             return AppendCheck::Refused(ErrorCode::InvalidProducerEpoch);
         }
-        let in_order = if joins_late && known.batches.is_empty() {
-            false
-        } else if !numbered || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
+        let in_order = if !numbered || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
             true
         } else if batch.producer_epoch != known.epoch {
             first == 0
@@ -117,7 +127,13 @@ impl ProducerStates {
             let previous = known.batches.back().map_or(-1, |b| b.last_sequence);
             previous.checked_add(1).unwrap_or(0) == first
         };
-        if in_order { AppendCheck::Append } else { AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber) }
+        if !in_order {
+            AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber)
+        } else if batch.kind == BatchKind::Data && known.current_transaction_first_offset.is_some() {
+            AppendCheck::Refused(ErrorCode::InvalidTxnState)
+        } else {
+            AppendCheck::Append
+        }
     }
 
     /// Whether this producer has an open transaction in the given epoch.

@@ -85,14 +85,21 @@ pub struct ConsumerGroupHeartbeat {
     pub instance_id: Option<Rc<str>>,
     pub client_id: Rc<str>,
     pub rebalance_timeout_ms: Option<i32>,
-    /// The subscribed topics in ascending order, including those that match `regex`.
+    /// The topics that the member subscribes to by name, in ascending order.
     pub topics: Option<Vec<Rc<str>>>,
-    /// The member's subscription pattern, which may be empty. The server for stock clients resolves it to topics.
+    /// The member's subscription pattern, which may be empty.
     pub regex: Option<Rc<str>>,
     /// `group.remote.assignor`.
     pub assignor: Option<Rc<str>>,
     /// The partitions that the member currently owns.
     pub owned: Option<Vec<TopicPartition>>,
+    /// `client.rack`.
+    #[serde(deserialize_with = "super::default_if_missing")]
+    pub rack: Option<Rc<str>>,
+    /// The group's patterns whose matching topics have changed, with these topics. The simulation has no regular expressions, so the
+    /// server for stock clients does the work of Kafka's `TopicRegexResolver`.
+    #[serde(deserialize_with = "super::default_if_missing")]
+    pub matches: Vec<(Rc<str>, Vec<Rc<str>>)>,
 }
 
 /// A request to a group coordinator, or a FindCoordinator request to any broker.

@@ -18,7 +18,6 @@ use crate::record::{self, DirectoryId, RecordBatch, Topic, TopicId, TopicPartiti
 use crate::sim::{Micros, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
-use transaction::TransactionRequest;
 
 /// The reason why a call failed without a response (`NetworkClient`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -29,6 +28,11 @@ pub enum CallError {
     Disconnected,
     /// A request on the connection timed out (REQUEST_TIMED_OUT). The request may or may not have taken effect.
     TimedOut,
+}
+
+/// Deserializes the last field of a request, which recordings from before that field existed do not have.
+fn default_if_missing<'a, D: serde::Deserializer<'a>, T: Deserialize<'a> + Default>(from: D) -> Result<T, D::Error> {
+    Ok(T::deserialize(from).unwrap_or_default())
 }
 
 pub type PartitionError = (TopicPartition, ErrorCode);
@@ -339,6 +343,9 @@ pub enum Request {
     Control(zk::ControlRequest),
     /// Asks the controller of a ZooKeeper cluster to move partition leadership away from a broker that is shutting down.
     ControlledShutdown { broker: BrokerEpoch },
+    /// A read-only request from a stock client that needs the state of another broker, or of the controller if `broker` is `None`. It
+    /// succeeds once that node has responded to an [`Request::Inquiry`].
+    Relay { broker: Option<i32>, api: ReadOnlyApi },
 }
 
 /// Read-only APIs that stock clients use and simulated clients don't.
@@ -428,6 +435,19 @@ pub struct AdminError {
     pub message: Option<Rc<str>>,
     /// The invalid configuration, if that was the cause.
     pub config: Option<Rc<ConfigError>>,
+}
+
+impl AdminError {
+    /// Builds the error for an invalid topic name (`Topic.detectInvalidTopic`).
+    pub fn invalid_topic_name(name: &str) -> AdminError {
+        let reason = match name {
+            "" => "the empty string is not allowed".to_owned(),
+            "." | ".." => format!("'{name}' is not allowed"),
+            _ if name.len() > 249 => format!("the length of '{name}' is longer than the max allowed length 249"),
+            _ => format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
+        };
+        (ErrorCode::InvalidTopicException, format!("Topic name is invalid: {reason}")).into()
+    }
 }
 
 impl From<ErrorCode> for AdminError {
@@ -548,16 +568,17 @@ impl Request {
     pub fn is_from_client(&self) -> bool {
         match self {
             Request::Produce { batches, .. } => batches.iter().all(|(_, batch)| batch.is_unmodified_client_batch()),
-            Request::Transaction(request) => !matches!(request, TransactionRequest::WriteMarkers(_)),
             Request::Share(request) => request.is_from_client(),
             Request::Admin(request) => request.is_from_client(),
             Request::Metadata { .. }
             | Request::Inquiry(_)
+            | Request::Relay { .. }
             | Request::Fetch(_)
             | Request::ListOffsets { .. }
             | Request::OffsetForLeaderEpoch { .. }
             | Request::InitProducerId
-            | Request::Group(_) => true,
+            | Request::Group(_)
+            | Request::Transaction(_) => true,
             _ => false,
         }
     }
@@ -566,7 +587,7 @@ impl Request {
     pub fn api(&self) -> Api {
         match self {
             Request::Metadata { .. } => Api::Metadata,
-            Request::Inquiry(inquiry) => inquiry.api(),
+            Request::Inquiry(api) | Request::Relay { api, .. } => api.api(),
             Request::Produce { .. } => Api::Produce,
             Request::Fetch(_) | Request::FetchMetadata(_) => Api::Fetch,
             Request::ListOffsets { .. } => Api::ListOffsets,
@@ -599,7 +620,7 @@ impl Response {
             (Request::Transaction(request), Response::Transaction(response)) => response.is_response_to(request),
             (Request::Share(request), Response::Share(response)) => response.is_response_to(request),
             (Request::Metadata { .. }, Response::Metadata(_))
-            | (Request::Inquiry(_), Response::Inquiry)
+            | (Request::Inquiry(_) | Request::Relay { .. }, Response::Inquiry)
             | (Request::Produce { .. }, Response::Produce(_))
             | (Request::Fetch(_), Response::Fetch(_))
             | (Request::ListOffsets { .. }, Response::ListOffsets(_))
@@ -608,7 +629,12 @@ impl Response {
             | (Request::Admin(_), Response::Admin | Response::Refused(_)) => true,
             // These requests can fail as a whole. Other requests get an error for each partition or topic.
             (
-                Request::Fetch(_) | Request::Group(_) | Request::Transaction(_) | Request::Share(_) | Request::Admin(_),
+                Request::Fetch(_)
+                | Request::Group(_)
+                | Request::Transaction(_)
+                | Request::Share(_)
+                | Request::Admin(_)
+                | Request::Relay { .. },
                 Response::Error(_),
             ) => true,
             _ => false,

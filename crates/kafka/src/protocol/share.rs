@@ -5,7 +5,7 @@ use super::Api;
 use super::PartitionError;
 use crate::errors::ErrorCode;
 use crate::record::share::{ShareKey, ShareState, StateBatch, TopicIdPartition};
-use crate::record::{RecordBatch, Topic, TopicPartition};
+use crate::record::{RecordBatch, Topic, TopicId, TopicPartition};
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -69,7 +69,15 @@ pub struct ShareFetchRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareRequest {
     /// A member's heartbeat. `epoch` is 0 to join, -1 to leave, and otherwise the member's current epoch. `topics` is `None` if unchanged.
-    Heartbeat { group: Rc<str>, member_id: Rc<str>, client_id: Rc<str>, epoch: i32, topics: Option<Vec<Topic>> },
+    Heartbeat {
+        group: Rc<str>,
+        member_id: Rc<str>,
+        client_id: Rc<str>,
+        epoch: i32,
+        topics: Option<Vec<Topic>>,
+        #[serde(deserialize_with = "super::default_if_missing")]
+        rack: Option<Rc<str>>,
+    },
     /// Acquires records, and may acknowledge earlier ones.
     Fetch(Box<ShareFetchRequest>),
     /// Acknowledges records. Session epoch -1 also releases all other acquired records and ends the session.
@@ -129,6 +137,7 @@ impl ShareRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareFetchedPartition {
     pub partition: TopicPartition,
+    pub topic_id: TopicId,
     pub error: ErrorCode,
     pub acquired: Vec<AcquiredRecords>,
     /// The batches that contain the acquired records. They may also contain other records.

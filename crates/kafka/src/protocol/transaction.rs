@@ -10,11 +10,11 @@ use std::rc::Rc;
 /// A WriteTxnMarkers request: ends a transaction in the listed partitions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EndMarkers {
-    pub(crate) id: Rc<str>,
+    pub id: Rc<str>,
     pub producer: ProducerIdAndEpoch,
-    pub(crate) commit: bool,
+    pub commit: bool,
     /// The coordinator's leader epoch, used to fence earlier coordinators.
-    pub(crate) coordinator_epoch: i32,
+    pub coordinator_epoch: i32,
     /// Whether ending the transaction bumps the producer epoch. The bump lets a leader detect a marker that arrives late (KIP-1228).
     pub bumps_epoch: bool,
     pub partitions: Vec<TopicPartition>,

@@ -16,7 +16,7 @@ pub enum Compression {
 
 impl Compression {
     /// The codec in a batch's attributes, or `None` if it is unknown.
-    pub(super) fn from_attributes(attributes: i16) -> Option<Compression> {
+    pub fn from_attributes(attributes: i16) -> Option<Compression> {
         let all = [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
         all.get((attributes & COMPRESSION_MASK) as usize).copied()
     }
@@ -36,6 +36,7 @@ impl Compression {
 #[cfg(not(target_arch = "wasm32"))]
 mod codecs {
     use super::Compression;
+    use std::borrow::Cow;
     use std::io::Read;
 
     /// The limit on a batch's decompressed size, so that a small input can't exhaust memory.
@@ -43,16 +44,16 @@ mod codecs {
 
     impl Compression {
         /// Decompresses the records. Returns `None` if the data is corrupt or too large.
-        pub(in crate::record) fn open(self, data: &[u8]) -> Option<Vec<u8>> {
+        pub(in crate::record) fn open(self, data: &[u8]) -> Option<Cow<'_, [u8]>> {
             let mut out = Vec::new();
             match self {
-                Compression::None => out.extend(data),
+                Compression::None => return Some(data.into()),
                 Compression::Gzip => read(flate2::read::MultiGzDecoder::new(data), &mut out)?,
                 Compression::Lz4 => read(lz4_flex::frame::FrameDecoder::new(data), &mut out)?,
                 Compression::Zstd => read(ruzstd::decoding::StreamingDecoder::new(data).ok()?, &mut out)?,
                 Compression::Snappy => snappy(data, &mut out)?,
             }
-            Some(out)
+            Some(out.into())
         }
     }
 
@@ -87,7 +88,7 @@ mod codecs {
 
 #[cfg(target_arch = "wasm32")]
 impl Compression {
-    pub(super) fn open(self, data: &[u8]) -> Option<Vec<u8>> {
-        (self == Compression::None).then(|| data.to_vec())
+    pub(super) fn open(self, data: &[u8]) -> Option<std::borrow::Cow<'_, [u8]>> {
+        (self == Compression::None).then(|| data.into())
     }
 }

@@ -50,7 +50,7 @@ pub struct CommittedOffset {
 pub struct GroupMetadata {
     /// The protocol type, such as `consumer`, or `None` if the group never had members.
     pub protocol_type: Option<Rc<str>>,
-    pub(crate) generation: i32,
+    pub generation: i32,
     /// The chosen assignor; `None` for an empty group.
     pub protocol: Option<Rc<str>>,
     /// The id of the group leader, the member that computes the assignment.
@@ -62,13 +62,13 @@ pub struct GroupMetadata {
 /// A member of a classic group, as stored in `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredMember {
-    pub(crate) client_id: Rc<str>,
+    pub client_id: Rc<str>,
     /// The `group.instance.id` of a static member, or `None` for a dynamic member.
-    pub(crate) instance_id: Option<Rc<str>>,
-    pub(crate) session_timeout_ms: i32,
-    pub(crate) rebalance_timeout_ms: i32,
+    pub instance_id: Option<Rc<str>>,
+    pub session_timeout_ms: i32,
+    pub rebalance_timeout_ms: i32,
     pub subscription: OpaqueBytes,
-    pub(crate) assignment: OpaqueBytes,
+    pub assignment: OpaqueBytes,
 }
 
 /// A producer id and epoch. The epoch distinguishes a producer from earlier producers with the same id.
@@ -130,9 +130,9 @@ pub struct TransactionMetadata {
     /// The previous producer id, or -1.
     pub previous_id: i64,
     /// The producer id to use after this transaction, if the current id's epochs are exhausted.
-    pub(crate) next_id: Option<i64>,
+    pub next_id: Option<i64>,
     /// The previous producer epoch, or -1.
-    pub(crate) last_epoch: i16,
+    pub last_epoch: i16,
     /// `transaction.timeout.ms` of the producer.
     pub timeout_ms: i32,
     pub state: TransactionState,
@@ -141,7 +141,7 @@ pub struct TransactionMetadata {
     /// The time at which the first partition was added to the transaction, or -1.
     pub started_at_ms: i64,
     /// Whether ending the last transaction bumped the producer epoch (`clientTransactionVersion`).
-    pub(crate) bumps_epoch: bool,
+    pub bumps_epoch: bool,
 }
 
 /// A stored record of a group that uses the consumer protocol (KIP-848). In every variant, `None` is a tombstone.
@@ -158,6 +158,9 @@ pub enum ConsumerGroupRecord {
     Target(Rc<str>, Option<Vec<TopicPartition>>),
     /// A member's current assignment, including the partitions it must revoke (`ConsumerGroupCurrentMemberAssignmentValue`).
     Current(Rc<str>, Option<CurrentAssignment>),
+    /// The topics that match a subscription pattern, and the time in milliseconds at which they were found
+    /// (`ConsumerGroupRegularExpressionValue`).
+    Regex(Rc<str>, Option<(Vec<Topic>, i64)>),
 }
 
 /// The subscription and settings of a member of a consumer protocol group.
@@ -166,13 +169,15 @@ pub struct MemberMetadata {
     pub client_id: Rc<str>,
     /// The `group.instance.id` of a static member, or `None` for a dynamic member.
     pub instance_id: Option<Rc<str>>,
-    pub(crate) rebalance_timeout_ms: i32,
-    /// The subscribed topics, in ascending order.
+    pub rebalance_timeout_ms: i32,
+    /// `client.rack`.
+    pub rack: Option<Rc<str>>,
+    /// The topics that the member subscribes to by name, in ascending order.
     pub topics: Vec<Topic>,
     /// The subscription pattern, if the member subscribes by regular expression.
     pub regex: Option<Rc<str>>,
     /// The server-side assignor that the member requests.
-    pub(crate) assignor: Option<Rc<str>>,
+    pub assignor: Option<Rc<str>>,
     /// Extra metadata of a member that still uses the classic protocol, or `None` for other members.
     pub classic: Option<ClassicMember>,
 }
@@ -180,9 +185,9 @@ pub struct MemberMetadata {
 /// Additional metadata of a member that uses the classic protocol (`ClassicMemberMetadata`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClassicMember {
-    pub(crate) session_timeout_ms: i32,
+    pub session_timeout_ms: i32,
     /// The client's assignors, each with its subscription. The assignors are only used again if the group returns to the classic protocol.
-    pub(crate) protocols: Vec<(Rc<str>, OpaqueBytes)>,
+    pub protocols: Vec<(Rc<str>, OpaqueBytes)>,
 }
 
 /// A member's partitions, each with the epoch in which it was assigned to the member (KIP-1251).

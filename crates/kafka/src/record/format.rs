@@ -5,14 +5,15 @@ use serde::{Deserialize, Serialize};
 /// The size of a batch's header, including the first `LOG_OVERHEAD_BYTES` bytes, which the batch's length field does not count.
 pub const HEADER_BYTES: usize = 61;
 const LOG_OVERHEAD_BYTES: usize = 12;
-const MAGIC_OFFSET: usize = 16;
+pub const MAGIC_OFFSET: usize = 16;
 const CRC_OFFSET: usize = 17;
 const ATTRIBUTES_OFFSET: usize = 21;
+const MAX_TIMESTAMP_OFFSET: usize = 35;
 
 // Bits of a batch's attributes.
 pub const COMPRESSION_MASK: i16 = 0x07;
 pub(crate) const LOG_APPEND_TIME_FLAG: i16 = 0x08;
-pub(crate) const TRANSACTIONAL_FLAG: i16 = 0x10;
+pub const TRANSACTIONAL_FLAG: i16 = 0x10;
 pub const CONTROL_FLAG: i16 = 0x20;
 
 /// The reason why bytes could not be parsed as a record batch.
@@ -62,6 +63,15 @@ impl BatchHeader {
     /// # Errors
     /// Fails unless `data` starts with a complete, intact batch in format v2.
     pub fn read(data: &[u8]) -> Result<BatchHeader, BatchParseError> {
+        let header = BatchHeader::parse(data)?;
+        if crc32c::crc32c(&data[ATTRIBUTES_OFFSET..header.size]) == header.crc { Ok(header) } else { Err(BatchParseError::Checksum) }
+    }
+
+    /// Like [`BatchHeader::read`], but does not verify the checksum.
+    ///
+    /// # Errors
+    /// Fails unless `data` starts with a complete batch in format v2.
+    pub fn parse(data: &[u8]) -> Result<BatchHeader, BatchParseError> {
         if data.len() < HEADER_BYTES {
             return Err(BatchParseError::CutOff);
         }
@@ -71,8 +81,7 @@ impl BatchHeader {
             usize::try_from(length).ok().and_then(|length| length.checked_add(LOG_OVERHEAD_BYTES)).filter(|size| *size >= HEADER_BYTES);
         let size = size.filter(|_| data[MAGIC_OFFSET] == 2).ok_or(BatchParseError::NoBatch)?;
         let data = data.get(..size).ok_or(BatchParseError::CutOff)?;
-        let header = BatchHeader::fields(base_offset, size, &data[CRC_OFFSET..]).ok_or(BatchParseError::CutOff)?;
-        if crc32c::crc32c(&data[ATTRIBUTES_OFFSET..]) == header.crc { Ok(header) } else { Err(BatchParseError::Checksum) }
+        BatchHeader::fields(base_offset, size, &data[CRC_OFFSET..]).ok_or(BatchParseError::CutOff)
     }
 
     fn fields(base_offset: i64, size: usize, rest: &[u8]) -> Option<BatchHeader> {
@@ -141,9 +150,15 @@ impl BatchHeader {
         batch.extend(self.base_sequence.to_be_bytes());
         batch.extend(self.count.to_be_bytes());
         batch.extend(records);
-        let crc = crc32c::crc32c(&batch[ATTRIBUTES_OFFSET..]);
-        batch[CRC_OFFSET..ATTRIBUTES_OFFSET].copy_from_slice(&crc.to_be_bytes());
-        batch
+        with_checksum(batch)
+    }
+
+    /// Returns a copy of an encoded batch with this header's attributes and largest timestamp.
+    pub(super) fn rewrite(self, batch: &[u8]) -> Vec<u8> {
+        let mut batch = batch.to_vec();
+        batch[ATTRIBUTES_OFFSET..][..2].copy_from_slice(&self.attributes.to_be_bytes());
+        batch[MAX_TIMESTAMP_OFFSET..][..8].copy_from_slice(&self.max_timestamp_ms.to_be_bytes());
+        with_checksum(batch)
     }
 
     /// Encodes one record, without record headers, and appends it to `records`.
@@ -159,6 +174,12 @@ impl BatchHeader {
         put_varint(record.len() as i64, records);
         records.extend(record);
     }
+}
+
+fn with_checksum(mut batch: Vec<u8>) -> Vec<u8> {
+    let crc = crc32c::crc32c(&batch[ATTRIBUTES_OFFSET..]);
+    batch[CRC_OFFSET..ATTRIBUTES_OFFSET].copy_from_slice(&crc.to_be_bytes());
+    batch
 }
 
 /// Writes a signed number in zigzag form.

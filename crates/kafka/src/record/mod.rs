@@ -6,15 +6,17 @@ pub mod format;
 pub(crate) mod recorded;
 mod sent;
 pub mod share;
+mod validator;
 
 use coordinator::CoordinatorRecord;
 pub(crate) use sent::DecompressedRecords;
-pub use sent::{RawRecords, RecordsUnavailable};
+pub use sent::{KeyAndValue, RawRecords, RecordsUnavailable};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
+pub use validator::NO_TIMESTAMP;
 
 /// A topic's name.
 pub type Topic = Rc<str>;
@@ -120,7 +122,10 @@ impl Record {
     /// The size in bytes without the batch header, as both the producer's accumulator and the broker count it.
     pub(crate) fn size_bytes(&self) -> i32 {
         let text = |t: &Option<Rc<str>>| t.as_ref().map_or(0, |t| t.len() as i32);
-        12 + text(&self.key) + text(&self.value)
+        match self.coordinator.as_deref() {
+            Some(CoordinatorRecord::EndMarker { .. }) => 17,
+            _ => 12 + text(&self.key) + text(&self.value),
+        }
     }
 
     /// The epoch of the transaction coordinator that wrote this marker, or -1.
@@ -239,7 +244,7 @@ impl RecordBatch {
     }
 
     /// The largest record timestamp, or `None` if compaction has removed all records.
-    pub(crate) fn max_timestamp_ms(&self) -> Option<i64> {
+    pub fn max_timestamp_ms(&self) -> Option<i64> {
         match &self.records {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
             BatchRecords::Raw(sent) => Some(sent.max_timestamp_ms()),

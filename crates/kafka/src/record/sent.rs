@@ -4,7 +4,7 @@
 //! bytes. The exception is compacted topics, for which a recording keeps the bytes.
 
 use super::compression::Compression;
-use super::format::{BatchHeader, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, TRANSACTIONAL_FLAG};
+use super::format::{BatchHeader, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, LOG_APPEND_TIME_FLAG, TRANSACTIONAL_FLAG};
 use super::{BatchKind, BatchRecords, Record, RecordBatch};
 use crate::errors::ErrorCode;
 use bytes::Bytes;
@@ -29,12 +29,15 @@ pub struct RawRecords {
     /// The offset delta of each record, if compaction has removed some.
     deltas: Option<Rc<[i32]>>,
     /// Whether recordings keep the bytes, because the topic was compacted when the batch was sent.
-    is_kept: bool,
+    pub(super) is_kept: bool,
     /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
     /// A record without key or value, returned in place of every record when the batch is not decoded.
     placeholder: Record,
 }
+
+/// The bytes of a record's key and value. `None` is null.
+pub type KeyAndValue = (Option<Vec<u8>>, Option<Vec<u8>>);
 
 /// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, and the bytes if they are kept.
 type Parts = (BatchHeader, Option<Rc<[i32]>>, bool, Option<Bytes>);
@@ -89,7 +92,7 @@ impl DecompressedRecords {
 }
 
 impl RawRecords {
-    fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
+    pub(super) fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
         let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None };
         RawRecords { header, deltas: None, is_kept: false, bytes, placeholder: closed }
     }
@@ -102,6 +105,22 @@ impl RawRecords {
     /// The batch's base timestamp and maximum timestamp.
     pub fn timestamps_ms(&self) -> (i64, i64) {
         (self.header.base_timestamp_ms, self.header.max_timestamp_ms)
+    }
+
+    /// How far the clock in the batch's bytes is ahead of the cluster's, or 0 if a recording omitted the bytes.
+    pub(super) fn clock_offset_ms(&self) -> i64 {
+        let in_bytes = self.bytes.as_ref().and_then(|bytes| BatchHeader::parse(bytes).ok());
+        in_bytes.map_or(0, |header| header.max_timestamp_ms.wrapping_sub(self.header.max_timestamp_ms))
+    }
+
+    /// Whether the broker has replaced the records' timestamps with its own time.
+    pub fn has_log_append_time(&self) -> bool {
+        self.header.attributes & LOG_APPEND_TIME_FLAG != 0
+    }
+
+    /// Whether a recording omitted the records, so that no client can read them.
+    pub fn is_omitted(&self) -> bool {
+        self.bytes.is_none()
     }
 
     /// The compression codec that the client used.
@@ -133,7 +152,7 @@ impl RawRecords {
         let header = BatchHeader::read(bytes).unwrap_or(self.header);
         let compression = Compression::from_attributes(header.attributes).ok_or(RecordsUnavailable::Unreadable(Compression::None))?;
         let data = compression.open(&bytes[HEADER_BYTES..]).filter(|data| header.records(data).is_some());
-        Ok(DecompressedRecords { header, data: data.ok_or(RecordsUnavailable::Unreadable(compression))? })
+        Ok(DecompressedRecords { header, data: data.ok_or(RecordsUnavailable::Unreadable(compression))?.into_owned() })
     }
 
     /// The batch re-encoded without compression, for programs that lack the codecs.
@@ -149,7 +168,7 @@ impl RawRecords {
     /// Returns the batch with only the records whose flag in `stays` is true.
     pub(crate) fn retain(&self, opened: &DecompressedRecords, stays: &[bool]) -> RawRecords {
         let records = opened.records();
-        let ahead_ms = opened.header.max_timestamp_ms - self.header.max_timestamp_ms;
+        let ahead_ms = self.clock_offset_ms();
         let left: Vec<&EncodedRecord> = records.iter().zip(stays).filter(|(_, stays)| **stays).map(|(record, _)| record).collect();
         let max_timestamp_ms = left.iter().map(|record| record.timestamp_ms).max().unwrap_or(opened.header.max_timestamp_ms);
         let header = BatchHeader { count: left.len() as i32, max_timestamp_ms, ..opened.header };
@@ -166,7 +185,7 @@ impl RecordBatch {
     ///
     /// # Errors
     /// Returns CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong. Returns INVALID_RECORD if the header is invalid or
-    /// there are extra bytes after the batch.
+    /// there are extra bytes after the batch, and UNKNOWN_SERVER_ERROR for an unknown codec.
     pub fn from_bytes(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
         let header = BatchHeader::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
         if header.size != bytes.len() {
@@ -178,9 +197,10 @@ impl RecordBatch {
     pub(super) fn from_header(header: BatchHeader, bytes: Option<Bytes>) -> Result<RecordBatch, ErrorCode> {
         let is_whole = (1..=MAX_RECORDS_PER_BATCH).contains(&header.count) && header.last_offset_delta == header.count - 1;
         let is_numbered = header.producer_id < 0 || header.base_sequence >= 0;
-        if !is_whole || !is_numbered || header.attributes & CONTROL_FLAG != 0 || Compression::from_attributes(header.attributes).is_none() {
+        if !is_whole || !is_numbered || header.attributes & CONTROL_FLAG != 0 {
             return Err(ErrorCode::InvalidRecord);
         }
+        Compression::from_attributes(header.attributes).ok_or(ErrorCode::UnknownServerError)?;
         Ok(RecordBatch {
             base_offset: 0,
             last_offset: header.last_offset_delta.into(),
@@ -202,10 +222,15 @@ impl RecordBatch {
     /// Encodes the batch for a stock client whose clock is `ahead_ms` ahead of the cluster's. The result is split after byte 16; the first
     /// part holds the base offset and leader epoch. Returns `None` if a recording omitted the bytes.
     pub fn to_bytes(&self, ahead_ms: i64) -> Option<([u8; 16], Bytes)> {
+        self.to_bytes_with(ahead_ms, &|_| None)
+    }
+
+    /// Like [`RecordBatch::to_bytes`], but `content` can supply the key and value of a simulated record in place of its text.
+    pub fn to_bytes_with(&self, ahead_ms: i64, content: &dyn Fn(&Record) -> Option<KeyAndValue>) -> Option<([u8; 16], Bytes)> {
         const PREFIX_BYTES: usize = 16;
         let bytes = match &self.records {
             BatchRecords::Raw(sent) => sent.bytes.clone()?,
-            BatchRecords::Simulated(records) => self.encode(records, ahead_ms).into(),
+            BatchRecords::Simulated(records) => self.encode(records, ahead_ms, content).into(),
         };
         let mut first = [0; PREFIX_BYTES];
         first.copy_from_slice(&bytes[..PREFIX_BYTES]);
@@ -214,7 +239,7 @@ impl RecordBatch {
         Some((first, bytes.slice(PREFIX_BYTES..)))
     }
 
-    fn encode(&self, records: &[(i32, Record)], ahead_ms: i64) -> Vec<u8> {
+    fn encode(&self, records: &[(i32, Record)], ahead_ms: i64, content: &dyn Fn(&Record) -> Option<KeyAndValue>) -> Vec<u8> {
         let timestamps = || records.iter().map(|(_, record)| record.timestamp_ms + ahead_ms);
         let attributes = match self.kind {
             BatchKind::Data => 0,
@@ -239,7 +264,7 @@ impl RecordBatch {
             let (key, value) = match self.kind {
                 BatchKind::Data | BatchKind::Transactional => {
                     let bytes = |text: &Option<Rc<str>>| text.as_ref().map(|text| text.as_bytes().to_vec());
-                    (bytes(&record.key), bytes(&record.value))
+                    content(record).unwrap_or_else(|| (bytes(&record.key), bytes(&record.value)))
                 }
                 // ControlRecordType and EndTransactionMarker, both in version 0.
                 BatchKind::Commit => {
@@ -263,10 +288,10 @@ impl RecordBatch {
             return Ok(self.iter().map(|(offset, record)| (offset, record.clone())).collect());
         };
         let opened = sent.decompress()?;
-        let ahead_ms = opened.header.max_timestamp_ms - sent.header.max_timestamp_ms;
+        let ahead_ms = sent.clock_offset_ms();
         let read = |stored: &EncodedRecord| {
             let (key, value) = (stored.key.map(display_bytes), stored.value.map(display_bytes));
-            let timestamp_ms = stored.timestamp_ms - ahead_ms;
+            let timestamp_ms = stored.timestamp_ms.wrapping_sub(ahead_ms);
             (self.base_offset + i64::from(stored.offset_delta), Record { key, value, timestamp_ms, ..sent.placeholder.clone() })
         };
         Ok(opened.records().iter().map(read).collect())

@@ -78,8 +78,10 @@ pub struct ShareGroupMetadata {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareMember {
     pub client_id: Rc<str>,
+    /// `client.rack`.
+    pub rack: Option<Rc<str>>,
     pub epoch: i32,
-    pub(crate) previous_epoch: i32,
+    pub previous_epoch: i32,
     pub topics: Vec<Topic>,
     /// The target assignment, which the member receives with its next heartbeat.
     pub(crate) target: Vec<TopicPartition>,

@@ -78,7 +78,8 @@ impl ShareCoordinator {
                 Ok(ShareState { start_offset: *start_offset, state_epoch: *state_epoch, leader_epoch, batches: Vec::new() })
             }
             ShareRequest::ReadState { key, leader_epoch } => {
-                let known = states.get(key).ok_or(ErrorCode::InvalidRequest)?;
+                // The share coordinator responds with INVALID_REQUEST, which `SharePartition.fetchPersisterError` does not pass on.
+                let known = states.get(key).ok_or(ErrorCode::UnknownServerError)?;
                 if known.leader_epoch > *leader_epoch {
                     return Err(ErrorCode::FencedLeaderEpoch);
                 }

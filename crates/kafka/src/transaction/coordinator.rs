@@ -115,7 +115,12 @@ impl TransactionCoordinator {
         Ok(self.lookup(id)?.map(|transaction| &transaction.metadata))
     }
 
-    fn partition_for(&self, id: &str) -> i32 {
+    /// Sets the number of partitions of `__transaction_state`. Call this before any partition is loaded.
+    pub(crate) fn set_num_partitions(&mut self, partitions: i32) {
+        self.config.num_partitions = partitions;
+    }
+
+    pub(crate) fn partition_for(&self, id: &str) -> i32 {
         group::partition_for(id, u32::try_from(self.config.num_partitions).unwrap_or(0)) as i32
     }
 

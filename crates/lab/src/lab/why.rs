@@ -691,8 +691,10 @@ impl<'a> CauseSearch<'a> {
             Fact::BatchRetried { partition, .. } | Fact::RequestFailed { partition: Some(partition), .. } => {
                 return self.produce_failure_causes(number, node, partition);
             }
-            Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas } => return self.isr_removals(number, partition),
-            Fact::ProduceRefused { partition, error: ErrorCode::NotLeaderOrFollower } => self.election(number, partition),
+            Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas, is_unverified: false } => {
+                return self.isr_removals(number, partition);
+            }
+            Fact::ProduceRefused { partition, error: ErrorCode::NotLeaderOrFollower, .. } => self.election(number, partition),
             Fact::PartitionsRevoked { group, .. } => latest(&|f| matches!(f, Fact::RebalanceStarted { group: g, .. } if g == group)),
             // The coordinator emits the join or leave before the rebalance, in the same step.
             Fact::RebalanceStarted { group, .. } => self.latest(number, |e| match &e.fact {

@@ -179,7 +179,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, " records={}", records.join(","))
         }
         Fact::DuplicateFound { partition, base_offset } => write!(f, "DuplicateFound {partition} baseOffset={base_offset}"),
-        Fact::ProduceRefused { partition, error } => write!(f, "ProduceRefused {partition} error={error}"),
+        Fact::ProduceRefused { partition, error, .. } => write!(f, "ProduceRefused {partition} error={error}"),
         Fact::Replicated { partition, base_offset, last_offset } => {
             write!(f, "Replicated {partition} baseOffset={base_offset} lastOffset={last_offset}")
         }

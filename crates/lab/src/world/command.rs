@@ -139,7 +139,7 @@ pub struct NewCluster {
     pub(crate) racks: Vec<Rc<str>>,
     pub profile: Profile,
     /// The seed of all random numbers.
-    pub(crate) seed: Option<u64>,
+    pub seed: Option<u64>,
     /// Whether to have eligible leader replicas; `None` for the profile's default.
     pub elr: Option<bool>,
     /// How followers truncate their logs.

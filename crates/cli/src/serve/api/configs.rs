@@ -1,12 +1,15 @@
 //! Handlers that describe and alter the configurations of topics, brokers and groups.
 
-use crate::serve::plan::{AdminOutcome, RequestContext, RequestPlan};
-use kafka_playground::kafka::broker::Broker;
-use kafka_playground::kafka::config::{self, Config, ConfigKey, ConfigType, Scope, UpdateMode};
+use super::cluster::CONTROLLER_PORT;
+use crate::serve::context::{Endpoint, RequestContext};
+use crate::serve::memory;
+use crate::serve::plan::{AdminOutcome, RequestPlan, distinct, invalid_request, nullable_string};
+use kafka_playground::kafka::config::{self, Config, ConfigKey, ConfigType, Configs, Scope, UpdateMode};
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::metadata::{ConfigResource, MetadataImage};
-use kafka_playground::kafka::protocol::{AdminRequest, AlterConfigOp, ReadOnlyApi};
-use kafka_playground::kafka::record::Topic;
+use kafka_playground::kafka::metadata::ConfigResource;
+use kafka_playground::kafka::protocol::{AdminError, AdminRequest, AlterConfigOp, ReadOnlyApi};
+use kafka_playground::kafka::record::is_valid_topic_name;
+use kafka_playground::sim::SortedMap;
 use kafka_wire as wire;
 use kafka_wire::create_topics_response::CreatableTopicConfigs;
 use kafka_wire::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym};
@@ -16,6 +19,7 @@ use std::rc::Rc;
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const BROKER_LOGGER: i8 = 8;
+const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
 // DescribeConfigsResponse.ConfigSource
@@ -27,13 +31,15 @@ const DEFAULT_CONFIG: i8 = 5;
 const GROUP_CONFIG: i8 = 8;
 
 /// Parses the resource that a request refers to. A broker accepts only its own id, or the empty name for the cluster-wide defaults.
-fn resource(kind: i8, name: &str, at: &RequestContext) -> Result<ConfigResource, ErrorCode> {
-    match kind {
-        TOPIC => Ok(ConfigResource::Topic(name.into())),
-        BROKER if name.is_empty() => Ok(ConfigResource::Broker(None)),
-        BROKER if name.parse() == Ok(at.broker) => Ok(ConfigResource::Broker(Some(at.broker))),
-        GROUP if !name.is_empty() => Ok(ConfigResource::Group(name.into())),
-        _ => Err(ErrorCode::InvalidRequest),
+fn resource(kind: i8, name: &str, at: &RequestContext) -> Result<ConfigResource, AdminError> {
+    match (kind, name.parse::<i32>()) {
+        (TOPIC, _) => Ok(ConfigResource::Topic(name.into())),
+        (GROUP, _) => Ok(ConfigResource::Group(name.into())),
+        (BROKER, _) if name.is_empty() => Ok(ConfigResource::Broker(None)),
+        (BROKER, Ok(id)) if id == at.broker.id => Ok(ConfigResource::Broker(Some(id))),
+        (BROKER, Ok(_)) => Err(invalid_request(format!("Unexpected broker id, expected {}, but received {name}", at.broker.id))),
+        (BROKER, Err(_)) => Err(invalid_request(format!("Node id must be an integer, but it is: {name}"))),
+        _ => Err(invalid_request(format!("Unknown resource type {kind}"))),
     }
 }
 
@@ -41,9 +47,21 @@ fn resource(kind: i8, name: &str, at: &RequestContext) -> Result<ConfigResource,
 
 pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> RequestPlan {
     RequestPlan::from_state(ReadOnlyApi::DescribeConfigs, move |at| {
+        let unknown =
+            request.resources.iter().find(|asked| ![TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP].contains(&asked.resource_type));
+        let unknown = unknown.map(|_| invalid_request(wire::error_message(ErrorCode::InvalidRequest.code()).unwrap_or_default()));
         let describe = |asked: wire::describe_configs_request::DescribeConfigsResource| {
-            let found = resource(asked.resource_type, &asked.resource_name, at).and_then(|resource| describe(&resource, at));
-            let (error, mut configs) = found.map_or_else(|error| (error, Vec::new()), |configs| (ErrorCode::None, configs));
+            let (kind, name) = (asked.resource_type, &*asked.resource_name);
+            let found = match (unknown.clone(), resource(kind, name, at)) {
+                (Some(error), _) => Err(error),
+                (_, Err(_)) if kind == BROKER => Err(invalid_request(match name.parse::<i32>() {
+                    Ok(_) => format!("Unexpected broker id, expected {} or empty string, but received {name}", at.broker.id),
+                    Err(_) => format!("Broker id must be an integer, but it is: {name}"),
+                })),
+                (_, resource) => resource.and_then(|resource| describe(&resource, at)),
+            };
+            let (outcome, mut configs) =
+                found.map_or_else(|error| (error.into(), Vec::new()), |configs| (AdminOutcome::default(), configs));
             if let Some(keys) = asked.configuration_keys.filter(|keys| !keys.is_empty()) {
                 configs.retain(|config| keys.contains(&config.name));
             }
@@ -51,9 +69,9 @@ pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> Request
                 configs.iter_mut().for_each(|config| config.synonyms.clear());
             }
             DescribeConfigsResult {
-                error_code: error.code(),
-                error_message: None,
-                resource_type: asked.resource_type,
+                error_code: outcome.error_code,
+                error_message: Some(outcome.error_message.unwrap_or_default()),
+                resource_type: kind,
                 resource_name: asked.resource_name,
                 configs,
             }
@@ -62,12 +80,13 @@ pub(super) fn describe_configs(request: wire::DescribeConfigsRequest) -> Request
     })
 }
 
-fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<DescribeConfigsResourceResult>, ErrorCode> {
-    let broker = at.broker().ok_or(ErrorCode::BrokerNotAvailable)?;
-    let own = broker.image.configs.get(resource).cloned().unwrap_or_default();
-    let sources = sources(broker);
+fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<DescribeConfigsResourceResult>, AdminError> {
+    let own = at.image().configs.get(resource).cloned().unwrap_or_default();
+    let sources = sources(at);
     match resource {
-        ConfigResource::Topic(topic) if !broker.image.topics.contains_key(topic) => Err(ErrorCode::UnknownTopicOrPartition),
+        ConfigResource::Topic(topic) if !is_valid_topic_name(topic) => Err(AdminError::invalid_topic_name(topic)),
+        ConfigResource::Topic(topic) if !at.image().topics.contains_key(topic) => Err(ErrorCode::UnknownTopicOrPartition.into()),
+        ConfigResource::Group(group) if group.is_empty() => Err(invalid_request("Group name must not be empty")),
         ConfigResource::Topic(_) => {
             let values = Config::for_topic(&own, &effective(&sources));
             let describe = |key: &ConfigKey| {
@@ -78,7 +97,9 @@ fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<Descri
         }
         ConfigResource::Broker(Some(_)) => {
             let values = effective(&sources);
-            Ok(keys(Scope::Broker).map(|key| entry(key, values.get(key.name), None, synonyms(key.name, &sources))).collect())
+            // An internal configuration is listed only if it is set.
+            let listed = config::keys(Scope::Broker).filter(|key| is_listed(key) || values.is_set(key.name));
+            Ok(listed.map(|key| entry(key, values.get(key.name), None, synonyms(key.name, &sources))).collect())
         }
         // List only the cluster-wide defaults that were set dynamically.
         ConfigResource::Broker(None) => {
@@ -95,14 +116,20 @@ fn describe(resource: &ConfigResource, at: &RequestContext) -> Result<Vec<Descri
                 let default = inherited.is_empty().then_some(DEFAULT_CONFIG);
                 entry(key, value, if own.contains_key(key.name) { Some(GROUP_CONFIG) } else { default }, inherited)
             };
-            Ok(keys(Scope::Group).map(describe).collect())
+            let is_set =
+                |key: &ConfigKey| own.contains_key(key.name) || sources.iter().any(|(_, set)| set.is_set(&format!("group.{}", key.name)));
+            Ok(config::keys(Scope::Group).filter(|key| is_listed(key) || is_set(key)).map(describe).collect())
         }
     }
 }
 
 /// The configuration keys of a scope that Kafka 4.4 lists.
 fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
-    config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::KafkaVersions::All | config::KafkaVersions::Since42))
+    config::keys(scope).filter(|key| is_listed(key))
+}
+
+fn is_listed(key: &ConfigKey) -> bool {
+    !key.internal && matches!(key.versions, config::KafkaVersions::All | config::KafkaVersions::Since42)
 }
 
 /// Builds one DescribeConfigs entry. `source` is the config source of a value set on the resource itself. If it is `None`, the source of
@@ -122,6 +149,8 @@ fn entry(
         name: key.name.into(),
         value,
         read_only: key.update == UpdateMode::ReadOnly && config::lookup(Scope::Broker, key.name) == Some(key),
+        // Kafka never sets this field of version 0.
+        is_default: false,
         config_source: synonyms.first().map_or(DEFAULT_CONFIG, |synonym| synonym.source),
         is_sensitive,
         synonyms,
@@ -142,9 +171,23 @@ fn entry(
 
 /// Returns a broker's configuration values, grouped by config source. The source with the highest precedence is first
 /// (`DynamicBrokerConfig`).
-fn sources(broker: &Broker) -> [(i8, Config); 3] {
+fn sources(at: &RequestContext) -> [(i8, Config); 3] {
+    let (broker, Endpoint { host, port, .. }) = (at.broker, at.endpoint(at.broker.id));
     let mut server = (*broker.settings.server).clone();
-    server.set.extend(["broker.id", "node.id"].map(|name| (name.into(), broker.id.to_string().into())));
+    server.set.retain(|name, value| !memory::is_limit(name, value));
+    let voters: Vec<String> = at.voters().map(|id| format!("{id}@controller-{id}:{CONTROLLER_PORT}")).collect();
+    let kraft = |value: &str| broker.zk.is_none().then(|| value.to_owned());
+    let own = [
+        ("broker.id", Some(broker.id.to_string())),
+        ("node.id", Some(broker.id.to_string())),
+        ("broker.rack", broker.rack.as_deref().map(str::to_owned)),
+        ("listeners", Some(format!("PLAINTEXT://{host}:{port}"))),
+        ("log.dirs", Some(broker.settings.log_dirs.join(","))),
+        ("process.roles", kraft("broker")),
+        ("controller.listener.names", kraft("CONTROLLER")),
+        ("controller.quorum.voters", kraft(&voters.join(","))),
+    ];
+    server.set.extend(own.into_iter().filter_map(|(name, value)| Some((name.into(), value?.into()))));
     let dynamic = |id: Option<i32>| {
         let set = broker.image.configs.get(&ConfigResource::Broker(id)).cloned().unwrap_or_default();
         Config { scope: Scope::Broker, set }
@@ -186,10 +229,8 @@ fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym>
 }
 
 /// Returns a new topic's configuration for the CreateTopics response.
-pub(super) fn new_topic_configs(topic: &Topic, at: &RequestContext) -> Vec<CreatableTopicConfigs> {
-    let Some(sources) = at.broker().map(sources) else { return Vec::new() };
-    // Read the controller's metadata, because the broker does not know the topic yet.
-    let own = at.world.metadata().and_then(|image| image.configs.get(&ConfigResource::Topic(topic.clone()))).cloned().unwrap_or_default();
+pub(super) fn new_topic_configs(given: &Configs, at: &RequestContext) -> Vec<CreatableTopicConfigs> {
+    let (sources, own) = (sources(at), SortedMap::from_iter(given.iter().cloned()));
     let values = Config::for_topic(&own, &effective(&sources));
     let config = |key: &ConfigKey| {
         let inherited = key.synonym.and_then(|synonym| synonyms(synonym, &sources).first().map(|synonym| synonym.source));
@@ -207,7 +248,10 @@ pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -
     RequestPlan::from_state(ReadOnlyApi::DescribeConfigs, move |at| {
         // Version 0 lists only client metrics subscriptions, and the simulation has none.
         let is_asked = |kind: i8| at.version > 0 && (request.resource_types.is_empty() || request.resource_types.contains(&kind));
-        let image: Rc<MetadataImage> = at.image();
+        if request.resource_types.iter().any(|kind| ![TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP].contains(kind)) {
+            return wire::ListConfigResourcesResponse { error_code: ErrorCode::UnsupportedVersion.code(), ..Default::default() };
+        }
+        let image = at.image();
         let groups = image
             .configs
             .keys()
@@ -231,33 +275,26 @@ pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -
 
 // ---- altering
 
+/// A resource's type and name.
+type ResourceKey = (i8, wire::ByteString);
+/// A configuration's name, the code of an `AlterConfigOp.OpType`, and a value.
+type Operation = (wire::ByteString, i8, Option<wire::ByteString>);
+
+// AlterConfigOp.OpType
+const SET: i8 = 0;
+const DELETE: i8 = 1;
+const APPEND: i8 = 2;
+const SUBTRACT: i8 = 3;
+
 pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRequest, at: &RequestContext) -> RequestPlan {
-    let alter = |asked: wire::incremental_alter_configs_request::AlterConfigsResource| {
-        let op = |config: &wire::incremental_alter_configs_request::AlterableConfig| {
-            let value = || config.value.as_deref().map(Rc::from).ok_or(ErrorCode::InvalidRequest);
-            let op = match config.config_operation {
-                0 => AlterConfigOp::Set(value()?),
-                1 => AlterConfigOp::Delete,
-                2 => AlterConfigOp::Append(value()?),
-                3 => AlterConfigOp::Subtract(value()?),
-                _ => return Err(ErrorCode::InvalidRequest),
-            };
-            Ok(((*config.name).into(), op))
-        };
-        let ops = asked.configs.iter().map(op).collect::<Result<Vec<_>, ErrorCode>>();
-        let resource = resource(asked.resource_type, &asked.resource_name, at);
-        let alter = resource
-            .and_then(|resource| Ok(AdminRequest::AlterConfigs { resource, configs: ops? }.with_validate_only(request.validate_only)));
-        ((asked.resource_type, asked.resource_name), alter)
-    };
-    RequestPlan::admin(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
+    use wire::incremental_alter_configs_response::AlterConfigsResourceResponse;
+    let resources = request.resources.into_iter().map(|asked| {
+        let operations = asked.configs.into_iter().map(|config| (config.name, config.config_operation, config.value));
+        ((asked.resource_type, asked.resource_name), operations.collect())
+    });
+    RequestPlan::admin(alter_requests(resources.collect(), false, request.validate_only, at), |outcomes, _| {
         let responses = outcomes.into_iter().map(|((resource_type, resource_name), AdminOutcome { error_code, error_message })| {
-            wire::incremental_alter_configs_response::AlterConfigsResourceResponse {
-                error_code,
-                error_message,
-                resource_type,
-                resource_name,
-            }
+            AlterConfigsResourceResponse { error_code, error_message, resource_type, resource_name }
         });
         wire::IncrementalAlterConfigsResponse { responses: responses.collect(), ..Default::default() }
     })
@@ -265,26 +302,62 @@ pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRe
 
 /// Handles the legacy AlterConfigs, which resets every configuration that the request omits to its default.
 pub(super) fn alter_configs(request: wire::AlterConfigsRequest, at: &RequestContext) -> RequestPlan {
-    let alter = |asked: wire::alter_configs_request::AlterConfigsResource| {
-        let resource = resource(asked.resource_type, &asked.resource_name, at);
-        let alter = resource.and_then(|resource| {
-            let set = asked.configs.iter().map(|config| {
-                let value = config.value.as_deref().ok_or(ErrorCode::InvalidRequest)?;
-                Ok((Rc::from(&*config.name), AlterConfigOp::Set(value.into())))
-            });
-            let mut configs = set.collect::<Result<Vec<_>, ErrorCode>>()?;
-            let image = at.image();
-            let present = image.configs.get(&resource).into_iter().flat_map(|configs| configs.keys());
-            let others: Vec<Rc<str>> = present.filter(|name| asked.configs.iter().all(|config| *config.name != ***name)).cloned().collect();
-            configs.extend(others.into_iter().map(|name| (name, AlterConfigOp::Delete)));
-            Ok(AdminRequest::AlterConfigs { resource, configs }.with_validate_only(request.validate_only))
-        });
-        ((asked.resource_type, asked.resource_name), alter)
-    };
-    RequestPlan::admin(request.resources.into_iter().map(alter).collect(), |outcomes, _| {
+    use wire::alter_configs_response::AlterConfigsResourceResponse;
+    let resources = request.resources.into_iter().map(|asked| {
+        ((asked.resource_type, asked.resource_name), asked.configs.into_iter().map(|config| (config.name, SET, config.value)).collect())
+    });
+    RequestPlan::admin(alter_requests(resources.collect(), true, request.validate_only, at), |outcomes, _| {
         let responses = outcomes.into_iter().map(|((resource_type, resource_name), AdminOutcome { error_code, error_message })| {
-            wire::alter_configs_response::AlterConfigsResourceResponse { error_code, error_message, resource_type, resource_name }
+            AlterConfigsResourceResponse { error_code, error_message, resource_type, resource_name }
         });
         wire::AlterConfigsResponse { responses: responses.collect(), ..Default::default() }
     })
+}
+
+/// Validates the changes as a broker does before it forwards them (`ConfigAdminManager.preprocess`). With `replaces`, the other
+/// configurations of each resource are deleted.
+fn alter_requests(
+    resources: Vec<(ResourceKey, Vec<Operation>)>,
+    replaces: bool,
+    validate_only: bool,
+    at: &RequestContext,
+) -> Vec<(ResourceKey, Result<AdminRequest, AdminError>)> {
+    let alter = |key: &ResourceKey, operations: &[Operation]| {
+        if resources.iter().filter(|(other, _)| other == key).count() > 1 {
+            return Err(invalid_request("Each resource must appear at most once."));
+        }
+        if distinct(operations, |(name, ..)| name).len() < operations.len() {
+            return Err(invalid_request("Error due to duplicate config keys"));
+        }
+        let nulls: Vec<&str> =
+            operations.iter().filter(|(_, kind, value)| *kind != DELETE && value.is_none()).map(|(name, ..)| &**name).collect();
+        if !nulls.is_empty() {
+            return Err(invalid_request(format!("Null value not supported for : {}", nulls.join(", "))));
+        }
+        let resource = resource(key.0, &key.1, at)?;
+        match (key.0, &*key.1) {
+            (TOPIC, "") => return Err(invalid_request("Default topic resources are not allowed.")),
+            (GROUP, "") => return Err(invalid_request("Default group resources are not allowed.")),
+            _ => {}
+        }
+        let mut configs = Vec::new();
+        for (name, kind, value) in operations {
+            let value = nullable_string(value).unwrap_or_default();
+            let operation = match *kind {
+                SET => AlterConfigOp::Set(value),
+                DELETE => AlterConfigOp::Delete,
+                APPEND => AlterConfigOp::Append(value),
+                SUBTRACT => AlterConfigOp::Subtract(value),
+                _ => return Err(invalid_request(format!("Unknown operations type {kind}"))),
+            };
+            configs.push((Rc::from(&**name), operation));
+        }
+        // Kafka reports an unknown name before an invalid value.
+        configs.sort_by_cached_key(|(name, _)| config::lookup(if key.0 == GROUP { Scope::Group } else { Scope::Topic }, name).is_some());
+        let present = at.image().configs.get(&resource).filter(|_| replaces).into_iter().flat_map(|configs| configs.keys());
+        let omitted = present.filter(|name| operations.iter().all(|(given, ..)| **given != ***name));
+        configs.extend(omitted.map(|name| (name.clone(), AlterConfigOp::Delete)));
+        Ok(AdminRequest::AlterConfigs { resource, configs }.with_validate_only(validate_only))
+    };
+    resources.iter().map(|(key, operations)| (key.clone(), alter(key, operations))).collect()
 }

@@ -1,163 +1,218 @@
 //! Handlers for consumers: Fetch, ListOffsets and OffsetForLeaderEpoch.
 
-use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic};
+use super::coordinator_records;
+use crate::serve::context::{Endpoint, RequestContext};
+use crate::serve::plan::{RequestPlan, distinct, group_by, group_by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::protocol::{
     FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
 };
 use kafka_playground::kafka::record::{RecordBatch, TopicPartition};
 use kafka_playground::sim::MILLISECOND;
-use kafka_wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData};
+use kafka_wire::fetch_response::{
+    AbortedTransaction, EpochEndOffset as DivergingEpoch, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData,
+};
 use kafka_wire::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kafka_wire::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use kafka_wire::{self as wire, Bytes};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-const READ_COMMITTED: i8 = 1;
+const TOPIC_IDS_SINCE: i16 = 13;
 
-// Special timestamps of `ListOffsetsRequest`. The other negative values concern tiered storage.
+// Special timestamps of `ListOffsetsRequest`. The last two concern tiered storage.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
+const LATEST_TIERED: i64 = -5;
+const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
-fn isolation(level: i8) -> Isolation {
-    if level == READ_COMMITTED { Isolation::LastStable } else { Isolation::HighWatermark }
+fn isolation(level: i8) -> Result<Isolation, ErrorCode> {
+    match level {
+        0 => Ok(Isolation::HighWatermark),
+        1 => Ok(Isolation::LastStable),
+        _ => Err(ErrorCode::UnknownServerError),
+    }
 }
 
 /// Handles Fetch. No fetch session is created, so each request lists all its partitions.
 pub(super) fn fetch(request: wire::FetchRequest, at: &RequestContext) -> RequestPlan {
-    let image = at.image();
-    let (mut partitions, mut unknown, mut uuids) = (Vec::new(), Vec::new(), BTreeMap::new());
-    let partition_max_bytes = request.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_max_bytes).max();
-    for topic in &request.topics {
-        let Some(name) = at.topic(&topic.topic, topic.topic_id) else {
-            let error_code = ErrorCode::UnknownTopicId.code();
-            let failed = |partition_index| PartitionData { partition_index, error_code, high_watermark: -1, ..Default::default() };
-            let partitions = topic.partitions.iter().map(|partition| failed(partition.partition)).collect();
-            unknown.push(FetchableTopicResponse { topic_id: topic.topic_id, partitions, ..Default::default() });
-            continue;
-        };
-        let topic_id = image.topics.get(&name).map(|topic| topic.id).unwrap_or_default();
-        partitions.extend(topic.partitions.iter().map(|p| FetchPartition {
-            partition: TopicPartition::new(&name, p.partition),
-            topic_id,
-            current_leader_epoch: p.current_leader_epoch,
-            fetch_offset: p.fetch_offset,
-            last_fetched_epoch: p.last_fetched_epoch,
-            log_start_offset: p.log_start_offset,
-        }));
-        uuids.insert(name, topic.topic_id);
+    if !matches!(request.session_epoch, -1 | 0) {
+        return RequestPlan::fixed(wire::FetchResponse { error_code: ErrorCode::FetchSessionIdNotFound.code(), ..Default::default() });
     }
+    let isolation = isolation(request.isolation_level);
+    let listed = request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |asked| (topic, asked)));
+    let (mut partitions, mut entries) = (Vec::new(), Vec::new());
+    for ((topic, asked), _) in distinct(listed.clone(), |(topic, asked)| (&topic.topic, topic.topic_id, asked.partition)) {
+        let name = at.topic(&topic.topic, topic.topic_id, TOPIC_IDS_SINCE);
+        let partition = TopicPartition::new(&name.clone().unwrap_or_default(), asked.partition);
+        let exists = at.image().partition(&partition).is_some();
+        let error = match name {
+            None => Some(ErrorCode::UnknownTopicId),
+            Some(_) if exists && isolation.is_err() => isolation.err(),
+            // Only since version 11 can a consumer read from a follower (KIP-392).
+            Some(_) if exists && at.version < 11 => at.broker.leader_replica(&partition, asked.current_leader_epoch.max(-1)).err(),
+            Some(_) => None,
+        };
+        partitions.extend(error.is_none().then(|| FetchPartition {
+            partition: partition.clone(),
+            topic_id: at.image().topics.get(&partition.topic).map(|topic| topic.id).unwrap_or_default(),
+            current_leader_epoch: asked.current_leader_epoch.max(-1),
+            fetch_offset: asked.fetch_offset,
+            last_fetched_epoch: asked.last_fetched_epoch,
+            log_start_offset: asked.log_start_offset,
+        }));
+        entries.push(((topic.topic.clone(), topic.topic_id), partition, exists, error));
+    }
+    if let (Err(error), true) = (isolation, entries.iter().any(|(_, _, exists, _)| *exists)) {
+        // Since topics have ids, an error of the whole request comes without partitions.
+        let failed = |(topic, partition, ..): (_, TopicPartition, _, _)| (topic, unknown_partition(partition.partition, error));
+        let topics = group_by(entries.into_iter().filter(|_| at.version < TOPIC_IDS_SINCE).map(failed));
+        return RequestPlan::fixed(wire::FetchResponse {
+            error_code: error.code(),
+            session_id: request.session_id,
+            ..fetch_response(topics, at)
+        });
+    }
+    let is_complete = partitions.len() == entries.len();
     let fetch = FetchRequest {
         replica: None,
         // Do not delay a response that contains an error.
-        max_wait: if unknown.is_empty() { i64::from(request.max_wait_ms) * MILLISECOND } else { 0 },
+        max_wait: if is_complete && request.min_bytes > 0 { i64::from(request.max_wait_ms) * MILLISECOND } else { 0 },
         min_bytes: request.min_bytes,
         max_bytes: request.max_bytes,
-        partition_max_bytes: partition_max_bytes.unwrap_or(0),
-        isolation: isolation(request.isolation_level),
+        partition_max_bytes: listed.map(|(_, asked)| asked.partition_max_bytes).max().unwrap_or(0),
+        isolation: isolation.unwrap_or(Isolation::HighWatermark),
         rack: Some(&*request.rack_id).filter(|rack| !rack.is_empty()).map(Into::into),
         session_epoch: 0,
         partitions,
         forgotten: Vec::new(),
     };
-    let lists_aborted = request.isolation_level == READ_COMMITTED;
     RequestPlan::single(Request::Fetch(fetch), move |response, at| {
-        let fetched = match response {
-            Response::Fetch(fetched) => fetched,
+        let mut fetched: BTreeMap<_, _> = match response {
+            Response::Fetch(fetched) => fetched.into_iter().map(|fetched| (fetched.partition.clone(), fetched)).collect(),
             Response::Error(error) => return wire::FetchResponse { error_code: error.code(), ..Default::default() },
-            _ => Vec::new(),
+            _ => BTreeMap::new(),
         };
-        let data = |fetched: FetchedPartition| (fetched.partition.clone(), partition_data(fetched, lists_aborted, at));
-        let topics = group_by_topic(fetched.into_iter().map(data));
-        let leaders = topics.iter().flat_map(|(_, partitions)| partitions).map(|partition| partition.current_leader.leader_id);
-        let endpoint = |(node_id, (host, port))| NodeEndpoint { node_id, host, port, rack: None };
-        let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
-        let topics = topics.into_iter().map(|(topic, partitions)| FetchableTopicResponse {
-            topic: (&*topic).into(),
-            topic_id: uuids.get(&topic).copied().unwrap_or(0),
-            partitions,
+        let data = entries.into_iter().filter_map(|(topic, partition, existed, error): (_, TopicPartition, bool, Option<ErrorCode>)| {
+            let data = match error.map_or_else(|| fetched.remove(&partition).map(Ok), |error| Some(Err(error)))? {
+                Ok(fetched) if fetched.error.is_none() => partition_data(&fetched, isolation == Ok(Isolation::LastStable), at),
+                Ok(FetchedPartition { error, .. }) | Err(error) if !existed => unknown_partition(partition.partition, error),
+                Ok(FetchedPartition { error, .. }) | Err(error) => {
+                    let leader = at.current_leader(&partition, error).filter(|_| at.version >= 16);
+                    let current_leader =
+                        leader.map(|(leader_id, leader_epoch)| LeaderIdAndEpoch { leader_id, leader_epoch }).unwrap_or_default();
+                    PartitionData { current_leader, aborted_transactions: None, ..unknown_partition(partition.partition, error) }
+                }
+            };
+            Some((topic, data))
         });
-        wire::FetchResponse { responses: topics.chain(unknown).collect(), node_endpoints, ..Default::default() }
+        fetch_response(group_by(data), at)
     })
 }
 
-fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &RequestContext) -> PartitionData {
-    let aborted = fetched
-        .aborted
-        .iter()
-        .map(|(producer_id, first_offset)| AbortedTransaction { producer_id: *producer_id, first_offset: *first_offset });
-    // If the client asked the wrong broker, include the current leader (KIP-951).
-    let is_elsewhere = matches!(fetched.error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch);
-    let leader = is_elsewhere.then(|| at.image().partition(&fetched.partition).map(|r| (r.leader, r.leader_epoch))).flatten();
+fn fetch_response(topics: Vec<((wire::ByteString, u128), Vec<PartitionData>)>, at: &RequestContext) -> wire::FetchResponse {
+    let leaders = topics.iter().flat_map(|(_, partitions)| partitions).map(|partition| partition.current_leader.leader_id);
+    let endpoints = at.leader_endpoints(leaders).map(|Endpoint { node_id, host, port, rack }| NodeEndpoint { node_id, host, port, rack });
+    let node_endpoints = endpoints.collect();
+    let topics = topics.into_iter().map(|((topic, topic_id), partitions)| FetchableTopicResponse { topic, topic_id, partitions });
+    wire::FetchResponse { responses: topics.collect(), node_endpoints, ..Default::default() }
+}
+
+fn unknown_partition(partition_index: i32, error: ErrorCode) -> PartitionData {
+    PartitionData { partition_index, error_code: error.code(), high_watermark: -1, ..Default::default() }
+}
+
+fn partition_data(fetched: &FetchedPartition, lists_aborted: bool, at: &RequestContext) -> PartitionData {
+    let aborted = fetched.aborted.iter().map(|&(producer_id, first_offset)| AbortedTransaction { producer_id, first_offset });
+    let Some(records) = encode_batches(&fetched.batches, at) else {
+        return unknown_partition(fetched.partition.partition, ErrorCode::CorruptMessage);
+    };
     PartitionData {
         partition_index: fetched.partition.partition,
-        error_code: fetched.error.code(),
         high_watermark: fetched.high_watermark,
         last_stable_offset: fetched.last_stable_offset,
         log_start_offset: fetched.log_start_offset,
-        current_leader: leader.map(|(leader_id, leader_epoch)| LeaderIdAndEpoch { leader_id, leader_epoch }).unwrap_or_default(),
-        aborted_transactions: lists_aborted.then(|| aborted.collect()),
+        diverging_epoch: fetched.diverging.map(|(epoch, end_offset)| DivergingEpoch { epoch, end_offset }).unwrap_or_default(),
+        aborted_transactions: (lists_aborted && fetched.diverging.is_none()).then(|| aborted.collect()),
         preferred_read_replica: fetched.preferred_read_replica.unwrap_or(-1),
-        records: Some(encode_batches(&fetched.batches, at.world.outside_clock_offset_ms())),
+        records: Some(records),
         ..Default::default()
     }
 }
 
-pub(super) fn encode_batches(batches: &[Rc<RecordBatch>], ahead_ms: i64) -> Bytes {
+/// Encodes batches for a response. Returns `None` if a saved run has omitted any of them: the client must get an error rather than skip
+/// records.
+pub(super) fn encode_batches(batches: &[Rc<RecordBatch>], at: &RequestContext) -> Option<Bytes> {
     let mut bytes = Vec::with_capacity(batches.iter().map(|batch| batch.size_bytes() as usize).sum());
-    for (first, rest) in batches.iter().filter_map(|batch| batch.to_bytes(ahead_ms)) {
+    for batch in batches {
+        let (first, rest) = coordinator_records::encode_batch(batch, at)?;
         bytes.extend_from_slice(&first);
         bytes.extend_from_slice(&rest);
     }
-    bytes.into()
+    Some(bytes.into())
 }
 
 pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &RequestContext) -> RequestPlan {
-    let ahead_ms = at.world.outside_clock_offset_ms();
-    let mut times = BTreeMap::new();
-    let mut partitions = Vec::new();
-    for topic in &request.topics {
-        for asked in &topic.partitions {
-            let partition = TopicPartition::new(&(&*topic.name).into(), asked.partition_index);
-            let query = match asked.timestamp {
-                LATEST | MAX_TIMESTAMP => OffsetQuery::Latest,
-                ..0 => OffsetQuery::Earliest,
-                timestamp => OffsetQuery::At(timestamp - ahead_ms),
-            };
-            times.insert(partition.clone(), asked.timestamp);
-            partitions.push((partition, asked.current_leader_epoch, query));
-        }
+    let isolation = isolation(request.isolation_level);
+    let listed = request
+        .topics
+        .iter()
+        .flat_map(|topic| topic.partitions.iter().map(|asked| (TopicPartition::new(&(*topic.name).into(), asked.partition_index), asked)));
+    let (mut partitions, mut entries) = (Vec::new(), Vec::new());
+    for ((partition, asked), is_repeated) in distinct(listed, |(partition, _)| partition.clone()) {
+        let query = match (asked.timestamp, at.version) {
+            _ if is_repeated => Err(ErrorCode::InvalidRequest),
+            (LATEST, _) | (MAX_TIMESTAMP, 7..) | (LATEST_TIERED, 9..) | (EARLIEST_PENDING_UPLOAD, 11..) => Ok(OffsetQuery::Latest),
+            (EARLIEST, _) | (EARLIEST_LOCAL, 8..) => Ok(OffsetQuery::Earliest),
+            (..0, _) => Err(ErrorCode::UnsupportedVersion),
+            (timestamp, _) => Ok(OffsetQuery::At(timestamp - at.clock_offset_ms())),
+        };
+        let query = isolation.and(query);
+        partitions.extend(query.map(|query| (partition.clone(), asked.current_leader_epoch, query)));
+        entries.push((partition, asked.timestamp, query.err()));
     }
-    let request = Request::ListOffsets { isolation: isolation(request.isolation_level), partitions };
-    RequestPlan::single(request, move |response, at| {
-        let offsets = if let Response::ListOffsets(offsets) = response { offsets } else { Vec::new() };
-        let partitions = offsets.into_iter().map(|ListedOffset { partition, error, offset, leader_epoch }| {
-            let partition_index = partition.partition;
-            let log = at.broker().and_then(|broker| broker.log(&partition)).filter(|_| offset >= 0);
-            let (offset, timestamp, leader_epoch) = match times.get(&partition).copied().unwrap_or(LATEST) {
-                LATEST | EARLIEST | EARLIEST_LOCAL => (offset, -1, leader_epoch),
-                MAX_TIMESTAMP => {
-                    let record = log.and_then(|log| log.find_max_timestamp(offset));
-                    record.map_or((-1, -1, -1), |(offset, time, epoch)| (offset, time + ahead_ms, epoch))
-                }
-                // There is no tiered storage.
-                ..0 => (-1, -1, -1),
-                // The simulation finds only the batch, so look up the exact record here.
-                time => {
-                    let record = log.and_then(|log| log.find_by_timestamp(offset, time - ahead_ms));
-                    record.map_or((offset, -1, leader_epoch), |(offset, time)| (offset, time + ahead_ms, leader_epoch))
-                }
+    let sent = Request::ListOffsets { isolation: isolation.unwrap_or(Isolation::HighWatermark), partitions };
+    RequestPlan::single(sent, move |response, at| {
+        let mut listed = if let Response::ListOffsets(offsets) = response { offsets } else { Vec::new() }.into_iter();
+        let partitions = entries.into_iter().filter_map(|(partition, timestamp, error): (TopicPartition, i64, Option<ErrorCode>)| {
+            let (error, found) = match error.map_or_else(|| listed.next().map(Ok), |error| Some(Err(error)))? {
+                Ok(listed) => (listed.error, exact_offset(&listed, timestamp, at)),
+                Err(error) => (error, None),
             };
-            let found = ListOffsetsPartitionResponse { partition_index, error_code: error.code(), offset, leader_epoch, timestamp };
-            (partition, found)
+            // Clients do not know OFFSET_NOT_AVAILABLE before version 5.
+            let error = if error == ErrorCode::OffsetNotAvailable && at.version < 5 { ErrorCode::LeaderNotAvailable } else { error };
+            let (offset, timestamp, leader_epoch) = found.unwrap_or((-1, -1, -1));
+            let (partition_index, error_code, old_style_offsets) =
+                (partition.partition, error.code(), Vec::from_iter(found.map(|_| offset)));
+            Some((
+                partition,
+                ListOffsetsPartitionResponse { partition_index, error_code, old_style_offsets, offset, leader_epoch, timestamp },
+            ))
         });
         let topics = group_by_topic(partitions);
         let topics = topics.into_iter().map(|(topic, partitions)| ListOffsetsTopicResponse { name: (&*topic).into(), partitions });
         wire::ListOffsetsResponse { topics: topics.collect(), ..Default::default() }
     })
+}
+
+/// Returns the offset, timestamp and leader epoch of the record that a client has asked for. The simulation finds only its batch.
+fn exact_offset(listed: &ListedOffset, timestamp: i64, at: &RequestContext) -> Option<(i64, i64, i32)> {
+    let (log, ahead_ms) = (at.broker.log(&listed.partition).filter(|_| listed.offset >= 0)?, at.clock_offset_ms());
+    match timestamp {
+        LATEST | EARLIEST | EARLIEST_LOCAL => Some((listed.offset, -1, listed.leader_epoch)),
+        MAX_TIMESTAMP => {
+            let found = log.find_max_timestamp().map(|(offset, time, epoch)| (offset, time.wrapping_add(ahead_ms), epoch));
+            found.filter(|(offset, time, _)| *offset < listed.offset && *time >= 0)
+        }
+        // There is no tiered storage.
+        ..0 => None,
+        _ => {
+            let (offset, time) = log.find_by_timestamp(listed.offset, timestamp - ahead_ms)?;
+            Some((offset, time + ahead_ms, listed.leader_epoch))
+        }
+    }
 }
 
 pub(super) fn offset_for_leader_epoch(request: wire::OffsetForLeaderEpochRequest) -> RequestPlan {

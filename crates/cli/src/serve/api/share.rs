@@ -1,33 +1,37 @@
-//! Handlers for share groups (KIP-932): membership, fetching and acknowledging records, and the admin APIs.
+//! Handlers for share groups (KIP-932): membership, and the admin APIs.
 
-use super::fetch::encode_batches;
-use super::groups::MEMBER_HOST;
-use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic, topic_uuid};
+use super::consumer_groups::{by_topic_id, fenced_message, sorted_topics};
+use super::groups::{self, MEMBER_HOST, not_found_message};
+use crate::serve::context::{GROUP_OPERATIONS, RequestContext, authorized};
+use crate::serve::plan::{AdminOutcome, RequestPlan, default_message, group_by_topic, nullable_string};
+use kafka_playground::kafka::broker::Broker;
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::protocol::share::{
-    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
-};
-use kafka_playground::kafka::protocol::{PartitionError, ReadOnlyApi, Request, Response};
-use kafka_playground::kafka::record::share::{ShareKey, ShareState};
-use kafka_playground::kafka::record::{Topic, TopicId, TopicPartition};
+use kafka_playground::kafka::group::share::ShareGroup;
+use kafka_playground::kafka::protocol::share::{ShareRequest, ShareResponse};
+use kafka_playground::kafka::protocol::{AdminError, ReadOnlyApi, Request, Response};
+use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::kafka::record::share::ShareMember;
 use kafka_playground::sim::MILLISECOND;
 use kafka_wire::alter_share_group_offsets_response::{AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic};
 use kafka_wire::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
 use kafka_wire::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponseGroup, DescribeShareGroupOffsetsResponsePartition, DescribeShareGroupOffsetsResponseTopic,
 };
-use kafka_wire::{self as wire, ByteString, share_acknowledge_response as acknowledge, share_fetch_response as fetch};
+use kafka_wire::{self as wire, ByteString};
+use std::collections::BTreeSet;
 use std::rc::Rc;
-
-/// The `ShareAcquireMode` in which `max_records` is a strict limit.
-const RECORD_LIMIT: i8 = 1;
 
 /// Builds the simulation request that deletes a share group.
 pub(super) fn delete_group_request(group: Rc<str>) -> Request {
     Request::Share(ShareRequest::DeleteOffsets { group, topic: None })
 }
 
-fn into_share_response(response: Response) -> Result<ShareResponse, ErrorCode> {
+/// `KafkaApis.isMemberIdValid`
+pub(super) fn is_valid_member_id(id: &str) -> bool {
+    (1..=36).contains(&id.len())
+}
+
+pub(super) fn into_share_response(response: Response) -> Result<ShareResponse, ErrorCode> {
     match response {
         Response::Share(response) => Ok(*response),
         Response::Error(error) => Err(error),
@@ -35,266 +39,128 @@ fn into_share_response(response: Response) -> Result<ShareResponse, ErrorCode> {
     }
 }
 
-// ---- members
-
 pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &RequestContext) -> RequestPlan {
     use wire::share_group_heartbeat_response::{Assignment, TopicPartitions};
-    let topics = request.subscribed_topic_names.map(|names| {
-        let mut topics: Vec<Topic> = names.iter().map(|name| (&**name).into()).collect();
-        topics.sort();
-        topics.dedup();
-        topics
-    });
+    let failed = |error: ErrorCode, error_message| wire::ShareGroupHeartbeatResponse {
+        error_code: error.code(),
+        error_message,
+        ..Default::default()
+    };
+    if !is_valid_member_id(&request.member_id) {
+        return RequestPlan::fixed(failed(ErrorCode::InvalidRequest, None));
+    }
+    // GroupCoordinatorService.throwIfShareGroupHeartbeatRequestIsInvalid
+    let checks = [
+        (request.member_id.trim().is_empty(), "MemberId can't be empty."),
+        (request.group_id.trim().is_empty(), "GroupId can't be empty."),
+        (request.rack_id.as_ref().is_some_and(|rack| rack.trim().is_empty()), "RackId can't be empty."),
+        (
+            request.member_epoch == 0 && request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty),
+            "SubscribedTopicNames must be set in first request.",
+        ),
+        (request.member_epoch < -1, "MemberEpoch is invalid."),
+    ];
+    if let Some((_, message)) = checks.into_iter().find(|(fails, _)| *fails) {
+        return RequestPlan::fixed(failed(ErrorCode::InvalidRequest, Some(message.into())));
+    }
     let heartbeat = ShareRequest::Heartbeat {
-        group: (&*request.group_id).into(),
-        member_id: (&*request.member_id).into(),
+        group: (*request.group_id).into(),
+        member_id: (*request.member_id).into(),
         client_id: at.client_id.into(),
         epoch: request.member_epoch,
-        topics,
+        topics: request.subscribed_topic_names.as_deref().map(sorted_topics),
+        rack: nullable_string(&request.rack_id),
     };
+    let before = member(&request, at).map(|member| member.assignment.clone());
     RequestPlan::single(Request::Share(heartbeat), move |response, at| {
         let (epoch, interval, assignment) = match into_share_response(response) {
             Ok(ShareResponse::Heartbeat { epoch, interval, assignment }) => (epoch, interval, assignment),
             other => {
                 let error = other.err().unwrap_or(ErrorCode::UnknownServerError);
-                return wire::ShareGroupHeartbeatResponse { error_code: error.code(), ..Default::default() };
+                return failed(error, heartbeat_error_message(error, &request, at).map(Into::into));
             }
         };
-        let image = at.image();
-        let topics = group_by_topic(assignment.into_iter().map(|of| (of.clone(), of.partition))).into_iter();
-        let known = topics.filter_map(|(topic, partitions)| Some((image.topics.get(&topic)?.id, partitions)));
-        let topic_partitions = known.map(|(id, partitions)| TopicPartitions { topic_id: topic_uuid(id), partitions }).collect();
+        // A member gets its assignment only if it has changed, or if the request is complete.
+        let is_wanted = epoch >= 0 && (request.subscribed_topic_names.is_some() || before.as_ref() != Some(&assignment));
+        let topics =
+            by_topic_id(assignment.iter(), at).into_iter().map(|(topic_id, _, partitions)| TopicPartitions { topic_id, partitions });
         wire::ShareGroupHeartbeatResponse {
             member_id: Some(request.member_id),
             member_epoch: epoch,
-            heartbeat_interval_ms: i32::try_from(interval / MILLISECOND).unwrap_or(i32::MAX),
-            assignment: Some(Assignment { topic_partitions }).filter(|_| epoch >= 0),
+            heartbeat_interval_ms: if epoch < 0 { 0 } else { i32::try_from(interval / MILLISECOND).unwrap_or(i32::MAX) },
+            assignment: is_wanted.then(|| Assignment { topic_partitions: topics.collect() }),
             ..Default::default()
         }
     })
 }
 
-// ---- records
-
-/// Converts and validates a partition's acknowledgement batches. Each batch has either one type for all its offsets or one type per offset.
-/// Returns `None` if the batches are invalid (`KafkaApis.validateAcknowledgementBatches`).
-fn parse_acknowledgements<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<AcknowledgementBatch>> {
-    let answer = |kind: i8| match kind {
-        0 => Some(None),
-        1 => Some(Some(Acknowledgement::Accept)),
-        2 => Some(Some(Acknowledgement::Release)),
-        3 => Some(Some(Acknowledgement::Reject)),
-        4 => Some(Some(Acknowledgement::Renew)),
-        _ => None,
-    };
-    let mut batches: Vec<AcknowledgementBatch> = Vec::new();
-    for (first, last, kinds) in said {
-        let is_next = batches.last().is_none_or(|before| before.last < first) && 0 <= first && first <= last;
-        if !is_next || kinds.is_empty() || kinds.len() > 1 && last - first != kinds.len() as i64 - 1 {
-            return None;
-        }
-        if let [only] = kinds {
-            batches.push(AcknowledgementBatch { first, last, acknowledge_type: answer(*only)? });
-            continue;
-        }
-        for (offset, kind) in (first..).zip(kinds) {
-            let answer = answer(*kind)?;
-            match batches.last_mut().filter(|before| before.last + 1 == offset && before.acknowledge_type == answer) {
-                Some(before) => before.last = offset,
-                None => batches.push(AcknowledgementBatch { first: offset, last: offset, acknowledge_type: answer }),
-            }
-        }
-    }
-    Some(batches)
+fn member<'a>(request: &wire::ShareGroupHeartbeatRequest, at: &RequestContext<'a>) -> Option<&'a ShareMember> {
+    at.broker.share.groups.get(&request.group_id)?.members().get(&*request.member_id)
 }
 
-/// Resolves a topic id and a partition index. Returns `None` if the topic id is unknown.
-fn partition(at: &RequestContext, topic_id: u128, index: i32) -> Option<(TopicPartition, TopicId)> {
-    let topic = at.topic("", topic_id)?;
-    let id = at.image().topics.get(&topic)?.id;
-    Some((TopicPartition::new(&topic, index), id))
-}
-
-pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &RequestContext) -> RequestPlan {
-    let (mut partitions, mut acknowledgements, mut unknown) = (Vec::new(), Acknowledgements::new(), Vec::new());
-    let mut refused = Vec::new();
-    for topic in &request.topics {
-        for asked in &topic.partitions {
-            let Some((partition, id)) = partition(at, topic.topic_id, asked.partition_index) else {
-                unknown.push((topic.topic_id, asked.partition_index));
-                continue;
-            };
-            let said = asked.acknowledgement_batches.iter();
-            match parse_acknowledgements(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
-                Some(answers) if answers.is_empty() => {}
-                Some(answers) => acknowledgements.push((partition.clone(), answers)),
-                None => refused.push((partition.clone(), ErrorCode::InvalidRequest)),
-            }
-            partitions.push((partition, id));
+/// The text that `GroupMetadataManager` gives with an error. Clients show it to their users.
+fn heartbeat_error_message(error: ErrorCode, request: &wire::ShareGroupHeartbeatRequest, at: &RequestContext) -> Option<String> {
+    let wire::ShareGroupHeartbeatRequest { group_id, member_id, member_epoch, .. } = request;
+    Some(match error {
+        ErrorCode::GroupIdNotFound if *member_epoch > 0 && !groups::exists(group_id, at) => format!("Share group {group_id} not found."),
+        ErrorCode::GroupIdNotFound => not_found_message(group_id, "share", at).to_string(),
+        ErrorCode::UnknownMemberId => format!("Member {member_id} is not a member of group {group_id}."),
+        ErrorCode::GroupMaxSizeReached => {
+            format!("The share group has reached its maximum capacity of {} members.", at.broker.settings.share.group.max_size)
         }
-    }
-    let forgotten = request.forgotten_topics_data.iter();
-    let forgotten = forgotten.flat_map(|topic| topic.partitions.iter().filter_map(|index| partition(at, topic.topic_id, *index)));
-    let (group, member_id) = (text(&request.group_id), text(&request.member_id));
-    let asked = match request.share_session_epoch {
-        // A negative epoch closes the session, so only acknowledge and do not fetch.
-        session_epoch @ ..0 => ShareRequest::Acknowledge { group: group.clone(), member_id, session_epoch, acknowledgements },
-        session_epoch => ShareRequest::Fetch(Box::new(ShareFetchRequest {
-            group: group.clone(),
-            member_id,
-            session_epoch,
-            max_wait: i64::from(request.max_wait_ms) * MILLISECOND,
-            min_bytes: request.min_bytes,
-            max_bytes: request.max_bytes,
-            max_records: request.max_records,
-            record_limit: request.share_acquire_mode == RECORD_LIMIT,
-            partitions,
-            forgotten: forgotten.collect(),
-            acknowledgements,
-        })),
-    };
-    RequestPlan::single(Request::Share(asked), move |response, at| {
-        let (records, acknowledged) = match into_share_response(response) {
-            Ok(ShareResponse::Fetch { records, acknowledged }) => (records, acknowledged),
-            Ok(ShareResponse::Acknowledge(acknowledged)) => (Vec::new(), acknowledged),
-            Ok(_) => (Vec::new(), Vec::new()),
-            Err(error) => return wire::ShareFetchResponse { error_code: error.code(), ..Default::default() },
-        };
-        let image = at.image();
-        let mut data: Vec<(TopicPartition, fetch::PartitionData)> = records.into_iter().map(|got| fetched(got, at)).collect();
-        for (partition, error) in acknowledged.into_iter().chain(refused) {
-            match data.iter_mut().find(|(of, _)| *of == partition) {
-                Some((_, data)) => data.acknowledge_error_code = error.code(),
-                None => {
-                    let partition_index = partition.partition;
-                    data.push((
-                        partition,
-                        fetch::PartitionData { partition_index, acknowledge_error_code: error.code(), ..Default::default() },
-                    ));
-                }
-            }
+        ErrorCode::FencedMemberEpoch => {
+            let ShareMember { epoch, previous_epoch, .. } = member(request, at)?;
+            let detail = format!(", and it does not match the previous member epoch ({previous_epoch})");
+            fenced_message("share", *member_epoch, *epoch, if member_epoch < epoch { &detail } else { "" })
         }
-        let leaders = data.iter().map(|(_, data)| data.current_leader.leader_id);
-        let endpoint = |(node_id, (host, port))| fetch::NodeEndpoint { node_id, host, port, rack: None };
-        let node_endpoints = at.leader_endpoints(leaders).map(endpoint).collect();
-        let topics = group_by_topic(data).into_iter().filter_map(|(topic, partitions)| {
-            Some(fetch::ShareFetchableTopicResponse { topic_id: topic_uuid(image.topics.get(&topic)?.id), partitions })
-        });
-        let unknown = unknown.into_iter().map(|(topic_id, partition_index)| {
-            let failed = fetch::PartitionData { partition_index, error_code: ErrorCode::UnknownTopicId.code(), ..Default::default() };
-            fetch::ShareFetchableTopicResponse { topic_id, partitions: vec![failed] }
-        });
-        wire::ShareFetchResponse {
-            acquisition_lock_timeout_ms: lock_timeout_ms(&group, at),
-            responses: topics.chain(unknown).collect(),
-            node_endpoints,
-            ..Default::default()
-        }
-    })
-}
-
-fn text(text: &Option<ByteString>) -> Rc<str> {
-    text.as_deref().unwrap_or_default().into()
-}
-
-fn lock_timeout_ms(group: &Rc<str>, at: &RequestContext) -> i32 {
-    at.broker().map_or(0, |broker| i32::try_from(broker.share_limits(group).lock_duration / MILLISECOND).unwrap_or(i32::MAX))
-}
-
-/// Returns the current leader and its epoch if the client asked the wrong broker (KIP-951), and (-1, -1) otherwise.
-fn leader(partition: &TopicPartition, error: ErrorCode, at: &RequestContext) -> (i32, i32) {
-    let is_elsewhere = matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch);
-    at.image().partition(partition).filter(|_| is_elsewhere).map_or((-1, -1), |known| (known.leader, known.leader_epoch))
-}
-
-fn fetched(got: ShareFetchedPartition, at: &RequestContext) -> (TopicPartition, fetch::PartitionData) {
-    let acquired = got.acquired.iter().map(|acquired| fetch::AcquiredRecords {
-        first_offset: acquired.first,
-        last_offset: acquired.last,
-        delivery_count: i16::try_from(acquired.delivery_count).unwrap_or(i16::MAX),
-    });
-    let (leader_id, leader_epoch) = leader(&got.partition, got.error, at);
-    let data = fetch::PartitionData {
-        partition_index: got.partition.partition,
-        error_code: got.error.code(),
-        current_leader: fetch::LeaderIdAndEpoch { leader_id, leader_epoch },
-        records: encode_batches(&got.batches, at.world.outside_clock_offset_ms()),
-        acquired_records: acquired.collect(),
-        ..Default::default()
-    };
-    (got.partition, data)
-}
-
-pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &RequestContext) -> RequestPlan {
-    let (mut acknowledgements, mut refused) = (Acknowledgements::new(), Vec::new());
-    for topic in &request.topics {
-        for asked in &topic.partitions {
-            let Some((partition, _)) = partition(at, topic.topic_id, asked.partition_index) else { continue };
-            let said = asked.acknowledgement_batches.iter();
-            match parse_acknowledgements(said.map(|batch| (batch.first_offset, batch.last_offset, &*batch.acknowledge_types))) {
-                Some(answers) => acknowledgements.push((partition, answers)),
-                None => refused.push((partition, ErrorCode::InvalidRequest)),
-            }
-        }
-    }
-    let (group, member_id, session_epoch) = (text(&request.group_id), text(&request.member_id), request.share_session_epoch);
-    let asked = ShareRequest::Acknowledge { group: group.clone(), member_id, session_epoch, acknowledgements };
-    RequestPlan::single(Request::Share(asked), move |response, at| {
-        let results = match into_share_response(response) {
-            Ok(ShareResponse::Acknowledge(results)) => results,
-            Ok(_) => Vec::new(),
-            Err(error) => return wire::ShareAcknowledgeResponse { error_code: error.code(), ..Default::default() },
-        };
-        let image = at.image();
-        let data = |(partition, error): PartitionError| {
-            let (leader_id, leader_epoch) = leader(&partition, error, at);
-            let data = acknowledge::PartitionData {
-                partition_index: partition.partition,
-                error_code: error.code(),
-                current_leader: acknowledge::LeaderIdAndEpoch { leader_id, leader_epoch },
-                ..Default::default()
-            };
-            (partition, data)
-        };
-        let topics = group_by_topic(results.into_iter().chain(refused).map(data)).into_iter().filter_map(|(topic, partitions)| {
-            Some(acknowledge::ShareAcknowledgeTopicResponse { topic_id: topic_uuid(image.topics.get(&topic)?.id), partitions })
-        });
-        wire::ShareAcknowledgeResponse {
-            acquisition_lock_timeout_ms: lock_timeout_ms(&group, at),
-            responses: topics.collect(),
-            ..Default::default()
-        }
+        _ => return None,
     })
 }
 
 // ---- admin APIs
 
+/// Returns the group, or `None` if no group has this id.
+///
+/// # Errors
+/// Fails with Kafka's message if the id is empty, this broker is not the coordinator, or the group has another type.
+fn find_group<'a>(id: &str, at: &RequestContext<'a>) -> Result<Option<&'a ShareGroup>, AdminOutcome> {
+    let checked = if id.is_empty() { Err(ErrorCode::InvalidGroupId) } else { at.broker.groups.check_is_coordinator(id) };
+    checked.map_err(|error| AdminOutcome::from(AdminError::from(error)).with_default_message())?;
+    if at.broker.groups.group(id).is_some() { Err(not_found(id, at)) } else { Ok(at.broker.share.groups.get(id)) }
+}
+
+fn not_found(id: &str, at: &RequestContext) -> AdminOutcome {
+    AdminOutcome { error_code: ErrorCode::GroupIdNotFound.code(), error_message: Some(not_found_message(id, "share", at)) }
+}
+
+/// Fails if the group has members, because only an empty group's offsets can be changed.
+fn check_is_empty(group: Option<&ShareGroup>) -> Result<(), AdminOutcome> {
+    let is_empty = group.is_none_or(|group| group.members().is_empty());
+    if is_empty { Ok(()) } else { Err(AdminOutcome::from(AdminError::from(ErrorCode::NonEmptyGroup)).with_default_message()) }
+}
+
 pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan {
     use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
     RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
-        let image = at.image();
         let describe = |group_id: ByteString| {
-            let found = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| {
-                broker.groups.check_is_coordinator(&group_id)?;
-                broker.share.groups.get(&group_id).ok_or(ErrorCode::GroupIdNotFound)
-            });
-            let group = match found {
+            let group = match find_group(&group_id, at).and_then(|group| group.ok_or_else(|| not_found(&group_id, at))) {
                 Ok(group) => group,
-                Err(error) => return DescribedGroup { group_id, error_code: error.code(), ..Default::default() },
+                Err(AdminOutcome { error_code, error_message }) => {
+                    let error_message = error_message.filter(|_| !group_id.is_empty());
+                    return DescribedGroup { group_id, error_code, error_message, ..Default::default() };
+                }
             };
             let members = group.members().iter().map(|(id, member)| {
-                let topics = group_by_topic(member.assignment.iter().map(|of| (of.clone(), of.partition))).into_iter();
-                let known = topics.filter_map(|(topic, partitions)| {
-                    Some(TopicPartitions { topic_id: topic_uuid(image.topics.get(&topic)?.id), topic_name: (&*topic).into(), partitions })
-                });
+                let topics = by_topic_id(member.assignment.iter(), at).into_iter();
+                let topics = topics.map(|(topic_id, topic_name, partitions)| TopicPartitions { topic_id, topic_name, partitions });
                 Member {
                     member_id: (&**id).into(),
+                    rack_id: member.rack.as_deref().map(Into::into),
                     member_epoch: member.epoch,
                     client_id: (&*member.client_id).into(),
                     client_host: MEMBER_HOST.into(),
                     subscribed_topic_names: member.topics.iter().map(|topic| (&**topic).into()).collect(),
-                    assignment: Assignment { topic_partitions: known.collect() },
-                    ..Default::default()
+                    assignment: Assignment { topic_partitions: topics.collect() },
                 }
             });
             DescribedGroup {
@@ -304,6 +170,7 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan 
                 assignment_epoch: group.assignment_epoch(),
                 assignor_name: "simple".into(),
                 members: members.collect(),
+                authorized_operations: authorized(request.include_authorized_operations, GROUP_OPERATIONS),
                 ..Default::default()
             }
         };
@@ -311,113 +178,103 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> RequestPlan 
     })
 }
 
-/// Handles DescribeShareGroupOffsets. Start offsets come from the share coordinators, and the lag from each partition leader's high
-/// watermark.
-pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) -> RequestPlan {
-    RequestPlan::from_state(ReadOnlyApi::DescribeGroups, move |at| {
+/// Handles DescribeShareGroupOffsets. The broker asks the share coordinators for the start offsets, and the leaders for the lag.
+pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest, at: &RequestContext) -> RequestPlan {
+    let leaders = at.image().topics.values().flat_map(|topic| &topic.partitions).map(|partition| partition.leader);
+    let relay = |id: i32| (id, Request::Relay { broker: Some(id), api: ReadOnlyApi::DescribeGroups });
+    let others = BTreeSet::from_iter(leaders.filter(|id| *id != at.broker.id && at.is_alive(*id)));
+    RequestPlan::multiple(others.into_iter().map(relay).collect(), move |responses, at| {
+        let reached = responses.iter().filter_map(|(id, response)| at.peer(*id, response));
+        let (is_complete, reached) = (reached.clone().count() == responses.len(), Vec::from_iter(reached.chain([at.broker])));
         let describe = |group: wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup| {
-            let brokers = || at.world.brokers.values();
-            let states: Vec<(&ShareKey, &ShareState)> =
-                brokers().flat_map(|broker| broker.share.coordinator.states(&group.group_id)).collect();
-            let partition = |of: &TopicPartition| {
-                let state = states.iter().find(|(key, _)| key.partition == *of).map(|(_, state)| *state);
-                let leader = brokers().filter_map(|broker| broker.replicas.get(of)).find(|replica| replica.leader_state().is_some());
-                let start_offset = state.map_or(-1, |state| state.start_offset);
-                let done = |state: &ShareState| -> i64 {
-                    state.batches.iter().filter(|batch| batch.state.is_terminal()).map(|batch| batch.last - batch.first + 1).sum()
-                };
-                let lag = leader.zip(state).filter(|_| start_offset >= 0);
-                DescribeShareGroupOffsetsResponsePartition {
-                    partition_index: of.partition,
-                    start_offset,
-                    leader_epoch: state.map_or(0, |state| state.leader_epoch.max(0)),
-                    lag: lag.map_or(-1, |(leader, state)| leader.high_watermark - start_offset - done(state)),
-                    ..Default::default()
-                }
-            };
-            let asked: Vec<TopicPartition> = match &group.topics {
-                Some(topics) => topics
+            let asked = match &group.topics {
+                // An unreachable broker may be a share coordinator.
+                _ if !is_complete => Err(ErrorCode::CoordinatorNotAvailable),
+                Some(topics) => Ok(topics
                     .iter()
-                    .flat_map(|topic| {
-                        let name: Topic = (&*topic.topic_name).into();
-                        topic.partitions.iter().map(move |index| TopicPartition::new(&name, *index))
-                    })
-                    .collect(),
-                None => states.iter().map(|(key, _)| key.partition.clone()).collect(),
+                    .flat_map(|topic| topic.partitions.iter().map(|index| TopicPartition::new(&(*topic.topic_name).into(), *index)))
+                    .collect()),
+                None => at.broker.groups.check_is_coordinator(&group.group_id).map(|()| {
+                    Vec::from_iter(
+                        at.broker.share.groups.get(&group.group_id).into_iter().flat_map(ShareGroup::initialized_partitions).cloned(),
+                    )
+                }),
             };
-            let image = at.image();
-            let topics = group_by_topic(asked.iter().map(|of| (of.clone(), partition(of)))).into_iter();
-            let topics = topics.map(|(topic, partitions)| DescribeShareGroupOffsetsResponseTopic {
+            let error = asked.as_ref().err().copied().unwrap_or(ErrorCode::None);
+            let partitions = asked.into_iter().flatten().map(|of| (of.clone(), describe_partition(&group.group_id, &of, &reached)));
+            let topics = group_by_topic(partitions).into_iter().map(|(topic, partitions)| DescribeShareGroupOffsetsResponseTopic {
                 topic_name: (&*topic).into(),
-                topic_id: image.topics.get(&topic).map_or(0, |topic| topic_uuid(topic.id)),
+                topic_id: at.topic_uuid(&topic),
                 partitions,
             });
-            DescribeShareGroupOffsetsResponseGroup { topics: topics.collect(), group_id: group.group_id, ..Default::default() }
+            let (error_code, error_message, topics) = (error.code(), default_message(error), topics.collect());
+            DescribeShareGroupOffsetsResponseGroup { topics, group_id: group.group_id, error_code, error_message }
         };
         wire::DescribeShareGroupOffsetsResponse { groups: request.groups.into_iter().map(describe).collect(), ..Default::default() }
     })
 }
 
-pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> RequestPlan {
-    let group: Rc<str> = (&*request.group_id).into();
+fn describe_partition(group: &str, of: &TopicPartition, brokers: &[&Broker]) -> DescribeShareGroupOffsetsResponsePartition {
+    let described = DescribeShareGroupOffsetsResponsePartition { partition_index: of.partition, start_offset: -1, ..Default::default() };
+    let mut states = brokers.iter().flat_map(|broker| broker.share.coordinator.states(group));
+    let Some((_, state)) = states.find(|(key, _)| key.partition == *of) else { return described };
+    let done: i64 = state.batches.iter().filter(|batch| batch.state.is_terminal()).map(|batch| batch.last - batch.first + 1).sum();
+    let leader = brokers.iter().find_map(|broker| broker.leader_replica(of, -1).ok()).filter(|_| state.start_offset >= 0);
+    DescribeShareGroupOffsetsResponsePartition {
+        start_offset: state.start_offset,
+        leader_epoch: state.leader_epoch.max(0),
+        lag: leader.map_or(-1, |leader| leader.high_watermark - state.start_offset - done),
+        ..described
+    }
+}
+
+pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest, at: &RequestContext) -> RequestPlan {
+    if let Err(AdminOutcome { error_code, error_message }) = find_group(&request.group_id, at).and_then(check_is_empty) {
+        return RequestPlan::fixed(wire::AlterShareGroupOffsetsResponse { error_code, error_message, ..Default::default() });
+    }
     let alter = request.topics.iter().flat_map(|topic| {
-        let name: Topic = (&*topic.topic_name).into();
-        let group = group.clone();
-        topic.partitions.iter().map(move |asked| {
-            let partition = TopicPartition::new(&name, asked.partition_index);
-            let request = ShareRequest::AlterOffsets { group: group.clone(), partition: partition.clone(), offset: asked.start_offset };
-            (partition, Request::Share(request))
+        topic.partitions.iter().map(|asked| {
+            let partition = TopicPartition::new(&(*topic.topic_name).into(), asked.partition_index);
+            let (group, offset) = ((*request.group_id).into(), asked.start_offset);
+            (partition.clone(), Request::Share(ShareRequest::AlterOffsets { group, partition, offset }))
         })
     });
     RequestPlan::multiple(alter.collect(), |responses, at| {
-        let errors: Vec<_> = responses
-            .into_iter()
-            .map(|(partition, response)| (partition, into_share_response(response).err().unwrap_or(ErrorCode::None)))
-            .collect();
-        // A group-level error becomes the response's top-level error.
-        let of_group =
-            errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
-        let image = at.image();
-        let result = |(partition, error): PartitionError| {
-            let result = AlterShareGroupOffsetsResponsePartition {
-                partition_index: partition.partition,
-                error_code: error.code(),
-                ..Default::default()
-            };
-            (partition, result)
+        let result = |(partition, response): (TopicPartition, Response)| {
+            let error = into_share_response(response).err().unwrap_or(ErrorCode::None);
+            let (partition_index, error_code, error_message) = (partition.partition, error.code(), default_message(error));
+            (partition, AlterShareGroupOffsetsResponsePartition { partition_index, error_code, error_message })
         };
-        let topics =
-            group_by_topic(errors.into_iter().map(result)).into_iter().map(|(topic, partitions)| AlterShareGroupOffsetsResponseTopic {
-                topic_name: (&*topic).into(),
-                topic_id: image.topics.get(&topic).map_or(0, |topic| topic_uuid(topic.id)),
-                partitions,
-            });
-        let error_code = of_group.unwrap_or(ErrorCode::None).code();
-        wire::AlterShareGroupOffsetsResponse { error_code, responses: topics.collect(), ..Default::default() }
+        let topics = group_by_topic(responses.into_iter().map(result)).into_iter().map(|(topic, partitions)| {
+            AlterShareGroupOffsetsResponseTopic { topic_name: (&*topic).into(), topic_id: at.topic_uuid(&topic), partitions }
+        });
+        wire::AlterShareGroupOffsetsResponse { responses: topics.collect(), ..Default::default() }
     })
 }
 
-pub(super) fn delete_offsets(request: wire::DeleteShareGroupOffsetsRequest) -> RequestPlan {
-    let group: Rc<str> = (&*request.group_id).into();
+pub(super) fn delete_offsets(request: wire::DeleteShareGroupOffsetsRequest, at: &RequestContext) -> RequestPlan {
+    let group = find_group(&request.group_id, at).and_then(|group| group.ok_or_else(|| not_found(&request.group_id, at)));
+    if let Err(AdminOutcome { error_code, error_message }) = group.and_then(|group| check_is_empty(Some(group))) {
+        return RequestPlan::fixed(wire::DeleteShareGroupOffsetsResponse { error_code, error_message, ..Default::default() });
+    }
     let delete = request.topics.into_iter().map(|topic| {
-        let request = ShareRequest::DeleteOffsets { group: group.clone(), topic: Some((&*topic.topic_name).into()) };
-        (topic.topic_name, Request::Share(request))
+        let delete = ShareRequest::DeleteOffsets { group: (*request.group_id).into(), topic: Some((*topic.topic_name).into()) };
+        (topic.topic_name, Request::Share(delete))
     });
     RequestPlan::multiple(delete.collect(), |responses, at| {
-        let image = at.image();
-        let errors: Vec<_> = responses
-            .into_iter()
-            .map(|(topic, response)| (topic, into_share_response(response).err().unwrap_or(ErrorCode::None)))
-            .collect();
-        let of_group =
-            errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
-        let topics = errors.into_iter().map(|(topic_name, error)| DeleteShareGroupOffsetsResponseTopic {
-            topic_id: image.topics.get(&*topic_name).map_or(0, |topic| topic_uuid(topic.id)),
-            topic_name,
-            error_code: error.code(),
-            ..Default::default()
+        let mut deleted = BTreeSet::new();
+        let results = responses.into_iter().map(|(name, response)| (name, into_share_response(response).err().unwrap_or(ErrorCode::None)));
+        // A topic that the request repeats is deleted and listed only once.
+        let results = results.filter(|(name, error)| if error.is_none() { deleted.insert(name.clone()) } else { !deleted.contains(name) });
+        let topics = results.map(|(topic_name, error)| {
+            let topic_id = at.topic_uuid(&topic_name);
+            let error_message = match error {
+                ErrorCode::UnknownTopicOrPartition if topic_id != 0 => Some("There is no offset information to delete.".into()),
+                error => default_message(error),
+            };
+            let topic_id = if error.is_none() { topic_id } else { 0 };
+            DeleteShareGroupOffsetsResponseTopic { topic_name, topic_id, error_code: error.code(), error_message }
         });
-        let error_code = of_group.unwrap_or(ErrorCode::None).code();
-        wire::DeleteShareGroupOffsetsResponse { error_code, responses: topics.collect(), ..Default::default() }
+        wire::DeleteShareGroupOffsetsResponse { responses: topics.collect(), ..Default::default() }
     })
 }

@@ -1,21 +1,19 @@
 //! Handlers for transactions: the APIs of transactional producers, and the admin APIs that inspect transactions.
 
-use super::groups::{self, anchored_regex};
-use crate::serve::plan::{RequestContext, RequestPlan, group_by_topic, nullable_string};
+use super::consumer_groups::anchored_regex;
+use crate::serve::context::RequestContext;
+use crate::serve::plan::{AdminOutcome, RequestPlan, default_message, distinct, group_by_topic, nullable_string};
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::protocol::group::{GroupRequest, GroupResponse};
-use kafka_playground::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
-use kafka_playground::kafka::protocol::{ReadOnlyApi, Request, Response};
+use kafka_playground::kafka::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
+use kafka_playground::kafka::protocol::{AdminError, ReadOnlyApi, Request, Response};
 use kafka_playground::kafka::record::coordinator::{ProducerIdAndEpoch, TransactionState};
-use kafka_playground::kafka::record::{Topic, TopicPartition};
-use kafka_playground::sim::MILLISECOND;
+use kafka_playground::kafka::record::{Topic, TopicPartition, is_valid_topic_name};
 use kafka_wire::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 use kafka_wire::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResult, AddPartitionsToTxnTopicResult,
 };
 use kafka_wire::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use kafka_wire::describe_transactions_response::TopicData;
-use kafka_wire::txn_offset_commit_response::{TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic};
 use kafka_wire::{self as wire, ByteString};
 
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -37,7 +35,14 @@ fn error_and_producer(response: Response, is_old: bool) -> (ErrorCode, Option<Pr
 pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> RequestPlan {
     let timeout_ms = request.transaction_timeout_ms;
     let known = ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch };
-    let known = Some(known).filter(|known| known.id >= 0);
+    if (known.id == -1) != (known.epoch == -1) || request.transactional_id.as_deref() == Some("") {
+        return RequestPlan::fixed(wire::InitProducerIdResponse {
+            error_code: ErrorCode::InvalidRequest.code(),
+            producer_epoch: -1,
+            ..Default::default()
+        });
+    }
+    let known = Some(known).filter(|known| known.id != -1);
     let request = match nullable_string(&request.transactional_id) {
         Some(id) => Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known }),
         None => Request::InitProducerId,
@@ -113,7 +118,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Requ
 
 /// Handles AddOffsetsToTxn: adds the group's partition of `__consumer_offsets` to the transaction.
 pub(super) fn add_offsets(request: wire::AddOffsetsToTxnRequest, at: &RequestContext) -> RequestPlan {
-    let partition = at.broker().map_or(0, |broker| broker.groups.partition_for(&request.group_id));
+    let partition = at.broker.groups.partition_for(&request.group_id);
     let add = TransactionRequest::AddPartitions {
         id: (&*request.transactional_id).into(),
         producer: ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch },
@@ -140,61 +145,45 @@ pub(super) fn end_txn(request: wire::EndTxnRequest, at: &RequestContext) -> Requ
     })
 }
 
-pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &RequestContext) -> RequestPlan {
-    let (mut offsets, mut unknown, mut uuids) = (Vec::new(), Vec::new(), Vec::new());
-    for topic in request.topics {
-        let Some(name) = at.topic(&topic.name, topic.topic_id) else {
-            let failed =
-                |partition_index| TxnOffsetCommitResponsePartition { partition_index, error_code: ErrorCode::UnknownTopicId.code() };
-            let partitions = topic.partitions.iter().map(|partition| failed(partition.partition_index)).collect();
-            unknown.push(TxnOffsetCommitResponseTopic { topic_id: topic.topic_id, partitions, ..Default::default() });
-            continue;
+// ---- admin APIs
+
+/// Handles WriteTxnMarkers, with which an administrator aborts a hanging transaction (KIP-664).
+pub(super) fn write_markers(request: wire::WriteTxnMarkersRequest) -> RequestPlan {
+    use wire::write_txn_markers_response::{WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult};
+    let write = |marker: wire::write_txn_markers_request::WritableTxnMarker| {
+        let partitions = marker
+            .topics
+            .iter()
+            .flat_map(|topic| topic.partition_indexes.iter().map(|index| TopicPartition::new(&(*topic.name).into(), *index)));
+        let markers = EndMarkers {
+            id: "".into(),
+            producer: ProducerIdAndEpoch { id: marker.producer_id, epoch: marker.producer_epoch },
+            commit: marker.transaction_result,
+            coordinator_epoch: marker.coordinator_epoch,
+            bumps_epoch: marker.transaction_version >= 2,
+            partitions: distinct(partitions, Clone::clone).into_iter().map(|(partition, _)| partition).collect(),
         };
-        offsets.extend(topic.partitions.into_iter().map(|p| {
-            (
-                TopicPartition::new(&name, p.partition_index),
-                groups::offset_and_metadata(p.committed_offset, p.committed_leader_epoch, &p.committed_metadata),
-            )
-        }));
-        uuids.push((name, topic.topic_id));
-    }
-    let commit = GroupRequest::TxnOffsetCommit {
-        id: (&*request.transactional_id).into(),
-        producer: ProducerIdAndEpoch { id: request.producer_id, epoch: request.producer_epoch },
-        group: (&*request.group_id).into(),
-        generation: request.generation_id_or_member_epoch,
-        member_id: (&*request.member_id).into(),
-        instance_id: nullable_string(&request.group_instance_id),
-        adds_partition: at.version >= 5,
-        offsets,
+        (marker.producer_id, Request::Transaction(TransactionRequest::WriteMarkers(markers)))
     };
-    groups::coordinator_plan(commit, move |response, at| {
-        let results = if let GroupResponse::OffsetCommit(results) = response { results } else { Vec::new() };
-        let result = |(of, error): (TopicPartition, ErrorCode)| {
-            let error = match error {
-                // Older producers treat these errors as fatal (`TxnOffsetCommitResponse`, `TransactionSupportedOperation`).
-                ErrorCode::CoordinatorLoadInProgress if at.version < 2 => ErrorCode::CoordinatorNotAvailable,
-                ErrorCode::TransactionAbortable if at.version < 4 => ErrorCode::InvalidTxnState,
-                error => error,
+    RequestPlan::multiple(request.markers.into_iter().map(write).collect(), |responses, _| {
+        let markers = responses.into_iter().map(|(producer_id, response)| {
+            let Response::Transaction(TransactionResponse::WriteMarkers(results)) = response else { return Default::default() };
+            let result = |(of, error): (TopicPartition, ErrorCode)| {
+                (of.clone(), WritableTxnMarkerPartitionResult { partition_index: of.partition, error_code: error.code() })
             };
-            (of.clone(), TxnOffsetCommitResponsePartition { partition_index: of.partition, error_code: error.code() })
-        };
-        let topics = group_by_topic(results.into_iter().map(result)).into_iter().map(|(topic, partitions)| TxnOffsetCommitResponseTopic {
-            name: (&*topic).into(),
-            topic_id: uuids.iter().find(|(name, _)| *name == topic).map_or(0, |(_, uuid)| *uuid),
-            partitions,
+            let topics = group_by_topic(results.into_iter().map(result)).into_iter();
+            let topics = topics.map(|(topic, partitions)| WritableTxnMarkerTopicResult { name: (&*topic).into(), partitions });
+            WritableTxnMarkerResult { producer_id, topics: topics.collect() }
         });
-        wire::TxnOffsetCommitResponse { topics: topics.chain(unknown).collect(), ..Default::default() }
+        wire::WriteTxnMarkersResponse { markers: markers.filter(|marker| !marker.topics.is_empty()).collect() }
     })
 }
-
-// ---- admin APIs
 
 pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) -> RequestPlan {
     use wire::describe_transactions_response::TransactionState;
     RequestPlan::from_state(ReadOnlyApi::DescribeTransactions, move |at| {
         let describe = |transactional_id: ByteString| {
-            let known = at.broker().ok_or(ErrorCode::CoordinatorNotAvailable).and_then(|broker| broker.transactions.get(&transactional_id));
+            let known = at.broker.transactions.get(&transactional_id);
             let known = match known.and_then(|known| known.ok_or(ErrorCode::TransactionalIdNotFound)) {
                 Ok(known) => known,
                 Err(error) => return TransactionState { error_code: error.code(), transactional_id, ..Default::default() },
@@ -205,11 +194,7 @@ pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) 
                 transactional_id,
                 transaction_state: known.state.name().into(),
                 transaction_timeout_ms: known.timeout_ms,
-                transaction_start_time_ms: if known.started_at_ms < 0 {
-                    -1
-                } else {
-                    known.started_at_ms + at.world.outside_clock_offset_ms()
-                },
+                transaction_start_time_ms: if known.started_at_ms < 0 { -1 } else { known.started_at_ms + at.clock_offset_ms() },
                 producer_id: known.producer.id,
                 producer_epoch: known.producer.epoch,
                 topics: topics.map(|(topic, partitions)| TopicData { topic: (&*topic).into(), partitions }).collect(),
@@ -229,10 +214,12 @@ pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Reque
         else {
             return wire::ListTransactionsResponse { error_code: ErrorCode::InvalidRegularExpression.code(), ..Default::default() };
         };
-        let is_state = |name: &&ByteString| TransactionState::ALL.iter().any(|state| *state.name() == ***name);
+        // Kafka has two more states, which last too briefly to be listed.
+        let names = || TransactionState::ALL.iter().map(|state| state.name()).chain(["Dead", "PrepareEpochFence"]);
+        let is_state = |name: &&ByteString| names().any(|state| *state == ***name);
         let (known, unknown): (Vec<_>, Vec<_>) = request.state_filters.iter().partition(is_state);
-        let now_ms = at.world.now / MILLISECOND;
-        let all = at.broker().into_iter().flat_map(|broker| broker.transactions.transactions());
+        let now_ms = at.now_ms();
+        let all = at.broker.transactions.transactions();
         let wanted = all.filter(|(id, transaction)| {
             pattern.as_ref().is_none_or(|pattern| pattern.is_match(id))
                 && (request.state_filters.is_empty() || known.iter().any(|name| ***name == *transaction.state.name()))
@@ -244,35 +231,38 @@ pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Reque
             producer_id: transaction.producer.id,
             transaction_state: transaction.state.name().into(),
         });
-        let unknown_state_filters = unknown.into_iter().cloned().collect();
+        let unknown_state_filters = distinct(unknown, |name| *name).into_iter().map(|(name, _)| name.clone()).collect();
         wire::ListTransactionsResponse { unknown_state_filters, transaction_states: listed.collect(), ..Default::default() }
     })
 }
 
-/// Handles DescribeProducers. Only a partition's leader returns its producers (`ReplicaManager.activeProducerState`).
+/// Handles DescribeProducers. Any replica of a partition returns its producers (`ReplicaManager.activeProducerState`).
 pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> RequestPlan {
     RequestPlan::from_state(ReadOnlyApi::DescribeProducers, move |at| {
         let describe = |partition: TopicPartition| {
-            let replica = at.broker().and_then(|broker| broker.replicas.get(&partition));
-            let error = match replica {
-                Some(replica) if replica.leader_state().is_some() => ErrorCode::None,
-                None if at.image().partition(&partition).is_none() => ErrorCode::UnknownTopicOrPartition,
-                _ => ErrorCode::NotLeaderOrFollower,
+            let replica = at.broker.replicas.get(&partition);
+            let (error, error_message) = match replica {
+                Some(_) => (ErrorCode::None, None),
+                None if !is_valid_topic_name(&partition.topic) => {
+                    (ErrorCode::InvalidTopicException, AdminOutcome::from(AdminError::invalid_topic_name(&partition.topic)).error_message)
+                }
+                None if at.image().topics.contains_key(&partition.topic) => (at.broker.missing_replica_error(&partition), None),
+                None => (ErrorCode::UnknownTopicOrPartition, default_message(ErrorCode::UnknownTopicOrPartition)),
             };
-            let producers = replica.filter(|_| error.is_none()).into_iter().flat_map(|replica| replica.log.producers.iter());
+            let producers = replica.into_iter().flat_map(|replica| replica.log.producers.iter());
             let producers = producers.map(|(producer_id, known)| ProducerState {
                 producer_id,
                 producer_epoch: known.epoch.into(),
                 last_sequence: known.batches.back().map_or(-1, |batch| batch.last_sequence),
-                last_timestamp: known.last_timestamp_ms + at.world.outside_clock_offset_ms(),
+                last_timestamp: known.last_timestamp_ms.wrapping_add(at.clock_offset_ms()),
                 coordinator_epoch: known.coordinator_epoch,
                 current_txn_start_offset: known.current_transaction_first_offset.unwrap_or(-1),
             });
             PartitionResponse {
                 partition_index: partition.partition,
                 error_code: error.code(),
+                error_message,
                 active_producers: producers.collect(),
-                ..Default::default()
             }
         };
         let topics = request.topics.into_iter().map(|topic| {

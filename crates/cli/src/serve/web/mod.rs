@@ -17,6 +17,7 @@ use std::sync::mpsc::Sender;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tower_http::compression::{CompressionLayer, CompressionLevel};
 
 /// The shared state of the HTTP handlers: a channel to the simulation thread.
 #[derive(Clone)]
@@ -28,7 +29,9 @@ struct ClusterHandle {
 pub(super) fn serve(runtime: &Handle, host: IpAddr, port: u16, inputs: Sender<ServerInput>) -> io::Result<SocketAddr> {
     let listener = runtime.block_on(bind(host, port)).map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
     let address = listener.local_addr()?;
-    let routes = Router::new().route("/run", get(run::stream_run)).route("/command", post(command)).fallback(get(page::file));
+    let compression = CompressionLayer::new().quality(CompressionLevel::Fastest);
+    let routes =
+        Router::new().route("/run", get(run::stream_run)).route("/command", post(command)).fallback(get(page::file).layer(compression));
     let routes = routes.layer(middleware::from_fn(guard::check)).with_state(ClusterHandle { inputs });
     // Disable Nagle's algorithm: events are small and should be sent immediately.
     let listener = listener.tap_io(|socket| _ = socket.set_nodelay(true));

@@ -37,8 +37,7 @@ impl Broker {
         let Some(topic) = self.dead_letter_topic(&key.group) else { return self.archive_dead_letter(now, &letter, out) };
         let Some(image) = self.image.topics.get(&topic) else {
             let configs = vec![("errors.deadletterqueue.group.enable".into(), "true".into())];
-            let (partitions, factor) = (self.settings.num_partitions, self.settings.default_replication_factor);
-            self.auto_create_topic(now, &topic, partitions, factor, configs, out);
+            self.auto_create_topic(now, &topic, configs, out);
             return self.send_dead_letter_later(now, letter, out);
         };
         let partition = key.partition.partition % (image.partitions.len() as i32).max(1);

@@ -63,6 +63,12 @@ impl PendingShareRequest {
 }
 
 impl Broker {
+    /// The partitions in a member's share session. Their topics may have been deleted.
+    pub fn share_session_partitions(&self, group: &Rc<str>, member: &Rc<str>) -> Vec<(TopicPartition, TopicId)> {
+        let session = self.share.sessions.get(&(group.clone(), member.clone()));
+        session.into_iter().flat_map(|session| session.partitions.iter().cloned()).collect()
+    }
+
     // ---- requests
 
     pub(super) fn on_share_fetch(&mut self, now: Micros, ticket: Ticket, request: &ShareFetchRequest, out: &mut Effects) {
@@ -105,7 +111,7 @@ impl Broker {
         answers: &Acknowledgements,
         out: &mut Effects,
     ) {
-        let closes = session_epoch < 0;
+        let closes = session_epoch == -1;
         let known = match session_epoch {
             0 => Err(ErrorCode::InvalidShareSessionEpoch),
             _ if closes => self.share.sessions.get(&member).map(|_| ()).ok_or(ErrorCode::ShareSessionNotFound),
@@ -407,7 +413,13 @@ impl Broker {
         for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(request.partitions.len()) {
             let known = failed.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);
             if let Some(error) = known.or_else(|| self.share_error(partition, *topic_id)) {
-                records.push(ShareFetchedPartition { partition: partition.clone(), error, acquired: Vec::new(), batches: Vec::new() });
+                records.push(ShareFetchedPartition {
+                    partition: partition.clone(),
+                    topic_id: *topic_id,
+                    error,
+                    acquired: Vec::new(),
+                    batches: Vec::new(),
+                });
                 continue;
             }
             let key = ShareKey { group: request.group.clone(), partition: partition.clone(), topic_id: *topic_id };
@@ -420,7 +432,7 @@ impl Broker {
             }
             let bound = if isolation == Isolation::LastStable { replica.last_stable_offset() } else { replica.high_watermark };
             let from = shared.next_fetch_offset();
-            if shared.can_acquire(&limits) && from < bound {
+            if shared.can_acquire(&limits) && from < bound && request.max_bytes > 0 {
                 readable.push((key, from, bound));
             }
         }
@@ -443,8 +455,8 @@ impl Broker {
             return;
         }
         let mut remaining = i64::from(request.max_records);
-        for (key, from, batches, aborted) in found {
-            let Some(shared) = self.share.partitions.get_mut(&key) else { continue };
+        for (key, from, mut batches, aborted) in found {
+            let Some(shared) = self.share.partitions.get_mut(&key).filter(|_| remaining > 0) else { continue };
             let demand = AcquireRequest {
                 member: &request.member_id,
                 max_records: request.max_records,
@@ -458,8 +470,16 @@ impl Broker {
                 let change = ShareChange::Acquired { deliveries: got.delivery_count };
                 self.report_share_change(&key, Some(&request.member_id), got.first, got.last, change, out);
             }
-            if !acquired.is_empty() {
-                records.push(ShareFetchedPartition { partition: key.partition.clone(), error: ErrorCode::None, acquired, batches });
+            if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
+                // ShareFetchUtils.maybeSliceFetchRecords
+                batches.retain(|batch| batch.last_offset >= first.first && batch.base_offset <= last.last);
+                records.push(ShareFetchedPartition {
+                    partition: key.partition.clone(),
+                    topic_id: key.topic_id,
+                    error: ErrorCode::None,
+                    acquired,
+                    batches,
+                });
             }
         }
         if let Some(fetch) = self.share.pending.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {

@@ -4,7 +4,6 @@ use super::{Broker, PendingShareResponse, group_config, respond};
 use crate::broker::coordinator::{AppendCallback, OFFSETS_TOPIC};
 use crate::effect::Effects;
 use crate::errors::ErrorCode;
-use crate::group;
 use crate::group::share::{ShareHeartbeat, ShareHeartbeatResult};
 use crate::protocol::share::{ShareRequest, ShareResponse};
 use crate::record::coordinator::CoordinatorRecord;
@@ -30,16 +29,15 @@ pub(super) struct PendingGroupResponse {
 impl Broker {
     /// The partition of `__consumer_offsets` that holds a group, if this broker leads it.
     fn coordinator_partition(&self, group: &str) -> Result<i32, ErrorCode> {
-        let topic = self.image.topics.get(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
-        let partition = group::partition_for(group, topic.partitions.len() as u32) as i32;
+        let partition = self.groups.partition_for(group);
         let held = TopicPartition::new(&OFFSETS_TOPIC.into(), partition);
         let leads = self.replicas.get(&held).is_some_and(|replica| replica.leader_state().is_some());
         if leads { Ok(partition) } else { Err(ErrorCode::NotCoordinator) }
     }
 
     pub(super) fn on_share_heartbeat(&mut self, now: Micros, ticket: Ticket, request: &ShareRequest, out: &mut Effects) {
-        let ShareRequest::Heartbeat { group, member_id, client_id, epoch, topics } = request else { return };
-        let beat = ShareHeartbeat { group, member_id, client_id, epoch: *epoch, topics: topics.as_deref() };
+        let ShareRequest::Heartbeat { group, member_id, client_id, epoch, topics, rack } = request else { return };
+        let beat = ShareHeartbeat { group, member_id, client_id, rack: rack.as_ref(), epoch: *epoch, topics: topics.as_deref() };
         let config = group_config(&self.image, &self.settings.share.group, group);
         let is_complete = match epoch {
             0 => topics.as_ref().is_some_and(|topics| !topics.is_empty()),

@@ -23,7 +23,7 @@ use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
 use crate::timer::{Alarm, BrokerTimer};
 use serde::{Deserialize, Serialize};
-pub(super) use states::{PendingShareResponse, respond_after_write};
+pub(super) use states::{PendingShareResponse, STATE_TOPIC, respond_after_write};
 use std::rc::Rc;
 
 /// The broker-level configuration of share groups. A group's own configuration overrides it.

@@ -17,7 +17,7 @@ use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 
-pub(super) const STATE_TOPIC: &str = "__share_group_state";
+pub(in crate::broker) const STATE_TOPIC: &str = "__share_group_state";
 
 /// A response that waits until a coordinator's record is committed.
 pub(in crate::broker) type PendingShareResponse = (Ticket, Result<ShareResponse, ErrorCode>);
@@ -56,15 +56,7 @@ impl Broker {
             return;
         };
         let Some(topic) = self.image.topics.get(STATE_TOPIC) else {
-            let settings = &self.settings.share;
-            let (partitions, factor) = (settings.state_topic_num_partitions, settings.state_topic_replication_factor);
-            let min_isr = settings.state_topic_min_isr.to_string().into();
-            let configs = vec![
-                ("cleanup.policy".into(), "delete".into()),
-                ("retention.ms".into(), "-1".into()),
-                ("min.insync.replicas".into(), min_isr),
-            ];
-            self.auto_create_topic(now, &STATE_TOPIC.into(), partitions, factor, configs, out);
+            self.auto_create_topic(now, &STATE_TOPIC.into(), Vec::new(), out);
             return self.retry_state_request(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
         };
         let partition = coordinator::partition_for(key, topic.partitions.len());
@@ -142,6 +134,10 @@ impl Broker {
         states.writes.insert(write, StateWrite { key: key.clone(), changes: batches.clone(), applies_after_write: changing, ticket });
         let request = ShareRequest::WriteState { key: key.clone(), state_epoch, leader_epoch, start_offset, batches, write };
         self.send_state_request(now, request, 0, out);
+    }
+
+    pub(in crate::broker) fn is_writing_share_state(&self) -> bool {
+        !self.share.states.writes.is_empty()
     }
 
     // ---- as a share coordinator

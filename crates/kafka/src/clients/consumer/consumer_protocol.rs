@@ -138,6 +138,8 @@ impl Consumer {
             client_id: self.client_id.clone(),
             rebalance_timeout_ms: all.then(|| i32::try_from(self.config.max_poll_interval / MILLISECOND).unwrap_or(i32::MAX)),
             regex: None,
+            rack: None,
+            matches: Vec::new(),
             topics: (all || protocol.sent.0.as_ref() != Some(&topics)).then(|| topics.clone()),
             assignor: protocol.assignor.clone().filter(|_| all),
             owned: (all || protocol.sent.1 != protocol.current)
@@ -229,6 +231,8 @@ impl Consumer {
             rebalance_timeout_ms: None,
             topics: None,
             regex: None,
+            rack: None,
+            matches: Vec::new(),
             assignor: None,
             owned: None,
         })))

@@ -112,7 +112,7 @@ impl ShareConsumer {
         };
         m.stale = is_idle;
         let (group, member_id, client_id) = (m.group.clone(), m.member_id.clone(), m.client_id.clone());
-        let request = ShareRequest::Heartbeat { group, member_id, client_id, epoch, topics: Some(self.topics.clone()) };
+        let request = ShareRequest::Heartbeat { group, member_id, client_id, epoch, topics: Some(self.topics.clone()), rack: None };
         let call = out.call(coordinator, Channel::Control, Request::Share(request), self.config.client.request_timeout);
         m.heartbeat = Some((call, epoch));
         None
