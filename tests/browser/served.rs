@@ -81,3 +81,17 @@ fn other_sites_get_nothing_and_change_nothing() -> TestResult {
         })")?;
     ensure(run.as_str().is_some_and(|run| run.starts_with("cluster ") && !run.contains("kill")), || format!("the run is {run}"))
 }
+
+#[test]
+fn the_page_is_sent_compressed() -> TestResult {
+    // Why: the page is several megabytes of WebAssembly, and the server may run on another machine.
+    let cluster = ServedCluster::start()?;
+    let browser = Browser::start(&Options::default())?;
+    browser.navigate(&cluster.page)?;
+    browser.wait_for(IS_READY_SCRIPT)?;
+    let sizes = browser.js("const { encodedBodySize, decodedBodySize } =
+            performance.getEntriesByType('resource').find(({ name }) => name.endsWith('.wasm'));
+        return [encodedBodySize, decodedBodySize]")?;
+    let is_compressed = sizes[0].as_u64().zip(sizes[1].as_u64()).is_some_and(|(sent, whole)| sent < whole / 2);
+    ensure(is_compressed, || format!("the sent and the whole size are {sizes}"))
+}

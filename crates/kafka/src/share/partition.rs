@@ -429,8 +429,15 @@ impl SharePartition {
         limits: &ShareLimits,
     ) -> Result<Vec<StateBatch>, ErrorCode> {
         let mut changes = Vec::new();
-        for batch in answers {
-            for offset in batch.first.max(self.start_offset)..=batch.last {
+        let start = self.start_offset;
+        for batch in answers.iter().filter(|batch| batch.last >= start) {
+            // SharePartition.fetchSubMapForAcknowledgementBatch
+            let cached_end = |offset: i64| self.batches.range(..=offset).next_back().map(|(first, records)| first + records.len() as i64);
+            if cached_end(batch.first.max(start)).and(cached_end(batch.last)).is_some_and(|end| batch.last >= end) {
+                self.complete_write(now, &changes, false, limits);
+                return Err(ErrorCode::InvalidRequest);
+            }
+            for offset in batch.first.max(start)..=batch.last {
                 let held = self.record_mut(offset).filter(|record| {
                     record.state == RecordState::Acquired && !record.is_changing && record.member.as_ref() == Some(member)
                 });

@@ -410,7 +410,9 @@ impl Broker {
         let (mut records, mut readable) = (Vec::new(), Vec::new());
         // Each fetch starts at a different partition (`PartitionRotateStrategy`).
         let turn = usize::try_from(request.session_epoch).unwrap_or(0) % request.partitions.len().max(1);
-        for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(request.partitions.len()) {
+        // A request without room for records only acknowledges (`SharePartitionManager.fetchMessages`).
+        let count = if request.max_bytes > 0 { request.partitions.len() } else { 0 };
+        for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(count) {
             let known = failed.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);
             if let Some(error) = known.or_else(|| self.share_error(partition, *topic_id)) {
                 records.push(ShareFetchedPartition {
@@ -432,7 +434,7 @@ impl Broker {
             }
             let bound = if isolation == Isolation::LastStable { replica.last_stable_offset() } else { replica.high_watermark };
             let from = shared.next_fetch_offset();
-            if shared.can_acquire(&limits) && from < bound && request.max_bytes > 0 {
+            if shared.can_acquire(&limits) && from < bound {
                 readable.push((key, from, bound));
             }
         }
