@@ -268,8 +268,9 @@ impl Broker {
         let (id, producer, adds, wanted) = match &*incoming.request {
             Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
                 let transactional = || batches.iter().filter(|(_, batch)| batch.kind == BatchKind::Transactional);
-                let first =
-                    transactional().next().map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
+                // `KafkaApis.handleProduceRequest` has taken out the partitions that do not exist.
+                let first = transactional().find(|(partition, _)| self.image.partition(partition).is_some()).or(transactional().next());
+                let first = first.map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
                 let Some(producer) = first else { return self.on_produce(now, &incoming, &[], out) };
                 (
                     id.clone(),

@@ -100,7 +100,11 @@ fn acknowledge_results(
     results: Vec<PartitionError>,
     at: &RequestContext,
 ) -> impl Iterator<Item = (PartitionKey, ErrorCode, Option<ByteString>)> {
-    let results = results.into_iter().map(|(of, error)| ((at.topic_uuid(&of.topic), of.partition), error, default_message(error)));
+    let message = |error| match error {
+        ErrorCode::InvalidRequest => Some("Batch record not found. The last offset in request is past acquired records.".into()),
+        _ => default_message(error),
+    };
+    let results = results.into_iter().map(move |(of, error)| ((at.topic_uuid(&of.topic), of.partition), error, message(error)));
     results.chain(settled.into_iter().map(|(key, error)| (key, error, None)))
 }
 

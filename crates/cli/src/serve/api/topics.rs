@@ -104,8 +104,7 @@ pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &RequestCont
     // Every entry that has neither or both gets a response of its own.
     let (malformed, listed): (Vec<_>, Vec<_>) = all.partition(|(name, id)| name.is_some() == (*id != 0));
     let listed: Vec<_> = malformed.into_iter().map(|topic| (topic, false)).chain(distinct(listed, Clone::clone)).collect();
-    let is_listed_once =
-        |name: Option<&str>, id: u128| listed.iter().any(|((other, of), twice)| (other.as_deref(), *of) == (name, id) && !twice);
+    let is_name_listed_once = |name: &str| listed.iter().any(|((other, id), twice)| (other.as_deref(), *id) == (Some(name), 0) && !twice);
     let delete = |((name, id), is_repeated): &((Option<wire::ByteString>, u128), bool)| {
         let topic = match (name, *id) {
             (None, 0) => Err(invalid_request("Neither topic name nor id were specified.")),
@@ -120,7 +119,8 @@ pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &RequestCont
             Err(error) => return Some(((name.clone(), *id), Err(error))),
         };
         let key = (Some((*topic).into()), at.topic_uuid(&topic));
-        match (name, key.1 != 0 && is_listed_once(Some(&topic), 0) && is_listed_once(None, key.1)) {
+        let is_id_listed = key.1 != 0 && listed.iter().any(|(listed, _)| *listed == (None, key.1));
+        match (name, is_id_listed && is_name_listed_once(&topic)) {
             (None, true) => None,
             (Some(_), true) => Some((key, Err(invalid_request("The provided topic name maps to an ID that was already supplied.")))),
             (_, false) => Some((key, Ok(AdminRequest::DeleteTopics(vec![topic])))),
