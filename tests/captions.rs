@@ -126,7 +126,7 @@ impl Oracle {
         for entry in &new {
             match &entry.fact {
                 Fact::RecordAcknowledged { record, partition, offset: Some(offset), .. } => self.on_ack(world, partition, *record, *offset),
-                Fact::BatchSent { .. } => {
+                Fact::BatchSent { acks, .. } if *acks != 0 => {
                     self.unanswered += 1;
                     self.no_ack_since.get_or_insert(entry.at);
                 }
@@ -194,6 +194,17 @@ impl Oracle {
         }
     }
 
+    /// Counts the acknowledged records that the latest leader lacks, or that no broker has.
+    fn lost_count(&self, world: &World) -> usize {
+        let in_partition = |(partition, acknowledged): (&TopicPartition, &BTreeMap<RecordId, i64>)| {
+            let is_missing = |record| self.missing.get(partition).is_some_and(|missing| missing.contains_key(record));
+            let is_nowhere =
+                |record: &RecordId, offset: &i64| !world.brokers.keys().any(|id| log_has_record(world, *id, partition, *record, *offset));
+            acknowledged.iter().filter(|(record, offset)| is_missing(*record) || is_nowhere(record, offset)).count()
+        };
+        self.acknowledged.iter().map(in_partition).sum()
+    }
+
     /// Returns the first false claim in the caption `said`, if any. Also updates `heard` with the known phrases that the caption contains.
     fn find_false_claim(&self, world: &World, said: &str, heard: &mut BTreeMap<&'static str, bool>) -> Option<String> {
         let words: Vec<&str> = said.split([' ', ',', '.', ':', ';']).filter(|word| !word.is_empty()).collect();
@@ -211,7 +222,7 @@ impl Oracle {
         });
         let all: Vec<_> = registrations(world).collect();
         let under_replicated = all.iter().filter(|(_, r)| r.isr.len() < r.replicas.len()).count();
-        let missing = self.missing.values().map(BTreeMap::len).sum::<usize>();
+        let missing = self.lost_count(world);
         let says = |phrase: &str| said.contains(phrase);
         let mut claims = vec![
             ("Every replica is in sync", under_replicated == 0),
@@ -360,7 +371,7 @@ fn check_captions(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, b
             let (headline, because) = text::describe_caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
             let world = player.lab.world();
             let said = format!("{} {}", headline.text(), because.text());
-            let lost: usize = witness.missing.values().map(BTreeMap::len).sum();
+            let lost = witness.lost_count(world);
             let counter =
                 (cluster.health.lost_after_ack != lost).then(|| format!("counts {} lost, not {lost}", cluster.health.lost_after_ack));
             if let Some(why) = witness.find_false_claim(world, &said, &mut heard).or(counter) {

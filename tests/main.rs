@@ -23,5 +23,6 @@ mod story_captions;
 mod text;
 mod tidy;
 mod twins;
+mod verdicts;
 mod what_if;
 mod why;

@@ -1,5 +1,6 @@
 //! Tests "What if" and the run report that it is built on. Users rely on these results to decide whether they can take a broker down.
 
+use kafka_playground::kafka::errors::Exception;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
@@ -89,22 +90,37 @@ fn recount(lab: &Lab, began: usize, report: &ClientImpactReport, seed: u64) {
     let world = lab.world();
     let mut waits: BTreeMap<i32, Micros> = BTreeMap::new();
     let mut acknowledged: BTreeMap<i32, u64> = BTreeMap::new();
+    // The first send and the latest failure of each series of failed records.
+    let mut failing = BTreeMap::new();
     for entry in lab.all_facts().range(began..lab.fact_count_at_playhead()) {
-        let sent_at = match &entry.fact {
-            Fact::RecordAcknowledged { offset: Some(_), sent_at, record, .. } => {
+        let since = match &entry.fact {
+            Fact::RecordAcknowledged { offset: Some(_), sent_at, record, partition, .. } => {
                 *acknowledged.entry(record.producer).or_default() += 1;
-                *sent_at
+                let series = [Some(partition.clone()), None].map(|partition| failing.remove(&(entry.node, partition)));
+                series
+                    .into_iter()
+                    .flatten()
+                    .filter(|(_, failed_at)| sent_at <= failed_at)
+                    .map(|(since, _)| since)
+                    .fold(*sent_at, Micros::min)
             }
-            Fact::RecordFailed { sent_at, .. } => *sent_at,
+            Fact::RecordFailed { sent_at, partition, error, .. } if *error != Exception::TransactionAborted => {
+                let series = failing.entry((entry.node, partition.clone())).or_insert((*sent_at, entry.at));
+                *series = (series.0.min(*sent_at), entry.at);
+                series.0
+            }
             _ => continue,
         };
         let wait = waits.entry(entry.node.0).or_default();
-        *wait = (*wait).max(entry.at - sent_at.max(report.since));
+        *wait = (*wait).max(entry.at - since.max(report.since));
     }
     for client in &report.clients {
         if let ReportedClient::Producer(node) = client.client {
             let tally = &client.tally;
-            assert_eq!(tally.acknowledged, acknowledged.get(&node.0).copied().unwrap_or(0), "seed {seed}: acks of {}", client.name);
+            let acks = acknowledged.get(&node.0).copied().unwrap_or(0);
+            // The records of aborted transactions are left out.
+            let may_abort = world.producer(node).is_some_and(|producer| producer.client.config().transactional_id.is_some());
+            assert!(tally.acknowledged == acks || may_abort && tally.acknowledged < acks, "seed {seed}: acks of {}", client.name);
             let longest = tally.longest_ack_wait.as_ref().map_or(0, ClientWait::duration);
             let answered = waits.get(&node.0).copied().unwrap_or(0);
             // A record that is still pending at the end also counts as waiting.

@@ -366,7 +366,7 @@ pub fn fallback_caption(world: &World, view: &ClusterView, is_allowed: &dyn Fn(&
 /// Returns a caption about the records lost so far. Lost acknowledged records take priority over lost acks=0 records.
 pub fn loss_caption(world: &World) -> Option<Caption> {
     if let Some((partition, position)) = world.ledger.lost_after_ack().next() {
-        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.ledger.lost_after_ack().count() });
+        return Some(Caption::LostBefore { partition: partition.clone(), position, count: world.lost_records().len() });
     }
     let mut sends = world.producers().flat_map(|(node, _)| world.ledger.recent_sends(*node));
     let LedgerSend { partition, .. } = sends.find(|sent| world.is_silently_lost(sent))?;

@@ -145,8 +145,8 @@ pub fn followed_journey(world: &World, followed: &FollowedRecord) -> Option<Jour
         step => step,
     });
     let step = match sent.status {
-        SendStatus::Acknowledged(Some(position)) if world.ledger.fate(&sent.partition, position).lost => return None,
-        SendStatus::Acknowledged(position) => JourneyStep::Acknowledged { position, retried },
+        SendStatus::Acknowledged(position) if world.ledger.fate(&sent.partition, position).lost => return None,
+        SendStatus::Acknowledged(position) => JourneyStep::Acknowledged { position: Some(position), retried },
         SendStatus::Failed { error } => JourneyStep::Failed(error),
         SendStatus::NoAckRequested => flying.filter(|step| matches!(step, JourneyStep::Sending { .. })).unwrap_or(JourneyStep::Unasked),
         SendStatus::Sent { .. } | SendStatus::Appended(_) => match (flying, obstacle(world, sent, needs_all)) {

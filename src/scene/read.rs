@@ -16,7 +16,7 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{BatchKind, Topic, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{NodeId, SECOND, SortedMap};
-use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
+use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, SendStatus};
 use crate::world::{ConsumerNode, World};
 use std::rc::Rc;
 
@@ -109,7 +109,7 @@ pub fn build_cluster_view(world: &World, memory: &SceneHistory, options: &ViewOp
         outside: cards,
         more_outside: more_cards,
         links: Vec::new(),
-        health: health(&topics, &world.ledger),
+        health: health(&topics, world),
         topics,
         has_topic_picker,
     };
@@ -359,8 +359,8 @@ pub(super) fn outcome(world: &World, sent: &LedgerSend) -> OutcomeView {
             OutcomeView::Unasked { partition, offset, gone: world.is_silently_lost(sent) }
         }
         SendStatus::Acknowledged(position) => {
-            let fate = position.map(|position| ledger.fate(&partition, position)).unwrap_or_default();
-            let offset = position.map(|position| position.offset);
+            let fate = ledger.fate(&partition, *position);
+            let offset = Some(position.offset);
             match fate {
                 Fate { aborted: true, .. } => OutcomeView::Aborted { partition, offset },
                 Fate { lost: true, .. } => OutcomeView::Lost { partition, offset },
@@ -505,13 +505,13 @@ fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
     world.brokers.get(&leader)?.replicas.get(partition).map(|r| r.high_watermark)
 }
 
-fn health(topics: &[TopicColumnsView], ledger: &RecordLedger) -> HealthCounts {
+fn health(topics: &[TopicColumnsView], world: &World) -> HealthCounts {
     let count = |counter: HealthCounter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.includes(p)).count();
     HealthCounts {
         under_replicated: count(HealthCounter::UnderReplicated),
         offline: count(HealthCounter::Offline),
         under_min_isr: count(HealthCounter::UnderMinIsr),
-        lost_after_ack: ledger.lost_after_ack().count(),
+        lost_after_ack: world.lost_records().len(),
     }
 }
 

@@ -45,7 +45,7 @@ impl ImpactTracker {
 pub fn latest_outage_start(lab: &Lab) -> Option<usize> {
     let faults = lab.user_actions(lab.setup_len()).rev().skip_while(|(index, _)| *index >= lab.applied_count());
     let mut began: Option<(usize, Micros)> = None;
-    for (index, recorded) in faults.filter(|(_, recorded)| is_fault(&recorded.command)) {
+    for (index, recorded) in faults.filter(|(_, recorded)| recorded.command.is_fault()) {
         if began.is_some_and(|(_, at)| at - recorded.when.at > MAX_FAULT_INTERVAL) {
             break;
         }
@@ -59,17 +59,6 @@ pub fn describe_faults_at(lab: &Lab, first: usize) -> String {
     let commands = lab.commands().get(first..lab.applied_count()).unwrap_or_default();
     let at = commands.first().map(|recorded| recorded.when.at);
     let together = commands.iter().take_while(|recorded| Some(recorded.when.at) == at).map(|recorded| &recorded.command);
-    let faults = together.filter(|command| is_fault(command) && !matches!(***command, Command::After { .. }));
+    let faults = together.filter(|command| command.is_fault() && !matches!(***command, Command::After { .. }));
     faults.map(|command| command.to_string()).collect::<Vec<_>>().join(" · ")
-}
-
-/// Whether a command injects a fault.
-pub fn is_fault(command: &Command) -> bool {
-    use Command::{Cut, Disk, Fault, Freeze, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
-    match command {
-        Command::After { command, .. } | Command::On { command, .. } => is_fault(command),
-        Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
-        Cut { .. } | Slow { .. } | Disk { .. } | Fault { .. } => true,
-        _ => false,
-    }
 }

@@ -287,7 +287,7 @@ impl TimelineBuilder {
             Fact::RecordSent { record, .. } => {
                 self.mark(at, TimelineMark::Record { record: Some(*record), acknowledged: false, failed: false, lost: false });
             }
-            Fact::BatchSent { partition, .. } => self.batch_sent(at, (entry.node, partition.clone())),
+            Fact::BatchSent { partition, acks, .. } if *acks != 0 => self.batch_sent(at, (entry.node, partition.clone())),
             Fact::BatchAcknowledged { partition, last_offset, leader_epoch, .. } => {
                 self.batch_answered(entry.node, partition, Some(OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }));
             }

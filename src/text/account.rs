@@ -3,7 +3,7 @@
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, format_duration_us, format_list};
 use crate::sim::{Micros, SECOND};
-use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, ReportedClient};
+use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait, Finding, ReportedClient};
 
 /// The shortest client wait that is reported as a problem.
 pub const MIN_REPORTED_WAIT_DURATION: Micros = SECOND;
@@ -36,9 +36,12 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
         }
     };
     add(tally.lost > 0, true, "%0 acknowledged record|s lost", "ack를 받은 레코드 %0개 유실", &[Arg::Text(&tally.lost)]);
+    add(tally.skipped > 0, true, "%0 record|s never read", "레코드 %0개를 끝내 읽지 않음", &[Arg::Text(&tally.skipped)]);
     if let Some(wait) = significant_wait(tally.longest_ack_wait.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
-        add(true, true, "no ack for up to %0%1", "최대 %0 동안 ack 없음%1", &[Arg::Text(&lasts), Arg::Text(&at)]);
+        let args = [Arg::Text(&lasts), Arg::Text(&at)];
+        add(wait.is_ongoing, true, "still no ack after %0%1", "%0 동안 ack가 없고, 아직도 없음%1", &args);
+        add(!wait.is_ongoing, true, "no ack for up to %0%1", "최대 %0 동안 ack 없음%1", &args);
     }
     if let Some(wait) = significant_wait(tally.unread.as_ref()) {
         let (lasts, at) = (format_duration_us(lang, wait.duration()), partition_suffix(wait));
@@ -56,7 +59,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<ReportLine> {
     add(tally.given_up == 0 && !errors.is_empty(), true, "errors: %0", "오류: %0", &[Arg::Code(&errors)]);
     add(tally.stored_twice > 0, true, "%0 record|s stored twice", "레코드 %0개 중복 저장", &[Arg::Text(&tally.stored_twice)]);
     add(tally.read_twice > 0, true, "%0 record|s read twice", "레코드 %0개를 두 번 읽음", &[Arg::Text(&tally.read_twice)]);
-    let (en, ko) = ("%0 record|s read after a later one with the same key", "레코드 %0개를 키가 같은 나중 레코드보다 늦게 읽음");
+    let (en, ko) = ("%0 record|s came after a later one with the same key", "레코드 %0개가 키가 같은 나중 레코드보다 늦게 도착");
     add(tally.out_of_order > 0, true, en, ko, &[Arg::Text(&tally.out_of_order)]);
     let retried: u64 = tally.retried.values().sum();
     let (en, ko) = ("%0 record|s retried: %1", "레코드 %0개 재전송: %1");
@@ -115,6 +118,7 @@ pub(super) fn partition_line(lang: Lang, tally: &ClientStats, is_offline: bool) 
     match (tally.lost, waits) {
         (lost @ 1.., _) => impact("%0 lost", "%0개 유실", &lost.to_string(), true),
         (0, _) if is_offline => impact("offline", "오프라인", "", true),
+        (0, _) if tally.skipped > 0 => impact("%0 skipped", "%0개 건너뜀", &tally.skipped.to_string(), true),
         (0, [Some(lasts), _]) => impact("no ack %0", "ack 없음 %0", &lasts, true),
         (0, [None, Some(lasts)]) => impact("no read %0", "읽기 멈춤 %0", &lasts, true),
         _ if tally.acknowledged + tally.read == 0 => PartitionImpact::default(),
@@ -152,10 +156,20 @@ pub fn wait_explanations(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
 /// The line that says whether acknowledged records were lost.
 pub fn loss_line(lang: Lang, report: &ClientImpactReport) -> ReportLine {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
+    let missing = report.findings.count(Finding::MissingWithoutAck);
     match report.lost_count() {
         0 if !report.offline.is_empty() => {
             let args = [Arg::Code(&format_list(&report.offline))];
             let said = say(lang, "%0: no leader, so the records can't be read.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);
+            ReportLine { text: said, is_trouble: true }
+        }
+        0 if missing > 0 => {
+            let said = say(
+                lang,
+                "%0 record|s sent with `acks=0` went missing.",
+                "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다.",
+                &[Arg::Text(&missing)],
+            );
             ReportLine { text: said, is_trouble: true }
         }
         0 if acknowledged == 0 => ReportLine {

@@ -75,7 +75,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             "%0 ack 받음 (`send()` 후 %1)",
             &[Code(&format_position(partition, *offset)), Text(&format_duration_us(lang, now - sent_at))],
         ),
-        Fact::BatchSent { partition, records } => {
+        Fact::BatchSent { partition, records, .. } => {
             producer("sends %1 record|s to %0", "%0에 레코드 %1개 보냄", &[Code(partition), Text(records)])
         }
         Fact::RequestFailed { request, error: None, .. } => {
@@ -149,7 +149,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
         Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
             consumer("reads %0", "%0 읽음", &[Code(&format_offset_range(partition, *first_offset, *last_offset))])
         }
-        Fact::OffsetsSkipped { partition, from, to } => consumer(
+        Fact::OffsetsSkipped { partition, from, to, .. } => consumer(
             "skips %0: markers, or records that were aborted or compacted",
             "%0 건너뜀: 마커이거나, 중단됐거나 컴팩션으로 지워진 레코드",
             &[Code(&format_offset_range(partition, *from, *to - 1))],
@@ -210,7 +210,7 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             &[Code(group), Text(generation), Text(members)],
         ),
         Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
-        Fact::OffsetsCommitted { group, offsets } => {
+        Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets = format_list(offsets.iter().map(|(partition, offset)| format_position(partition, *offset)));
             consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }

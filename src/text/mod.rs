@@ -18,6 +18,7 @@ pub mod outside;
 pub mod promise;
 mod questions;
 pub mod rebalance;
+pub mod report;
 mod rich;
 mod runs;
 mod say;

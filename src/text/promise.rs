@@ -1,15 +1,13 @@
-//! Describes a run's promises, whether they were kept, and the errors and waits that its clients saw.
+//! Describes a promise, and the evidence for its verdict.
 
-use super::account::significant_wait;
 use super::facts::format_position;
 use super::members::describe_reread;
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us};
-use crate::lab::review::RunReview;
-use crate::sim::{EPOCH, NodeId};
-use crate::world::account::{ClientErrorCount, ClientWait, ReportedClient, WorstCase};
+use super::{Arg, Lang, Rich, format_duration_us};
+use crate::sim::NodeId;
+use crate::world::account::{Finding, ReportedClient, WorstCase};
 use crate::world::command::Promise;
-use crate::world::promise::PromiseVerdict;
+use crate::world::promise::{Outcome, PromiseVerdict};
 use std::rc::Rc;
 
 /// States a promise as a sentence.
@@ -20,6 +18,17 @@ pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
         Promise::NothingReadLost => say(lang, "No record is lost after it was read", "읽은 레코드는 유실되지 않음", &[]),
         Promise::StoredOnce => say(lang, "No record is stored twice", "레코드가 중복 저장되지 않음", &[]),
         Promise::KeyOrder => say(lang, "Records with the same key stay in order", "키가 같은 레코드의 순서가 유지됨", &[]),
+        Promise::ReadAll => say(lang, "Every group reads every record", "모든 그룹이 모든 레코드를 읽음", &[]),
+        Promise::NoAbortedRead => say(
+            lang,
+            "A `read_committed` consumer reads nothing that was aborted",
+            "`read_committed` 컨슈머는 중단된 레코드를 읽지 않음",
+            &[],
+        ),
+        Promise::EffectOnce => {
+            say(lang, "Each input of a transactional pipeline takes effect once", "트랜잭션 파이프라인의 입력은 한 번씩만 반영됨", &[])
+        }
+        Promise::WriteWithin(span) => within("Every write succeeds within %0", "모든 쓰기가 %0 안에 성공함", *span),
         Promise::ReadWithin(span) => within("No consumer lags by more than %0", "컨슈머가 %0 넘게 뒤처지지 않음", *span),
         Promise::OnlineWithin(span) => {
             within("No partition is offline for longer than %0", "파티션의 오프라인 시간이 %0|을 넘지 않음", *span)
@@ -31,135 +40,164 @@ pub fn describe_promise(lang: Lang, promise: &Promise) -> Rich {
     }
 }
 
-/// The evidence that a promise was broken or kept. `name` returns the name of a client.
+/// The evidence for a verdict. `name` returns the name of a client.
 pub fn describe_evidence(lang: Lang, verdict: &PromiseVerdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
-    let at = |case: &WorstCase| if case.offset < 0 { case.partition.to_string() } else { format_position(&case.partition, case.offset) };
-    let first = verdict.worst.as_ref().map(at).unwrap_or_default();
+    if let Promise::Answer { .. } = verdict.promise {
+        return match verdict.outcome {
+            Outcome::Kept => Rich::default(),
+            _ if verdict.answer.is_empty() => say(lang, "The output is empty.", "출력이 없습니다.", &[]),
+            _ => Rich::plain(&verdict.answer.join("\n")),
+        };
+    }
+    let place = |case: &WorstCase| match case.offset {
+        _ if case.partition.partition < 0 => lang.pick("its topic", "토픽").to_owned(),
+        ..0 => case.partition.to_string(),
+        offset => format_position(&case.partition, offset),
+    };
+    let place = verdict.worst.as_ref().map(place).unwrap_or_default();
     let lasts = format_duration_us(lang, verdict.worst.as_ref().map_or(0, WorstCase::duration));
-    let reader = match verdict.worst.as_ref().and_then(|case| case.reader.as_ref()) {
+    let client = match verdict.worst.as_ref().and_then(|case| case.client.as_ref()) {
         Some(ReportedClient::Group(group)) => group.clone(),
         Some(ReportedClient::Consumer(node) | ReportedClient::Producer(node)) => name(*node),
         None => "".into(),
     };
-    let args = [Arg::Text(&verdict.records), Arg::Code(&first), Arg::Text(&lasts), Arg::Name(&reader)];
-    let say = |en, ko| say(lang, en, ko, &args);
-    match (&verdict.promise, verdict.is_kept) {
-        (Promise::NothingLost, false) => say("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
-        (Promise::NothingLost, true) if verdict.records == 0 => say("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
-        (Promise::NothingLost, true) => say("%0 of %0 are still stored.", "%0개 모두 보존됐습니다."),
-        (Promise::NothingReadLost, false) => {
-            say("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1).")
-        }
-        (Promise::NothingReadLost, true) if verdict.records == 0 => say("No record was read.", "읽은 레코드가 없습니다."),
-        (Promise::NothingReadLost, true) => say("Every record that was read is still stored.", "읽은 레코드는 모두 보존됐습니다."),
-        (Promise::StoredOnce, false) => {
-            say("%0 record|s duplicated; the first is %1.", "레코드 %0개가 중복 저장됐습니다. 첫 레코드는 %1입니다.")
-        }
-        (Promise::StoredOnce, true) if verdict.records == 0 => {
-            say("No duplicates were found.", "중복 저장된 레코드가 발견되지 않았습니다.")
-        }
-        (Promise::StoredOnce, true) => {
-            say("%0 record|s retried, but stored only once.", "레코드 %0개를 다시 보냈지만 한 번만 저장됐습니다.")
-        }
-        (Promise::KeyOrder, false) if verdict.has_holes => say(
+    let (en, ko) = match (verdict.finding, verdict.outcome) {
+        (Some(finding), _) => finding_template(finding, verdict.worst.is_some(), verdict.worst_case_fact().is_some()),
+        (None, Outcome::Kept) => kept_template(&verdict.promise, verdict.worst.is_some()),
+        (None, _) => nothing_to_check_template(&verdict.promise),
+    };
+    let mut sentences = vec![say(lang, en, ko, &[Arg::Text(&verdict.records), Arg::Code(&place), Arg::Text(&lasts), Arg::Name(&client)])];
+    sentences.extend(verdict.again.as_ref().map(|most| describe_reread(lang, most, name)));
+    if verdict.missing_without_ack > 0 {
+        let (en, ko) = finding_template(Finding::MissingWithoutAck, false, false);
+        sentences.push(say(lang, en, ko, &[Arg::Text(&verdict.missing_without_ack)]));
+    }
+    Rich::join_sentences(sentences)
+}
+
+/// A sentence in English and Korean. `%0` is a count, `%1` a record or partition, `%2` a duration and `%3` a client.
+type Template = (&'static str, &'static str);
+
+/// `has_case` says whether a record or partition is known, and `has_fact` whether an event shows the finding.
+fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Template {
+    match finding {
+        Finding::Lost => ("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
+        Finding::LostAfterRead => ("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1)."),
+        Finding::MissingWithoutAck => ("%0 record|s sent with `acks=0` went missing.", "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다."),
+        Finding::StoredTwice => ("%0 record|s duplicated; the first is %1.", "레코드 %0개가 중복 저장됐습니다. 첫 레코드는 %1입니다."),
+        Finding::Gap => (
             "%0 record|s failed and went missing, while later ones were acknowledged. The first gap is before %1.",
             "나중 레코드는 ack를 받았는데, 그 앞의 레코드 %0개는 전송에 실패해 빠져 있습니다. 처음 누락된 위치는 %1 앞입니다.",
         ),
-        (Promise::KeyOrder, false) => {
-            say("%0 record|s arrived out of order; the first is %1.", "레코드 %0개의 순서가 뒤바뀌었습니다. 첫 레코드는 %1입니다.")
+        Finding::OutOfOrder => {
+            ("%0 record|s arrived out of order; the first is %1.", "레코드 %0개의 순서가 뒤바뀌었습니다. 첫 레코드는 %1입니다.")
         }
-        (Promise::KeyOrder, true) => say("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
-        (Promise::ReadWithin(_), false) if verdict.worst_case_fact().is_none() => {
-            say("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다.")
-        }
-        (Promise::ReadWithin(_), false) => say("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
-        (Promise::ReadWithin(_), true) if verdict.worst.is_none() => say("No consumer lagged.", "뒤처진 컨슈머가 없습니다."),
-        (Promise::ReadWithin(_), true) => say("No consumer lagged by more than %2.", "%2 넘게 뒤처진 컨슈머가 없습니다."),
-        (Promise::OnlineWithin(_), false) => say("%1 had no leader for %2.", "%1에 %2 동안 리더가 없었습니다."),
-        (Promise::OnlineWithin(_), true) if verdict.worst.is_none() => {
-            say("Every partition had a leader.", "모든 파티션에 리더가 있었습니다.")
-        }
-        (Promise::OnlineWithin(_), true) => say("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),
-        (Promise::ReadOnce, false) => {
-            let most = verdict.again.as_ref().map(|most| describe_reread(lang, most, name)).unwrap_or_default();
-            Rich::join_sentences([say("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."), most])
-        }
-        (Promise::ReadOnce, true) if verdict.records == 0 => say("No group has read anything.", "읽은 그룹이 없습니다."),
-        (Promise::ReadOnce, true) => say("%0 record|s read once.", "레코드 %0개를 한 번씩 읽었습니다."),
-        (Promise::Answer { .. }, false) if verdict.answer.is_empty() => say("The output is empty.", "출력이 없습니다."),
-        (Promise::Answer { .. }, false) => Rich::plain(&verdict.answer.join("\n")),
-        (Promise::Answer { .. }, true) => Rich::default(),
-    }
-}
-
-/// How many promises a run broke.
-pub fn broken_count_label(lang: Lang, review: &RunReview) -> String {
-    let broken = review.verdicts.iter().filter(|verdict| !verdict.is_kept).count();
-    let args = [Arg::Text(&broken), Arg::Text(&review.verdicts.len())];
-    match broken {
-        0 => say(lang, "All promises kept", "모든 조건 충족", &args).text(),
-        _ => say(lang, "%0 of %1 promises broken", "조건 %1개 중 %0개 위반", &args).text(),
-    }
-}
-
-/// Formats the whole report as text: the verdicts, then the errors and waits that clients saw. Repeating a test changes only the times in
-/// its report.
-pub fn format_report(lang: Lang, review: &RunReview, name: impl Fn(NodeId) -> Rc<str>) -> String {
-    let mut lines = vec![broken_count_label(lang, review) + "."];
-    for verdict in &review.verdicts {
-        let (promised, proof) = (describe_promise(lang, &verdict.promise).text(), describe_evidence(lang, verdict, &name).text());
-        if verdict.is_kept {
-            let sentence = if proof.is_empty() { promised } else { format!("{promised}. {proof}") };
-            lines.push(format!("  {}  {sentence}", lang.pick("kept  ", "충족")));
-            continue;
-        }
-        let at = verdict.worst_case_time().map(|at| format!(" ({})", format_clock(at - EPOCH))).unwrap_or_default();
-        lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "위반")));
-        lines.extend(proof.lines().map(|line| format!("          {line}")));
-    }
-    if !review.never_fired.is_empty() {
-        lines.push(Word::NeverSetOff.of(lang).to_owned() + ":");
-        lines.extend(review.never_fired.iter().map(|line| format!("  {line}")));
-    }
-    let errors = &review.report.errors;
-    if !errors.is_empty() {
-        lines.push(Word::ErrorsSeen.of(lang).to_owned() + ":");
-        lines.extend(errors.iter().map(|error| format!("  {}", describe_client_error(lang, error).text())));
-    }
-    lines.extend([true, false].into_iter().filter_map(|is_ack| Some(longest(lang, review, is_ack)?.text())));
-    lines.join("\n") + "\n"
-}
-
-/// Describes a client's wait. If `is_ack`, the client got no ack. Otherwise it read nothing although records were available.
-pub fn describe_stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
-    let args = [Arg::Text(&format_duration_us(lang, wait.duration()))];
-    let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
-    say(lang, en, ko, &args).text()
-}
-
-/// An error that a client received, and how often.
-pub fn describe_client_error(lang: Lang, seen: &ClientErrorCount) -> Rich {
-    say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
-}
-
-/// Describes the longest wait of any client, or returns `None` if it is too short to report. `is_ack` selects waits for an ack instead of
-/// waits to read available records.
-fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
-    let waits = review.report.top_level_clients().filter_map(|client| {
-        let is_producer = matches!(client.client, ReportedClient::Producer(_));
-        let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
-        wait.filter(|_| is_producer == is_ack).map(|wait| (client, wait))
-    });
-    let (client, wait) = waits.max_by_key(|(_, wait)| wait.duration())?;
-    let place = wait.partition.as_ref().map(|partition| format!(", {partition}")).unwrap_or_default();
-    let args = [Arg::Text(&format_duration_us(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
-    Some(match is_ack {
-        true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
-        false => say(
-            lang,
-            "Longest time without a read while records were available: %0 (%1%2)",
-            "읽을 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
-            &args,
+        Finding::Skipped | Finding::SkippedInput => (
+            "%0 record|s never read. Group %3 missed %1 first.",
+            "끝내 읽지 않은 레코드가 %0개입니다. 그룹 %3|이 처음 놓친 레코드는 %1입니다.",
         ),
-    })
+        Finding::AbortedRead => (
+            "%0 record|s read from transactions that were not committed; the first is %1.",
+            "커밋되지 않은 트랜잭션의 레코드 %0개를 읽었습니다. 첫 레코드는 %1입니다.",
+        ),
+        Finding::ReadTwice => ("%0 record|s read again.", "레코드 %0개를 다시 읽었습니다."),
+        Finding::WriteFailed if has_case => (
+            "%0 record|s failed; the first went from %3 to %1.",
+            "레코드 %0개가 전송에 실패했습니다. 첫 레코드는 %3|이 %1에 보낸 것입니다.",
+        ),
+        Finding::WriteFailed => ("%0 record|s failed.", "레코드 %0개가 전송에 실패했습니다."),
+        Finding::EffectTwice => (
+            "Group %3 processed %0 input record|s in two committed transactions, from %1 on.",
+            "그룹 %3|이 %1부터 입력 레코드 %0개를 커밋된 트랜잭션 두 개에서 처리했습니다.",
+        ),
+        Finding::NoEffect => (
+            "After an abort, group %3 committed past %1 without reading it again or sending the aborted output again.",
+            "그룹 %3|은 트랜잭션을 중단한 뒤, 입력을 다시 읽거나 중단된 출력을 다시 보내지 않고 %1 다음으로 커밋했습니다.",
+        ),
+        Finding::ReadDelay if has_fact => ("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
+        Finding::ReadDelay => ("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다."),
+        Finding::WriteDelay => ("%3 got no ack from %1 for %2.", "%3|이 %2 동안 %1에서 ack를 받지 못했습니다."),
+        Finding::Offline => ("Clients could not reach a leader of %1 for %2.", "%2 동안 클라이언트가 %1의 리더에 접근할 수 없었습니다."),
+        Finding::Unreplicated => (
+            "The run ended without a leader for %1, and some replica lacks %0 acknowledged record|s. Let it run until a leader is elected.",
+            "%1의 리더가 없는 채로 실행이 끝났고, ack를 받은 레코드 %0개가 일부 복제본에 없습니다. 리더가 선출될 때까지 실행해 보세요.",
+        ),
+        Finding::EqualContents => (
+            "The key and value of %0 record|s equal those of an earlier one, such as %1. The clients also repeat records without any failure, so these need not be duplicates. Give each record a unique value.",
+            "레코드 %0개의 키와 값이 앞선 레코드와 같습니다(예: %1). 클라이언트가 장애 없이도 같은 레코드를 보내므로 중복인지 알 수 없습니다. 레코드마다 고유한 값을 주세요.",
+        ),
+        Finding::UnknownContents => (
+            "The contents of %0 record|s were not recorded. Serve with a test command or with `--save`.",
+            "레코드 %0개의 내용이 기록되지 않았습니다. 테스트 명령이나 `--save`와 함께 실행하세요.",
+        ),
+        Finding::UncertainOrder if has_case => (
+            "%1 follows a record that was sent later, but perhaps by another producer with the same `client.id`.",
+            "%1|이 더 나중에 보낸 레코드 뒤에 저장됐지만, `client.id`가 같은 다른 프로듀서가 보낸 것일 수 있습니다.",
+        ),
+        Finding::UncertainOrder => (
+            "Requests failed, and their records can't be told apart: their contents are equal or were not recorded.",
+            "실패한 요청이 있는데, 레코드의 내용이 서로 같거나 기록되지 않아 구별할 수 없습니다.",
+        ),
+        Finding::KeyInSeveralPartitions => (
+            "%0 key|s went to several partitions, such as the key of %1. Kafka keeps the order only within a partition.",
+            "키 %0개가 여러 파티션에 저장됐습니다(예: %1의 키). Kafka는 한 파티션 안에서만 순서를 지킵니다.",
+        ),
+        Finding::SharedClientId => (
+            "Group %3 and another group read %1 with the same `client.id`, so their reads can't be told apart.",
+            "그룹 %3|과 다른 그룹이 같은 `client.id`로 %1|을 읽어, 어느 그룹이 읽었는지 구별할 수 없습니다.",
+        ),
+        Finding::Unread => (
+            "The run ended with %0 record|s still unread. Group %3 had not reached %1.",
+            "레코드 %0개를 아직 읽지 않은 채로 실행이 끝났습니다. 그룹 %3|은 %1에 이르지 못했습니다.",
+        ),
+        Finding::UncertainEffect => (
+            "Group %3 may have processed %1 twice or not at all. Its output doesn't show which.",
+            "그룹 %3|이 %1|을 두 번 처리했거나 처리하지 않았을 수 있습니다. 출력만으로는 알 수 없습니다.",
+        ),
+        Finding::StillOffline => {
+            ("%1 still had no leader when the run ended, after %2.", "실행이 끝날 때까지 %2 동안 %1에 리더가 없었습니다.")
+        }
+        Finding::HiddenWait => (
+            "%1 had no leader for %2. The cluster can't see records that waited inside an external client meanwhile.",
+            "%1에 %2 동안 리더가 없었습니다. 그동안 외부 클라이언트 안에서 기다린 레코드는 클러스터가 볼 수 없습니다.",
+        ),
+    }
+}
+
+/// `has_wait` says whether a promise about a time has a longest wait.
+fn kept_template(promise: &Promise, has_wait: bool) -> Template {
+    match promise {
+        Promise::NothingLost => ("%0 record|s acknowledged and still stored.", "ack를 받은 레코드 %0개가 모두 보존됐습니다."),
+        Promise::NothingReadLost => ("%0 record|s read and still stored.", "읽은 레코드 %0개가 모두 보존됐습니다."),
+        Promise::StoredOnce => ("%0 record|s stored, each once.", "레코드 %0개가 한 번씩 저장됐습니다."),
+        Promise::KeyOrder => ("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
+        Promise::ReadAll => ("%0 record|s read, none skipped.", "레코드 %0개를 빠짐없이 읽었습니다."),
+        Promise::NoAbortedRead => ("%0 aborted record|s stayed hidden.", "중단된 레코드 %0개가 전달되지 않았습니다."),
+        Promise::EffectOnce => {
+            ("%0 input record|s committed, each by one transaction.", "입력 레코드 %0개를 각각 트랜잭션 하나가 커밋했습니다.")
+        }
+        Promise::ReadOnce => ("%0 record|s read once.", "레코드 %0개를 한 번씩 읽었습니다."),
+        Promise::WriteWithin(_) => ("%0 record|s acknowledged, each within %2.", "레코드 %0개가 모두 %2 안에 ack를 받았습니다."),
+        Promise::ReadWithin(_) => ("%0 record|s read, each within %2.", "레코드 %0개를 모두 %2 안에 읽었습니다."),
+        Promise::OnlineWithin(_) if has_wait => ("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),
+        Promise::OnlineWithin(_) | Promise::Answer { .. } => {
+            ("%0 partition|s always had a leader.", "파티션 %0개에 항상 리더가 있었습니다.")
+        }
+    }
+}
+
+fn nothing_to_check_template(promise: &Promise) -> Template {
+    match promise {
+        Promise::NothingLost | Promise::WriteWithin(_) => ("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
+        Promise::StoredOnce | Promise::KeyOrder => ("No record is stored.", "저장된 레코드가 없습니다."),
+        Promise::NothingReadLost | Promise::ReadWithin(_) => ("No record was read.", "읽은 레코드가 없습니다."),
+        Promise::ReadAll | Promise::ReadOnce => ("No consumer group read anything.", "레코드를 읽은 컨슈머 그룹이 없습니다."),
+        Promise::NoAbortedRead => {
+            ("No `read_committed` consumer came to an aborted record.", "중단된 레코드까지 읽은 `read_committed` 컨슈머가 없습니다.")
+        }
+        Promise::EffectOnce => {
+            ("No transaction committed the offset of an input record.", "입력 레코드의 오프셋을 커밋한 트랜잭션이 없습니다.")
+        }
+        Promise::OnlineWithin(_) | Promise::Answer { .. } => ("There is no partition.", "파티션이 없습니다."),
+    }
 }

@@ -26,8 +26,8 @@ pub struct ComparedStat {
     pub is_loss: [bool; 2],
 }
 
-/// The statistics of both runs.
-pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> [ComparedStat; 6] {
+/// The statistics of both runs. Skipped and reordered records are listed only if a run has any.
+pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> Vec<ComparedStat> {
     let count = |en, ko, of: fn(&RunMetrics) -> u64| ComparedStat {
         label: lang.pick(en, ko),
         values: [a, b].map(|outcome| of(outcome).to_string()),
@@ -40,21 +40,29 @@ pub fn compared_stats(lang: Lang, [a, b]: [&RunMetrics; 2]) -> [ComparedStat; 6]
         differs: durations_differ_significantly(of(a), of(b)),
         is_loss: [false; 2],
     };
-    [
-        count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged),
-        ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) },
-        count("stored twice", "중복 저장", |outcome| outcome.stored_twice),
-        count("read twice", "중복 읽기", |outcome| outcome.read_twice),
-        time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless),
-        time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack),
-    ]
+    let skipped = ComparedStat {
+        is_loss: [a.skipped > 0, b.skipped > 0],
+        ..count("never read by a group", "그룹이 읽지 못한 레코드", |of| of.skipped)
+    };
+    let stats = [
+        Some(count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged)),
+        Some(ComparedStat { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) }),
+        (a.skipped + b.skipped > 0).then_some(skipped),
+        Some(count("stored twice", "중복 저장", |outcome| outcome.stored_twice)),
+        (a.out_of_order + b.out_of_order > 0).then(|| count("out of order", "순서 뒤바뀜", |outcome| outcome.out_of_order)),
+        Some(count("read twice", "중복 읽기", |outcome| outcome.read_twice)),
+        Some(time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless)),
+        Some(time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack)),
+    ];
+    stats.into_iter().flatten().collect()
 }
 
 /// Summarizes a run in one line. Duplicates and leaderless time are omitted if they are zero; losses are always shown.
 pub fn summarize_run(lang: Lang, outcome: &RunMetrics) -> String {
-    let [acknowledged, lost, others @ .., slowest] = compared_stats(lang, [outcome; 2]);
-    let others = others.into_iter().filter(|figure| !matches!(figure.values[0].as_str(), "0" | "–"));
-    let all = [acknowledged, lost].into_iter().chain(others).chain([slowest]);
+    let stats = compared_stats(lang, [outcome; 2]);
+    let last = stats.len() - 1;
+    let is_shown = |(index, stat): &(usize, ComparedStat)| *index < 2 || *index == last || !matches!(stat.values[0].as_str(), "0" | "–");
+    let all = stats.into_iter().enumerate().filter(is_shown).map(|(_, stat)| stat);
     all.map(|ComparedStat { label, values: [value, _], .. }| format!("{label} {value}")).collect::<Vec<_>>().join(", ")
 }
 

@@ -96,6 +96,8 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     let (lost, at) = (outcome.report.lost_count(), format_clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {
         (1.., ..) => lang.pick(", %3 acknowledged record|s would be lost.", " ack를 받은 레코드 %3개가 유실됩니다."),
+        (0, Some((_, wait)), _) if wait.is_ongoing => lang
+            .pick(", %1 would get no more acks: none came in %2.", " %1|은 더 이상 ack를 받지 못합니다. %2 동안 하나도 오지 않았습니다."),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
         (0, None, Some(_)) => lang.pick(", %1 would read nothing for %2.", " %1|은 %2 동안 아무것도 읽지 못합니다."),
         _ if is_used => lang.pick(", no client would wait more than a second.", " 1초 넘게 기다리는 클라이언트는 없습니다."),
@@ -110,7 +112,10 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     let mut because = Vec::new();
     if lost > 0 && write.is_some() {
         let args = [Arg::Name(&names[0]), Arg::Text(&lasts[0])];
-        because.push(say(lang, "%0 would get no ack for up to %1.", "%0|은 최대 %1 동안 ack를 받지 못합니다.", &args));
+        because.push(match write.is_some_and(|(_, wait)| wait.is_ongoing) {
+            true => say(lang, "%0 would get no more acks.", "%0|은 더 이상 ack를 받지 못합니다.", &args),
+            false => say(lang, "%0 would get no ack for up to %1.", "%0|은 최대 %1 동안 ack를 받지 못합니다.", &args),
+        });
     }
     if read.is_some() && (lost > 0 || write.is_some()) {
         let args = [Arg::Name(&names[1]), Arg::Text(&lasts[1])];
@@ -119,7 +124,7 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     if !outcome.report.offline.is_empty() {
         let args = [Arg::Code(&format_list(&outcome.report.offline))];
         because.push(say(lang, "%0 would be left without a leader.", "%0|은 리더가 없는 상태로 남습니다.", &args));
-    } else if lost == 0 && is_used {
+    } else if lost == 0 && outcome.report.total(|tally| tally.acknowledged) > 0 {
         because.push(say(lang, "No acknowledged record would be lost.", "ack를 받은 레코드는 유실되지 않습니다.", &[]));
     }
     if !outcome.healed && outcome.report.offline.is_empty() {

@@ -18,7 +18,9 @@ pub use serve::server::{CommandError, Server};
 use clap::{Parser, Subcommand};
 use kafka_playground::text::{Lang, help};
 use std::io::{self, BufWriter, Write};
+use std::panic;
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// See, break and understand Apache Kafka: a deterministic simulation.
 #[derive(Parser)]
@@ -29,7 +31,7 @@ struct Cli {
 }
 
 const AFTER_HELP: &str = "\
-Exit codes: 0 success; 1 an answer or a run differs, or an invariant or a promise is broken; 2 a file or line is invalid or unreadable, or a command is rejected.
+Exit codes: 0 success; 1 an answer or a run differs, an invariant is broken, or a promise is broken or not tested; 2 a file or line is invalid or unreadable, or a command is rejected.
 
 Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\ndescribe topic orders\\n' | kafka-playground run -";
 
@@ -42,7 +44,7 @@ enum Command {
     Incident(incident::IncidentArgs),
     Report(report::ReportArgs),
     Compare(compare::CompareArgs),
-    /// List the acknowledged records that a run lost, with the cause; exit with 1 if there are any
+    /// List the acknowledged records that a run lost, with the cause; exit with 1 unless the run shows that there are none
     Lost {
         /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
         file: String,
@@ -72,7 +74,14 @@ const EXIT_ERROR: u8 = 2;
 
 /// Runs the command line with the arguments of this process.
 pub fn main() -> ExitCode {
-    let mut out = BufWriter::new(io::stdout().lock());
+    static HAS_PANICKED: AtomicBool = AtomicBool::new(false);
+    // A panic ends only its own thread. The result of the other threads must not count as a success then.
+    let print_panic = panic::take_hook();
+    panic::set_hook(Box::new(move |info| {
+        HAS_PANICKED.store(true, Ordering::Relaxed);
+        print_panic(info);
+    }));
+    let mut out = BufWriter::new(IgnoreClosedPipe(io::stdout().lock()));
     let code = match Cli::parse().command {
         Command::Run(run) => run.run(&mut out),
         Command::Serve(serve) => serve.run(&mut out),
@@ -90,14 +99,26 @@ pub fn main() -> ExitCode {
             lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| EXIT_SUCCESS)
         }
     };
-    // The process that reads the output may close the pipe early (`| head`). That is not an error.
     match code.and_then(|code| out.flush().map(|()| code)) {
+        Ok(_) if HAS_PANICKED.load(Ordering::Relaxed) => ExitCode::from(EXIT_ERROR),
         Ok(code) => ExitCode::from(code),
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("kafka-playground: {error}");
             ExitCode::from(EXIT_ERROR)
         }
+    }
+}
+
+/// Discards the output once its reader has gone (`| head`), so that the command still finishes and returns its exit code.
+struct IgnoreClosedPipe<W>(W);
+
+impl<W: Write> Write for IgnoreClosedPipe<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes).or_else(|error| if error.kind() == io::ErrorKind::BrokenPipe { Ok(bytes.len()) } else { Err(error) })
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush().or_else(|error| if error.kind() == io::ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
     }
 }
 

@@ -3,27 +3,36 @@
 use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
+use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::why::{WhyTarget, cause_chain, lost_at};
 use kafka_playground::sim::EPOCH;
+use kafka_playground::text::report::{format_cause_step, format_report};
 use kafka_playground::text::{self, Lang};
+use kafka_playground::world::World;
+use kafka_playground::world::command::Promise;
 use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 
 pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
-    match Player::open(&run::read_scenario(file)?) {
-        Ok(player) => print_lost_records(&player.lab, out),
+    let lab = match Player::open(&run::read_scenario(file)?) {
+        Ok(player) => player.lab,
         Err(ScenarioError { line, cause: why }) => {
             eprintln!("{file}:{line}: {why}");
-            Ok(EXIT_ERROR)
+            return Ok(EXIT_ERROR);
         }
+    };
+    let review = RunReview::new(&[Promise::NothingLost], &lab.account_since(&World::new()), lab.world());
+    if review.report.lost.is_empty() {
+        out.write_all(format_report(Lang::En, &review, lab.world(), &[], None).as_bytes())?;
     }
+    print_lost_records(&lab, &review, out)?;
+    Ok(if review.has_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
 }
 
-/// Prints the lost records of a finished run with their causes, and returns the exit code.
-pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
-    let lost: Vec<_> = lab.world().ledger.lost_after_ack().collect();
+/// Prints the lost records of a finished run with their causes.
+pub(crate) fn print_lost_records(lab: &Lab, review: &RunReview, out: &mut impl Write) -> io::Result<()> {
     // Group adjacent records: they were usually lost together, and their causal chains differ only in the time of the write.
-    for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
+    for together in review.report.lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
         let [(partition, first), ..] = together else { continue };
         let last = together.last().map_or(first.offset, |(_, last)| last.offset);
         let at = lost_at(lab, partition, *first).map(|at| format!(" ({})", text::format_clock(at - EPOCH))).unwrap_or_default();
@@ -31,16 +40,9 @@ pub(crate) fn print_lost_records(lab: &Lab, out: &mut impl Write) -> io::Result<
             1 => writeln!(out, "{partition}@{last} was acknowledged and lost{at}:")?,
             count => writeln!(out, "{partition}@{}–{last}: {count} records were acknowledged and lost{at}. The first one:", first.offset)?,
         }
-        print_causes(lab, &WhyTarget::Record((*partition).clone(), *first), out)?;
-    }
-    Ok(if lost.is_empty() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
-}
-
-/// Prints the chain of events that led to the target `question`, one event per line.
-pub(crate) fn print_causes(lab: &Lab, question: &WhyTarget, out: &mut impl Write) -> io::Result<()> {
-    for moment in cause_chain(lab, question) {
-        let told = text::describe_cause_step(Lang::En, lab.world(), &moment);
-        writeln!(out, "  {}  {} {}", text::format_clock(moment.at - EPOCH), told.who, told.said.text())?;
+        for step in cause_chain(lab, &WhyTarget::Record(partition.clone(), *first)) {
+            writeln!(out, "  {}", format_cause_step(Lang::En, lab.world(), &step))?;
+        }
     }
     Ok(())
 }

@@ -1,26 +1,30 @@
 //! Reports which promises a run kept or broke: as text, as JUnit XML, and as a URL that opens the run at its worst violation.
 
-use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, lost, run};
+use crate::{EXIT_CHECK_FAILED, EXIT_ERROR, EXIT_SUCCESS, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::lab::{Lab, link};
+use kafka_playground::text::report::{describe_unapplied, format_report, outcome_word};
 use kafka_playground::text::{Lang, promise};
 use kafka_playground::world::World;
 use kafka_playground::world::error::ScenarioError;
+use kafka_playground::world::promise::Outcome;
 use kafka_playground::world::script::Script;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
-use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
-/// The maximum length of a printed link to a run. Many tools truncate longer URLs.
-const MAX_LINK_BYTES: usize = 8_000;
+/// A longer link to a run is written to a file instead of being printed.
+const MAX_PRINTED_LINK_BYTES: usize = 500;
 /// The size limit for replaying a scenario. The replay finds the causes and builds the link, and could take minutes for a larger scenario.
 const MAX_REPLAY_SCENARIO_BYTES: usize = 3_000_000;
 
-/// Report which promises a run kept; exit with 1 if it broke one
+/// Report which promises a run kept; exit with 1 if one is broken or was not tested
 ///
-/// Checks the promises in the scenario, or the default ones (nothing-lost, stored-once, key-order), and prints the worst result first.
+/// Checks the promises in the scenario, or the default ones (nothing-lost, key-order, read-all, no-aborted-read, effect-once), and prints the
+/// worst result first. A fault that was refused or never struck also fails the run.
 /// `kafka-playground help promise` lists all promises.
 #[derive(clap::Args)]
 pub(crate) struct ReportArgs {
@@ -34,50 +38,63 @@ pub(crate) struct ReportArgs {
 impl ReportArgs {
     pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
         let text = run::read_scenario(&self.file)?;
-        let player = match Player::open(&text) {
+        let mut player = match Player::open(&text) {
             Ok(player) => player,
             Err(ScenarioError { line, cause: why }) => {
                 eprintln!("{}:{line}: {why}", self.file);
                 return Ok(EXIT_ERROR);
             }
         };
-        let (review, world) = (player.lab.review(), player.lab.world());
-        print(&review, world, out)?;
-        print_worst_violation(&text, &review, out)?;
+        let (review, world) = (player.lab.review(), player.lab.world().clone());
+        print(&review, &world, Some(&mut player.lab), &text, None, out)?;
         if let Some(junit) = &self.junit {
-            write_junit(junit, &self.file, &review, world, None)?;
+            write_junit(junit, &self.file, &review, &world, None)?;
         }
         Ok(if review.has_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
     }
 }
 
-pub(crate) fn print(review: &RunReview, world: &World, out: &mut impl Write) -> io::Result<()> {
-    out.write_all(promise::format_report(Lang::En, review, |node| world.name(node)).as_bytes())
+/// Replays the recording of a test run, unless that would take too long.
+pub(crate) fn replay(text: &str) -> Option<Lab> {
+    (text.len() <= MAX_REPLAY_SCENARIO_BYTES).then(|| Player::open(text).ok()).flatten().map(|player| player.lab)
 }
 
-/// Prints the cause of the first broken promise, and a link that opens the run at the time of the violation. Prints nothing for very long
-/// scenarios.
-pub(crate) fn print_worst_violation(text: &str, review: &RunReview, out: &mut impl Write) -> io::Result<()> {
-    if text.len() > MAX_REPLAY_SCENARIO_BYTES {
+/// Prints the report. `lab` holds the run of the scenario `text`; it gives the causes, and for a failed run a link to the worst violation.
+pub(crate) fn print(
+    review: &RunReview,
+    world: &World,
+    lab: Option<&mut Lab>,
+    text: &str,
+    test_failure: Option<&str>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let causes = lab.as_ref().map(|lab| review.causes(lab)).unwrap_or_default();
+    out.write_all(format_report(Lang::En, review, world, &causes, test_failure).as_bytes())?;
+    if review.count(Outcome::Broken) == 0 && test_failure.is_none() {
         return Ok(());
     }
-    let Ok(mut player) = Player::open(text) else { return Ok(()) };
-    if let Some(worst) = review.first_timed_violation() {
-        if let Some(question) = review.why_target(&worst.promise, [&World::new(), player.lab.world()]) {
-            writeln!(out, "Cause of the first broken promise:")?;
-            lost::print_causes(&player.lab, &question, out)?;
-        }
-        worst.worst_case_time().into_iter().for_each(|at| player.lab.seek(at));
-    }
-    print_link_hint("To replay it", &player.lab, text, "", out)
+    let Some(lab) = lab else {
+        return writeln!(out, "The run is too long to trace its causes here. Record it with --save, and use `kafka-playground report`.");
+    };
+    review.first_timed_violation().and_then(|worst| worst.worst_case_time()).into_iter().for_each(|at| lab.seek(at));
+    print_link_hint("To replay it", lab, text, "", out)
 }
 
-/// Prints the phrase `why` followed by the link to a run, unless the link is too long. `text` is the run's scenario, and `view` is the page
-/// state that the link opens.
+/// Prints the phrase `why` followed by the link to a run, or by the name of a temporary file that holds a long link. `text` is the run's
+/// scenario, and `view` is the page state that the link opens.
 pub(crate) fn print_link_hint(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
     let title = Script::parse(text).map(|script| script.title().to_owned()).unwrap_or_default();
     let link = link::encode_link(lab, &title, view);
-    if link.len() <= MAX_LINK_BYTES { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
+    if link.len() <= MAX_PRINTED_LINK_BYTES {
+        return writeln!(out, "{why}, append this to the page's URL: #{link}");
+    }
+    let mut hasher = DefaultHasher::new();
+    link.hash(&mut hasher);
+    let file = env::temp_dir().join(format!("kafka-playground-link-{:016x}.txt", hasher.finish()));
+    match fs::write(&file, format!("#{link}\n")) {
+        Ok(()) => writeln!(out, "{why}, append the text of this file to the page's URL: {}", file.display()),
+        Err(error) => writeln!(out, "The link to this run could not be written to {}: {error}", file.display()),
+    }
 }
 
 /// Writes a JUnit XML report with one test case per promise, and one for the user's test command if `command` is given. `command` is a
@@ -87,35 +104,41 @@ pub(crate) fn write_junit(
     name: &str,
     review: &RunReview,
     world: &World,
-    command: Option<(&str, Option<String>)>,
+    command: Option<(&str, Option<&str>)>,
 ) -> io::Result<()> {
-    let case = |name: String, wrong: Option<(String, String)>| {
-        let status = wrong.map_or(TestCaseStatus::success(), |(message, details)| {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_message(message).set_type("broken").set_description(details);
-            status
-        });
+    let mut suite = TestSuite::new(name);
+    let mut add = |name: String, status: TestCaseStatus| {
         let mut case = TestCase::new(name, status);
         case.set_classname("playground");
-        case
+        suite.add_test_case(case);
     };
-    let mut suite = TestSuite::new(name);
+    let with_text = |mut status: TestCaseStatus, kind: &str, message: &str, details: &str| {
+        status.set_message(message).set_type(kind).set_description(details);
+        status
+    };
+    let failure =
+        |kind: &str, message: &str, details: &str| with_text(TestCaseStatus::non_success(NonSuccessKind::Failure), kind, message, details);
     if let Some((command, wrong)) = command {
-        suite.add_test_case(case(command.to_owned(), wrong.map(|wrong| (wrong.clone(), wrong))));
+        add(command.to_owned(), wrong.map_or(TestCaseStatus::success(), |wrong| failure("broken", wrong, wrong)));
     }
     for verdict in &review.verdicts {
-        let proof = || promise::describe_evidence(Lang::En, verdict, |node| world.name(node)).text();
-        let promised = promise::describe_promise(Lang::En, &verdict.promise).text();
-        let wrong = (!verdict.is_kept).then(|| (format!("Broken: {promised}"), proof()));
-        suite.add_test_case(case(promised, wrong));
+        let proof = promise::describe_evidence(Lang::En, verdict, |node| world.name(node)).text();
+        let (promised, kind) = (promise::describe_promise(Lang::En, &verdict.promise).text(), outcome_word(verdict.outcome).of(Lang::En));
+        let status = match verdict.outcome {
+            Outcome::Kept => TestCaseStatus::success(),
+            Outcome::Broken => failure(kind, &format!("Broken: {promised}"), &proof),
+            Outcome::NotTested if review.fails_run(verdict) => failure(kind, &format!("Not tested: {promised}"), &proof),
+            Outcome::NotTested => with_text(TestCaseStatus::skipped(), kind, &proof, &proof),
+        };
+        add(promised, status);
     }
-    for line in &review.never_fired {
-        let wrong = "This command was never triggered, so its effect was not tested.".to_owned();
-        suite.add_test_case(case(line.to_string(), Some((wrong.clone(), wrong))));
+    for (line, error) in &review.unapplied {
+        let wrong = describe_unapplied(Lang::En, line, error.as_ref()).text();
+        add(line.clone(), failure("not tested", &wrong, &wrong));
     }
     let mut report = quick_junit::Report::new("playground");
     report.add_test_suite(suite);
     // The schema that Jenkins validates against does not allow `skipped` on the root element.
-    let text = report.to_string().map_err(io::Error::other)?.replacen(r#" skipped="0""#, "", 1);
+    let text = report.to_string().map_err(io::Error::other)?.replacen(&format!(r#" skipped="{}""#, report.skipped), "", 1);
     fs::write(file, text)
 }

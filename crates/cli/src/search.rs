@@ -346,7 +346,7 @@ fn print(report: &SearchReport, json: bool, out: &mut impl Write) -> io::Result<
     if let Some(found) = &report.found {
         writeln!(out)?;
         if let Ok(player) = Player::open(&found.scenario) {
-            lost::print_lost_records(&player.lab, out)?;
+            lost::print_lost_records(&player.lab, &player.lab.review(), out)?;
         }
         writeln!(out, "\nThe scenario that replays it:\n{}", found.scenario)?;
     }

@@ -5,9 +5,11 @@ mod identity;
 use super::config::ConfigError;
 use super::errors::{ErrorCode, Exception};
 use super::fault::RequestFault;
-use super::protocol::{Api, CallError};
-use super::record::{RecordId, Topic, TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId};
+use super::protocol::{Api, CallError, Isolation};
+use super::record::{
+    BatchKind, BatchRecords, Digests, NO_PRODUCER_ID, OffsetRange, RecordBatch, RecordId, Topic, TopicPartition, is_internal,
+};
+use crate::sim::{Micros, NodeId, ShortVec};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::ops::Range;
@@ -76,10 +78,10 @@ pub enum Fact {
     // ---- producers
     /// A record was assigned a partition and is waiting to be sent.
     RecordSent { record: RecordId, partition: TopicPartition, key: Option<Rc<str>>, choice: PartitionChoice },
-    /// The leader acknowledged a record; `offset` is `None` with acks=0.
-    RecordAcknowledged { record: RecordId, partition: TopicPartition, offset: Option<i64>, sent_at: Micros },
-    /// An external client sent a batch and is waiting for the acknowledgement.
-    BatchSent { partition: TopicPartition, records: i32 },
+    /// The leader acknowledged a record; `offset` is `None` with acks=0. The record was written in `leader_epoch`.
+    RecordAcknowledged { record: RecordId, partition: TopicPartition, offset: Option<i64>, leader_epoch: i32, sent_at: Micros },
+    /// An external client sent a batch. Unless `acks` is 0, it waits for the acknowledgement. `producer_id` is -1 without idempotence.
+    BatchSent { partition: TopicPartition, records: i32, acks: i16, connection: u64, producer_id: i64, digests: Digests },
     /// An external client received the acknowledgement for a batch.
     BatchAcknowledged {
         partition: TopicPartition,
@@ -89,6 +91,7 @@ pub enum Fact {
         acks: i16,
         /// The transactional id, if the batch belongs to a transaction.
         transaction: Option<Rc<str>>,
+        digests: Digests,
     },
     /// A request of an external client failed. `error` is `None` if the client closed the connection before the response arrived.
     RequestFailed { request: Api, partition: Option<TopicPartition>, error: Option<ErrorCode> },
@@ -104,9 +107,17 @@ pub enum Fact {
     TransactionFailed { id: Rc<str>, error: Exception, fatal: bool },
     // ---- consumers
     /// A consumer received records.
-    RecordsRead { partition: TopicPartition, first_offset: i64, last_offset: i64, records: i32 },
+    RecordsRead {
+        partition: TopicPartition,
+        first_offset: i64,
+        last_offset: i64,
+        records: i32,
+        /// The records that the application got. Transaction markers and hidden aborted records lie between the ranges.
+        ranges: Rc<[OffsetRange]>,
+        isolation: Isolation,
+    },
     /// A consumer skipped offsets that have no readable record: transaction markers, aborted records, or records removed by compaction.
-    OffsetsSkipped { partition: TopicPartition, from: i64, to: i64 },
+    OffsetsSkipped { partition: TopicPartition, from: i64, to: i64, isolation: Isolation },
     /// A consumer's position was set by `auto.offset.reset`, or after it detected a truncation.
     PositionReset { partition: TopicPartition, offset: i64 },
     /// Partitions were revoked from a consumer.
@@ -140,8 +151,8 @@ pub enum Fact {
     GroupStable { group: Rc<str>, generation: i32, protocol: Rc<str>, members: i32 },
     /// A group became empty because its last member left.
     GroupEmpty { group: Rc<str> },
-    /// Offsets were committed.
-    OffsetsCommitted { group: Rc<str>, offsets: Vec<(TopicPartition, i64)> },
+    /// Offsets were committed. `producer_id` is set if a transaction of that producer committed them.
+    OffsetsCommitted { group: Rc<str>, offsets: Vec<(TopicPartition, i64)>, producer_id: Option<i64> },
     // ---- transaction coordinators
     /// Partitions were added to a transaction. `began` is true if this started the transaction.
     TransactionExtended { id: Rc<str>, partitions: Vec<TopicPartition>, began: bool },
@@ -167,9 +178,13 @@ pub enum Fact {
         leader_epoch: i32,
         records: Rc<[RecordId]>,
         client: Option<NodeId>,
+        /// The producer id if the batch belongs to a transaction, and otherwise -1.
+        transactional_producer_id: i64,
+        /// A simulated client's batch has digests only if it belongs to a transaction.
+        digests: Digests,
     },
     /// A leader appended the marker that ends a transaction.
-    MarkerAppended { partition: TopicPartition, offset: i64, leader_epoch: i32, commit: bool },
+    MarkerAppended { partition: TopicPartition, offset: i64, leader_epoch: i32, commit: bool, producer_id: i64 },
     /// A leader detected a duplicate batch and returned the offsets of the original.
     DuplicateFound { partition: TopicPartition, base_offset: i64 },
     /// A leader refused a batch.
@@ -322,6 +337,27 @@ pub enum FactKind {
 }
 
 impl Fact {
+    /// The fact that a leader appended `batch`, which has its offsets. `sender` is `None` if the broker wrote the batch itself.
+    pub fn appended(partition: &TopicPartition, batch: &RecordBatch, sender: Option<NodeId>) -> Fact {
+        let RecordBatch { base_offset, last_offset, leader_epoch, producer_id, kind, .. } = *batch;
+        let partition = partition.clone();
+        if let BatchKind::Commit | BatchKind::Abort = kind {
+            return Fact::MarkerAppended { partition, offset: base_offset, leader_epoch, commit: kind == BatchKind::Commit, producer_id };
+        }
+        let ids: ShortVec<_> = batch.records.simulated().iter().filter_map(|(_, record)| record.id).collect();
+        let (is_external, is_transactional) = (matches!(batch.records, BatchRecords::Raw(_)), kind == BatchKind::Transactional);
+        Fact::Appended {
+            partition,
+            base_offset,
+            last_offset,
+            leader_epoch,
+            records: ids[..].into(),
+            client: sender.filter(|_| is_external),
+            transactional_producer_id: if is_transactional { producer_id } else { NO_PRODUCER_ID },
+            digests: if is_external || is_transactional { batch.digests() } else { None },
+        }
+    }
+
     /// The entity that the fact is about, or `None` if the fact is about the reporting node itself.
     pub fn subject(&self) -> Option<FactSubject<'_>> {
         self.subject_and_kind().0
@@ -377,7 +413,7 @@ impl Fact {
             Fact::FetchIgnored { partition, base_offset: first, last_offset: last, .. } => {
                 (Some(FactSubject::Records(partition, *first..last + 1)), FactKind::Detail)
             }
-            Fact::HighWatermarkLearned { partition, from, to } | Fact::OffsetsSkipped { partition, from, to } => {
+            Fact::HighWatermarkLearned { partition, from, to } | Fact::OffsetsSkipped { partition, from, to, .. } => {
                 (Some(FactSubject::Records(partition, *from..*to)), FactKind::Detail)
             }
             Fact::RecordsRemoved { partition, from, to, .. } => (Some(FactSubject::Records(partition, *from..*to)), FactKind::Cluster),

@@ -140,7 +140,13 @@ impl ProducerHarness {
     fn acknowledge(&mut self, call: (CallId, NodeId, Rc<Request>), base_offset: i64) {
         let results = batches(&call.2)
             .iter()
-            .map(|(p, _)| ProducedPartition { partition: p.clone(), error: ErrorCode::None, base_offset, current_leader: None })
+            .map(|(p, _)| ProducedPartition {
+                partition: p.clone(),
+                error: ErrorCode::None,
+                base_offset,
+                leader_epoch: 0,
+                current_leader: None,
+            })
             .collect();
         self.reply(call, Ok(Response::Produce(results)));
     }

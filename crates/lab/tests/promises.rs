@@ -2,11 +2,12 @@
 //! positives or false negatives.
 
 use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
-use kafka_lab::kafka::protocol::Request;
+use kafka_lab::kafka::protocol::{FetchRequest, Request};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::review::RunReview;
 use kafka_lab::sim::{MILLISECOND, SECOND};
-use kafka_lab::world::account::ReportedClient;
+use kafka_lab::world::account::{Finding, ReportedClient};
+use kafka_lab::world::promise::Outcome::{Broken, Kept, NotTested};
 use kafka_lab::world::promise::PromiseVerdict;
 
 /// Runs a scenario and evaluates its promises.
@@ -34,10 +35,10 @@ fn acknowledged_records_that_are_lost_break_a_promise() {
     };
     let broken = verdict_for("nothing-lost", &scenario("1"));
     let worst = broken.worst.as_ref().expect("a record");
-    assert_eq!((broken.is_kept, broken.records, worst.offset), (false, 2, 1), "{broken:?}");
+    assert_eq!((broken.outcome, broken.records, worst.offset), (Broken, 2, 1), "{broken:?}");
     assert!(broken.worst_case_fact().is_some());
     let kept = verdict_for("nothing-lost", &scenario("all"));
-    assert_eq!((kept.is_kept, kept.records, kept.worst), (true, 3, None));
+    assert_eq!((kept.outcome, kept.records, kept.worst), (Kept, 3, None));
 }
 
 #[test]
@@ -51,10 +52,10 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
         )
     };
     let broken = verdict_for("stored-once", &scenario("false"));
-    assert!(!broken.is_kept && broken.records > 0, "{broken:?}");
+    assert!(broken.outcome == Broken && broken.records > 0, "{broken:?}");
     assert!(broken.worst.as_ref().is_some_and(|worst| worst.offset > 1) && broken.worst_case_fact().is_some(), "{broken:?}");
     let kept = verdict_for("stored-once", &scenario("true"));
-    assert!(kept.is_kept && kept.records > 0, "it was sent again, and stored once: {kept:?}");
+    assert!(kept.outcome == Kept && kept.records > 0, "it was sent again, and stored once: {kept:?}");
 }
 
 #[test]
@@ -70,8 +71,8 @@ fn reordered_records_of_a_key_break_a_promise() {
         )
     };
     let (broken, kept) = (verdict_for("key-order", &scenario(5)), verdict_for("key-order", &scenario(1)));
-    assert!(!broken.is_kept && broken.worst_case_time().is_some(), "{broken:?}");
-    assert!(kept.is_kept, "{kept:?}");
+    assert!(broken.outcome == Broken && broken.worst_case_time().is_some(), "{broken:?}");
+    assert!(kept.outcome == Kept, "{kept:?}");
 }
 
 #[test]
@@ -87,11 +88,11 @@ fn a_failed_record_followed_by_a_stored_one_leaves_a_gap() {
     };
     let refused = "error NOT_ENOUGH_REPLICAS";
     let broken = verdict_for("key-order", &scenario(refused, "apple", "10ms"));
-    assert!(!broken.is_kept && broken.has_holes && broken.worst_case_fact().is_some(), "{broken:?}");
+    assert!(broken.outcome == Broken && broken.finding == Some(Finding::Gap) && broken.worst_case_fact().is_some(), "{broken:?}");
     assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
-    assert!(verdict_for("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
-    assert!(verdict_for("key-order", &scenario(refused, "apple", "1s")).is_kept, "the failure was reported before the next send");
-    assert!(verdict_for("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
+    assert!(verdict_for("key-order", &scenario(refused, "lemon", "10ms")).outcome == Kept, "it is another key");
+    assert!(verdict_for("key-order", &scenario(refused, "apple", "1s")).outcome == Kept, "the failure was reported before the next send");
+    assert!(verdict_for("key-order", &scenario("lose response", "apple", "10ms")).outcome == Kept, "it was stored");
 }
 
 #[test]
@@ -105,9 +106,9 @@ fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
         )
     };
     let broken = verdict_for("nothing-read-lost", &scenario(true));
-    assert!(!broken.is_kept && broken.records == 1 && broken.worst_case_fact().is_some(), "{broken:?}");
-    assert!(verdict_for("nothing-lost", &scenario(true)).is_kept);
-    assert!(verdict_for("nothing-read-lost", &scenario(false)).is_kept);
+    assert!(broken.outcome == Broken && broken.records == 1 && broken.worst_case_fact().is_some(), "{broken:?}");
+    assert_eq!(verdict_for("nothing-lost", &scenario(true)).outcome, NotTested, "nothing was acknowledged");
+    assert!(verdict_for("nothing-read-lost", &scenario(false)).outcome != Broken);
 }
 
 #[test]
@@ -117,17 +118,17 @@ fn records_have_to_be_read_in_time() {
          consumer c2 topics=orders group=g\nwait 8s\nrate p1 orders 5/s key=a,b,c,d\nwait 5s\ncut 1 c2\ncut 2 c2\ncut 3 c2\nwait 70s\n";
     let broken = verdict_for("read-within 20s", scenario);
     let worst = broken.worst.clone().expect("the longest wait");
-    assert!(!broken.is_kept && (40..60).contains(&(worst.duration() / SECOND)), "{broken:?}");
-    assert_eq!(worst.reader, Some(ReportedClient::Group("g".into())));
+    assert!(broken.outcome == Broken && (40..60).contains(&(worst.duration() / SECOND)), "{broken:?}");
+    assert_eq!(worst.client, Some(ReportedClient::Group("g".into())));
     assert!(worst.from < worst.at() && worst.at() < worst.to, "while it waits");
-    assert!(verdict_for("read-within 60s", scenario).is_kept);
+    assert!(verdict_for("read-within 60s", scenario).outcome == Kept);
     // Records that are still unread at the end of the run count as late.
     let frozen = scenario.replace("wait 70s\n", "freeze c1\nfreeze c2\nwait 30s\n");
-    assert!(!verdict_for("read-within 20s", &frozen).is_kept);
+    assert!(verdict_for("read-within 20s", &frozen).outcome == Broken);
     // A group that has read everything and then closes is not expected to read later records.
     let closed =
         scenario.replace("cut 1 c2\ncut 2 c2\ncut 3 c2\n", "rate p1 off\nwait 2s\nclose c1\nclose c2\nwait 1s\nrate p1 orders 5/s\n");
-    assert!(verdict_for("read-within 20s", &closed).is_kept);
+    assert!(verdict_for("read-within 20s", &closed).outcome == Kept);
 }
 
 #[test]
@@ -135,10 +136,13 @@ fn partitions_have_to_be_back_in_time() {
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1\nwait 3s\nkill 1\nwait 30s\nstart 1\nwait 10s";
     let broken = verdict_for("online-within 10s", scenario);
     let worst = broken.worst.clone().expect("the time without a leader");
-    // The controller notices after nine seconds.
-    assert!(!broken.is_kept && (15..30).contains(&(worst.duration() / SECOND)), "{broken:?}");
-    assert!(verdict_for("online-within 30s", scenario).is_kept);
-    assert!(!verdict_for("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "the partition still has no leader at the end");
+    // Clients have no leader from the crash on, although the controller notices only after nine seconds.
+    assert!(broken.outcome == Broken && (30..35).contains(&(worst.duration() / SECOND)), "{broken:?}");
+    assert!(verdict_for("online-within 35s", scenario).outcome == Kept);
+    assert!(
+        verdict_for("online-within 10s", &scenario.replace("start 1\n", "")).outcome == Broken,
+        "the partition still has no leader at the end"
+    );
 }
 
 #[test]
@@ -149,8 +153,8 @@ fn work_that_is_done_twice_breaks_a_promise() {
          wait 8s\nproduce p1 orders value=a count=3\nwait 1s\nkill c1\nconsumer c2 topics=orders group=g auto.offset.reset=earliest\nwait 20s";
     let broken = verdict_for("read-once", scenario);
     let again = broken.again.clone().expect("the records that were read again");
-    assert_eq!((broken.is_kept, broken.records, again.first, again.last), (false, 3, 0, 2), "{broken:?}");
-    assert!(verdict_for("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).is_kept);
+    assert_eq!((broken.outcome, broken.records, again.first, again.last), (Broken, 3, 0, 2), "{broken:?}");
+    assert!(verdict_for("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).outcome == Kept);
 }
 
 #[test]
@@ -158,16 +162,16 @@ fn a_promise_can_match_the_output_of_a_command() {
     // Why: users must be able to express application-specific guarantees in the scenario language.
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3/2,3,1\nwait 1s";
     let promise = r#"describe topic orders answer="orders-0 leader=1 * isr=1,2,3\norders-1 * isr=1,2,3""#;
-    assert!(verdict_for(promise, scenario).is_kept);
+    assert!(verdict_for(promise, scenario).outcome == Kept);
     let broken = verdict_for(promise, &format!("{scenario}\nkill 3\nwait 15s"));
-    assert!(!broken.is_kept && broken.answer.len() == 2, "{broken:?}");
+    assert!(broken.outcome == Broken && broken.answer.len() == 2, "{broken:?}");
 }
 
 #[test]
 fn a_run_without_promises_gets_the_default_promises() {
     let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a");
     let promises: Vec<String> = review.verdicts.iter().map(|verdict| verdict.promise.to_string()).collect();
-    assert_eq!(promises, ["promise nothing-lost", "promise stored-once", "promise key-order"]);
+    assert_eq!(promises, ["promise nothing-lost", "promise key-order"], "the others have nothing to check");
     assert!(review.has_passed());
 }
 
@@ -183,8 +187,7 @@ fn produce_with_timestamp(server: &TestServer, records: &[&str], milliseconds: i
 
 #[test]
 fn duplicates_from_stock_clients_are_detected() {
-    // Why: a batch has no retry flag, and a recording has no record bytes to compare, so duplicates must be detected from the batch
-    // headers.
+    // Why: a batch has no retry flag, so duplicates must be detected from the records' contents.
     let mut server = TestServer::new();
     server.connect(1, "checkout", 1);
     let (first, second, third) = (
@@ -204,12 +207,10 @@ fn duplicates_from_stock_clients_are_detected() {
     server.run(SECOND);
     server.request(2, 2, third);
     server.run(SECOND);
-    let (live, opened) = (server.world.ledger.extra_copies().count(), server.open_recording());
-    assert_eq!((live, opened.world().ledger.extra_copies().count()), (1, 1), "the recording says the same");
-    let review = opened.review();
-    let broken: Vec<String> =
-        review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();
-    assert_eq!(broken, ["promise stored-once"]);
+    let review = server.open_recording().review();
+    let harm: Vec<_> = review.other_harm.iter().map(|verdict| (verdict.promise.to_string(), verdict.records)).collect();
+    assert_eq!(harm, [("promise stored-once".to_owned(), 1)]);
+    assert!(review.has_passed(), "an at-least-once application may store a record twice");
     assert_eq!(review.report.total(|tally| tally.acknowledged), 2, "the other records were never acknowledged");
 }
 
@@ -247,22 +248,31 @@ fn equal_batches_in_the_same_millisecond_are_not_duplicates() {
     }
     server.run(SECOND);
     assert!(server.open_recording().review().has_passed());
+    server.apply_line("promise stored-once");
+    let verdict = server.open_recording().review().verdicts.remove(0);
+    assert_eq!((verdict.outcome, verdict.finding), (NotTested, Some(Finding::EqualContents)));
 }
 
 #[test]
 fn a_stock_consumer_that_stops_fetching_is_detected() {
-    // Why: a worker that hangs before its first record reports no error, so the promise must detect the hang.
-    let mut server = TestServer::new();
-    server.apply_line("promise read-within 5s");
-    server.connect(1, "worker", 1);
-    server.request(1, 1, fetch(&server, 0));
-    server.run(SECOND);
-    server.connect(2, "checkout", 1);
-    server.request(2, 1, produce(-1, &["a"]));
-    server.run(3 * SECOND);
-    assert!(server.open_recording().review().has_passed());
-    server.run(17 * SECOND);
-    let review = server.open_recording().review();
-    let worst = review.first_timed_violation().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");
-    assert_eq!((worst.offset, worst.duration() / SECOND), (0, 20), "{review:?}");
+    // Why: a worker that hangs reports no error, so the promise must detect the hang. But a consumer without a group that has read
+    // everything may simply be done, like the restore consumer of Kafka Streams.
+    let verdict = |max_bytes: i32| {
+        let mut server = TestServer::new();
+        server.apply_line("promise read-within 5s");
+        server.connect(1, "worker", 1);
+        server.connect(2, "checkout", 1);
+        server.request(2, 1, produce(-1, &["a"]));
+        server.request(2, 2, produce(-1, &["b"]));
+        server.run(SECOND);
+        let Request::Fetch(first) = fetch(&server, 0) else { panic!("not a fetch") };
+        server.request(1, 1, Request::Fetch(FetchRequest { partition_max_bytes: max_bytes, ..first }));
+        server.run(SECOND);
+        server.request(2, 3, produce(-1, &["c"]));
+        server.run(19 * SECOND);
+        server.open_recording().review().verdicts.remove(0)
+    };
+    let hung = verdict(1);
+    assert_eq!((hung.outcome, hung.worst.map(|worst| (worst.offset, worst.duration() / SECOND))), (Broken, Some((1, 20))));
+    assert_eq!(verdict(1 << 20).outcome, Kept);
 }

@@ -4,7 +4,7 @@ use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, aria_bool, icon, rich_with_tooltips};
 use kafka_playground::scene::view::{ClusterView, HealthCounter, HealthCounts};
 use kafka_playground::text::{Rich, Word, format_ids};
-use kafka_playground::world::fate::RecordLedger;
+use kafka_playground::world::World;
 use yew::prelude::*;
 
 const MAX_ENTRIES: usize = 200;
@@ -40,7 +40,7 @@ pub(crate) fn health_counters(ui: &Ui, health: Option<HealthCounts>, page: RailP
 }
 
 /// Renders the partitions or records that a counter counts.
-pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
+pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterView, world: &World) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
@@ -54,7 +54,7 @@ pub(crate) fn counter_list(ui: &Ui, counter: HealthCounter, cluster: &ClusterVie
         let isr = format!("ISR {} / {}", format_ids(&partition.isr), format_ids(&partition.replicas));
         entry(Selected::Partition(partition.partition.clone()), partition.partition.to_string(), isr)
     });
-    let records = ledger.lost_after_ack().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
+    let records = world.lost_records().into_iter().filter(|_| counter == HealthCounter::LostAfterAck).map(|(partition, position)| {
         let epoch = format!("{} {}", ui.translate(Word::LeaderEpoch), position.epoch);
         entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
     });

@@ -10,7 +10,7 @@ use crate::app::session::runs::view::CopiedText;
 use crate::app::ui::{Ui, format_run_time};
 use js_sys::Date;
 use kafka_playground::lab::link;
-use kafka_playground::text::{self, Lang, Word, promise};
+use kafka_playground::text::{self, Lang, Word, report};
 use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::script::Script;
 use std::rc::Rc;
@@ -98,7 +98,8 @@ pub(crate) fn text_to_share(session: &Session, what: ShareFormat, lang: Lang) ->
     match what {
         ShareFormat::Report => {
             let lab = &session.player.lab;
-            promise::format_report(lang, &lab.review(), |node| lab.world().name(node))
+            let review = lab.review();
+            report::format_report(lang, &review, lab.world(), &review.causes(lab), None)
         }
         ShareFormat::Link => address(&link),
         ShareFormat::EmbedHtml => format!("<iframe width=\"1280\" height=\"720\" src=\"{}?embed#{link}\"></iframe>", page()),

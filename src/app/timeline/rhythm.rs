@@ -5,7 +5,7 @@ use super::read::{Interval, X};
 use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::timeline::{TIMELINE_WIDTH, TimeAxis};
 use kafka_playground::text::Lang;
-use kafka_playground::text::promise::describe_stall;
+use kafka_playground::text::report::describe_stall;
 use kafka_playground::world::account::{ActivityTimeline, ClientImpactReport, ClientWait};
 use yew::prelude::*;
 

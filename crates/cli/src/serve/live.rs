@@ -208,6 +208,10 @@ impl LiveCluster {
                     }
                     ServerInput::SnapshotEncoded { start, world } => self.recording.add_snapshot(start, &world),
                     ServerInput::TestExited(status) => {
+                        // A fault that strikes after the test has ended tests nothing.
+                        if self.world.unapplied_commands().next().is_some() {
+                            _ = self.apply(&Command::Off(None));
+                        }
                         let now = self.world.now;
                         self.test.iter_mut().for_each(|test| test.on_exit(status, now));
                     }
@@ -259,9 +263,10 @@ impl LiveCluster {
 
     /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
     fn finish_test_if_done(&mut self) -> bool {
-        let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline().map(|at| (test, at))) else { return false };
+        let now = self.world.now;
+        let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline(now).map(|at| (test, at))) else { return false };
         // With no clients connected, the simulation need not follow real time, so fast-forward to the deadline.
-        while self.connections.is_empty() && !test.is_settled() && self.world.now < deadline {
+        while self.connections.is_empty() && !test.is_settled(self.world.now) && self.world.now < deadline {
             match self.world.next_at().filter(|next| *next <= deadline) {
                 Some(_) => _ = self.world.step(),
                 None => self.world.idle_to(deadline),
@@ -269,7 +274,7 @@ impl LiveCluster {
             let facts = self.world.drain_facts();
             test.on_facts(&self.world, &facts);
         }
-        self.world.now >= deadline || (self.connections.is_empty() && test.is_settled())
+        self.world.now >= deadline || (self.connections.is_empty() && test.is_settled(self.world.now))
     }
 
     /// Returns the simulation time that corresponds to the wall clock. The cluster catches up after the machine has slept, and pauses only
@@ -303,7 +308,15 @@ impl LiveCluster {
             return self.close(connection);
         }
         let Some(context) = open.context(&self.world, &self.ports, &self.release, &header) else { return };
-        let RequestPlan { requests, build_response: answer, closes } = api::plan_request(request, &context);
+        let RequestPlan { mut requests, build_response: answer, closes } = api::plan_request(request, &context);
+        // Only a report needs the digests, so plain serving does not pay for them.
+        if self.test.is_some() || self.recording.is_saved() {
+            for request in &mut requests {
+                if let protocol::Request::Produce { batches, .. } = request {
+                    batches.iter_mut().for_each(|(_, batch)| batch.add_digests());
+                }
+            }
+        }
         let requests: Vec<_> = requests.into_iter().map(Rc::new).collect();
         if let Some(answer) = answer {
             open.waiting.push_back(PendingRequest { header, place, requests: requests.clone(), responses: Vec::new(), answer });
@@ -404,6 +417,7 @@ impl LiveCluster {
             Ok(ParsedInput::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
             Err(error) => Err(error),
         };
+        let may_be_fault = command.as_ref().map_or(true, Command::is_fault);
         match command.and_then(|command| Ok((self.apply(&command)?, command))) {
             Ok((id, command)) => {
                 if matches!((&asker, command), (CommandOrigin::Stdin, Command::Wait { .. } | Command::WaitOn(_))) {
@@ -411,7 +425,10 @@ impl LiveCluster {
                 }
                 self.commands.push((id, asker));
             }
-            Err(error) => self.send_answer(asker, Err(error.to_string())),
+            Err(error) => {
+                self.test.iter_mut().filter(|_| may_be_fault).for_each(|test| test.on_refused(line, &error));
+                self.send_answer(asker, Err(error.to_string()));
+            }
         }
     }
 
@@ -462,7 +479,7 @@ impl LiveCluster {
     /// Prints the summary of connections, requests and records.
     pub(super) fn print_summary(&self, out: &mut impl Write) -> io::Result<()> {
         let ServerStats { connections, requests, records, longest_wait } = &self.stats;
-        let (lost, wait) = (self.world.ledger.lost_after_ack().count(), longest_wait.as_millis());
+        let (lost, wait) = (self.world.lost_records().len(), longest_wait.as_millis());
         writeln!(out, "{connections} connections and {requests} requests. The longest wait was {wait} ms.")?;
         writeln!(out, "{records} records written. {lost} acknowledged records lost.")
     }

@@ -45,7 +45,7 @@ const DEFAULT_LATENCY: Micros = 200;
 ///
 /// With a test command after `--`, such as `kafka-playground serve faults.txt -- pytest tests/`, the cluster runs until that command exits. The
 /// command gets the broker addresses in BOOTSTRAP_SERVERS. A report then shows which promises the run kept (`kafka-playground help promise`). The
-/// exit code is 1 if a promise is broken or the command failed. Inject faults from FILE (`after 10s kill 1`), or from the test: `curl -d
+/// exit code is 1 if the command failed, a promise is broken or was not tested, or a fault never struck. Inject faults from FILE (`after 10s kill 1`), or from the test: `curl -d
 /// 'kill 1' $PLAYGROUND_URL/command`.
 #[derive(clap::Args)]
 pub(crate) struct ServeArgs {

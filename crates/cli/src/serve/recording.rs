@@ -88,6 +88,11 @@ impl Recording {
         Ok((path.to_owned(), file))
     }
 
+    /// Whether the recording is written to a file.
+    pub(super) fn is_saved(&self) -> bool {
+        self.file.is_some()
+    }
+
     pub(super) fn append_line(&mut self, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');

@@ -9,6 +9,7 @@ use kafka_playground::text::{Lang, format_duration_us};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientAccounting;
 use kafka_playground::world::command::Promise;
+use kafka_playground::world::error::LineError;
 use kafka_playground::world::trace::TraceEntry;
 use std::io::{self, Write};
 use std::path::Path;
@@ -26,6 +27,8 @@ pub(super) struct TestCommandRun {
     status: Option<ExitStatus>,
     promises: Vec<Promise>,
     account: ClientAccounting,
+    /// The faults and unreadable lines that the test sent and the cluster refused. A test may ignore the HTTP status.
+    refused: Vec<(String, Option<LineError>)>,
     /// The time at which the test command exited, or `None` while it is running.
     ended_at: Option<Micros>,
 }
@@ -51,7 +54,7 @@ impl TestCommandRun {
             _ = inputs.send(ServerInput::TestExited(status.ok()));
         });
         let (promises, account) = (promises(lab.commands()), lab.account_since(&World::new()));
-        Ok(TestCommandRun { command: command.join(" "), status: None, promises, account, ended_at: None })
+        Ok(TestCommandRun { command: command.join(" "), status: None, promises, account, refused: Vec::new(), ended_at: None })
     }
 
     pub(super) fn on_facts(&mut self, world: &World, facts: &[TraceEntry]) {
@@ -63,29 +66,40 @@ impl TestCommandRun {
         self.promises.push(promise.clone());
     }
 
+    /// Records a line of the test that should have injected a fault.
+    pub(super) fn on_refused(&mut self, line: &str, error: &LineError) {
+        self.refused.push((line.to_owned(), Some(error.clone())));
+    }
+
+    /// The promises that the report will check.
+    fn checked_promises(&self) -> &[Promise] {
+        if self.promises.is_empty() { &Promise::DEFAULTS } else { &self.promises }
+    }
+
     /// Records that the command has exited.
     pub(super) fn on_exit(&mut self, status: Option<ExitStatus>, now: Micros) {
         (self.status, self.ended_at) = (status, Some(now));
         let patience = self.settle_timeout();
-        if !self.is_settled() && patience > DISCONNECT_DELAY {
+        if !self.is_settled(now) && patience > DISCONNECT_DELAY {
             eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", format_duration_us(Lang::En, patience));
         }
     }
 
     fn settle_timeout(&self) -> Micros {
-        self.promises.iter().map(Promise::required_wait).max().unwrap_or(0).max(DISCONNECT_DELAY)
+        self.checked_promises().iter().map(Promise::required_wait).max().unwrap_or(0).max(DISCONNECT_DELAY)
     }
 
     /// The latest time at which the run ends, or `None` while the command is running.
-    pub(super) fn deadline(&self) -> Option<Micros> {
-        self.ended_at.map(|at| at + self.settle_timeout())
+    pub(super) fn deadline(&self, now: Micros) -> Option<Micros> {
+        self.ended_at.map(|at| at + if self.is_settled(now) { DISCONNECT_DELAY } else { self.settle_timeout() })
     }
 
     /// Whether every promise's verdict is final, so that running longer cannot change it.
-    pub(super) fn is_settled(&self) -> bool {
-        self.promises.iter().all(|promise| match promise {
+    pub(super) fn is_settled(&self, now: Micros) -> bool {
+        self.checked_promises().iter().all(|promise| match promise {
             Promise::ReadWithin(_) => !self.account.has_unread(),
-            Promise::OnlineWithin(_) => !self.account.has_offline(),
+            Promise::WriteWithin(_) => !self.account.has_unacknowledged(),
+            Promise::OnlineWithin(_) | Promise::NothingLost | Promise::NothingReadLost => !self.account.has_offline(now),
             Promise::Answer { .. } => false,
             _ => true,
         })
@@ -102,20 +116,18 @@ impl TestCommandRun {
 
     /// Prints the report on the test run, and returns the exit code. `run` is the recording of the whole run, as scenario text.
     pub(super) fn print_report(&self, world: &World, run: &str, name: &str, junit: Option<&Path>, out: &mut impl Write) -> io::Result<u8> {
-        let review = RunReview::new(&self.promises, &self.account, world);
+        let mut review = RunReview::new(&self.promises, &self.account, world);
+        review.unapplied.extend(self.refused.iter().cloned());
         let wrong = match self.status {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
             None => Some("The command did not finish".to_owned()),
         };
-        if let Some(wrong) = &wrong {
-            writeln!(out, "{wrong}.")?;
-        }
-        report::print(&review, world, out)?;
-        report::print_worst_violation(run, &review, out)?;
+        let has_failed = wrong.is_some() || !review.has_passed();
+        report::print(&review, world, has_failed.then(|| report::replay(run)).flatten().as_mut(), run, wrong.as_deref(), out)?;
         if let Some(file) = junit {
-            report::write_junit(file, name, &review, world, Some((&self.command, wrong.clone())))?;
+            report::write_junit(file, name, &review, world, Some((&self.command, wrong.as_deref())))?;
         }
-        Ok(if wrong.is_none() && review.has_passed() { EXIT_SUCCESS } else { EXIT_CHECK_FAILED })
+        Ok(if has_failed { EXIT_CHECK_FAILED } else { EXIT_SUCCESS })
     }
 }

@@ -46,16 +46,17 @@ fn code(arguments: &[&str]) -> Option<i32> {
 
 #[test]
 fn the_exit_code_reflects_the_test_command_and_the_promises() {
-    // Why: a CI build checks only the exit code.
-    assert_eq!([code(&["true"]), code(&["false"]), code(&["no-such-program"])], [Some(0), Some(1), Some(2)]);
+    // Why: a CI build checks only the exit code. A command that never reaches the cluster has tested nothing.
+    assert_eq!([code(&["true"]), code(&["false"]), code(&["no-such-program"])], [Some(1), Some(1), Some(2)]);
 }
 
 #[test]
 fn a_fault_that_is_never_triggered_fails_the_run() {
     // Why: with a misspelled name in its scenario, a test injects no fault and would pass without proving anything.
-    let run = test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |_| {});
+    let run =
+        test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |address| _ = metadata(address));
     assert_eq!(run.code, Some(1), "{}", run.said);
-    assert!(run.said.contains("Never triggered, so not tested:\n  on Produce order nth=40 kill 1\n"), "{}", run.said);
+    assert!(run.said.contains("Faults that never struck:\n  on Produce order nth=40 kill 1 was never triggered.\n"), "{}", run.said);
     assert!(run.junit.contains(r#"failures="1""#), "{}", run.junit);
 }
 
@@ -84,7 +85,7 @@ on Produce orders-0 nth=2 lose response\n";
         lines.map(timeless).collect::<Vec<_>>()
     };
     assert_eq!(timeless(&first.said), timeless(&second.said));
-    assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN  No record is stored twice (0:"), "{}", first.said);
+    assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN      No record is stored twice (0:"), "{}", first.said);
     assert!(first.said.contains("1 record duplicated; the first is orders-0@2."), "{}", first.said);
     // The schema that Jenkins validates against allows no other attributes.
     for part in
@@ -96,4 +97,34 @@ on Produce orders-0 nth=2 lose response\n";
     let report = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("report").arg(&first.saved).output().expect("the program starts");
     assert_eq!(String::from_utf8_lossy(&report.stdout), first.said, "the recording gives the same report");
     assert_eq!(report.status.code(), Some(1));
+}
+
+#[test]
+fn a_fault_that_comes_after_the_test_fails_the_run() {
+    // Why: the cluster runs on after the test to settle the promises, and a fault that strikes then has met no client.
+    let scenario = "cluster brokers=2\ntopic orders replicas=1\ntopic other replicas=2\nkill 2\nafter 20s kill 1\n";
+    let run = test("late", scenario, |address| _ = metadata(address));
+    assert_eq!(run.code, Some(1), "{}", run.said);
+    assert!(run.said.contains("after 20s kill 1 was never triggered."), "{}", run.said);
+}
+
+#[test]
+fn the_report_begins_with_the_failed_test() {
+    // Why: "All promises kept" below a failed test reads as a pass.
+    let output = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["serve", "--page", "0", "--", "false"]).output();
+    let said = String::from_utf8(output.expect("the program starts").stdout).expect("text");
+    assert!(said.starts_with("The command failed: exit status: 1.\nNothing was tested.\n"), "{said}");
+}
+
+#[test]
+fn the_exit_code_survives_a_closed_pipe() {
+    // Why: CI scripts pipe the output into `head` or `grep -q`.
+    let scenario = "cluster brokers=1\ntopic t replicas=1\nproducer p1\nproduce p1 t value=a\nlose-disk 1\nwait 30s\n";
+    for command in ["report", "lost"] {
+        let mut process = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
+        let mut process = process.args([command, "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the program starts");
+        drop(process.stdout.take());
+        process.stdin.take().expect("stdin is piped").write_all(scenario.as_bytes()).expect("the program reads stdin");
+        assert_eq!(process.wait().expect("the process exits").code(), Some(1), "{command}");
+    }
 }

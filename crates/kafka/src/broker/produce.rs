@@ -8,7 +8,7 @@ use crate::fact::Fact;
 use crate::log::producer_state::AppendCheck;
 use crate::protocol::transaction::TransactionResponse;
 use crate::protocol::{LeaderIdAndEpoch, ProducedPartition, Request, Response};
-use crate::record::{BatchKind, BatchRecords, RecordBatch, Topic, TopicId, TopicPartition, is_internal};
+use crate::record::{BatchKind, RecordBatch, Topic, TopicId, TopicPartition, is_internal};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, ShortVec};
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,7 @@ pub(super) struct ProducePartitionStatus {
     partition: TopicPartition,
     error: ErrorCode,
     base_offset: i64,
+    leader_epoch: i32,
     /// The offset that the high watermark must reach, or `None` if the partition no longer waits.
     required_offset: Option<i64>,
 }
@@ -30,10 +31,14 @@ impl ProducePartitionStatus {
     pub(super) fn new(partition: &TopicPartition, done: Result<AppendedOffsets, ErrorCode>, all: bool) -> ProducePartitionStatus {
         let partition = partition.clone();
         match done {
-            Ok(AppendedOffsets { base_offset, last_offset }) => {
-                ProducePartitionStatus { partition, error: ErrorCode::None, base_offset, required_offset: all.then_some(last_offset + 1) }
-            }
-            Err(error) => ProducePartitionStatus { partition, error, base_offset: -1, required_offset: None },
+            Ok(AppendedOffsets { base_offset, last_offset, leader_epoch }) => ProducePartitionStatus {
+                partition,
+                error: ErrorCode::None,
+                base_offset,
+                leader_epoch,
+                required_offset: all.then_some(last_offset + 1),
+            },
+            Err(error) => ProducePartitionStatus { partition, error, base_offset: -1, leader_epoch: -1, required_offset: None },
         }
     }
 }
@@ -51,6 +56,7 @@ pub(super) struct DelayedProduce {
 pub(super) struct AppendedOffsets {
     pub(super) base_offset: i64,
     pub(super) last_offset: i64,
+    leader_epoch: i32,
 }
 
 impl Broker {
@@ -141,7 +147,8 @@ impl Broker {
             AppendCheck::Append => {}
             AppendCheck::Duplicate { base_offset, last_offset } => {
                 out.fact(Fact::DuplicateFound { partition: partition.clone(), base_offset });
-                return Ok(AppendedOffsets { base_offset, last_offset });
+                let leader_epoch = replica.log.epochs.epoch_for_offset(base_offset).unwrap_or(replica.leader_epoch);
+                return Ok(AppendedOffsets { base_offset, last_offset, leader_epoch });
             }
             AppendCheck::Refused(error) => return Err(error),
         }
@@ -155,19 +162,11 @@ impl Broker {
         let leader_epoch = replica.leader_epoch;
         let records = if config.uses_log_append_time { batch.records_appended_at(now_ms) } else { batch.records.clone() };
         let written = RecordBatch { base_offset, last_offset, leader_epoch, records, ..*batch };
-        replica.log.append_and_flush(Rc::new(written), config.flush);
         if !is_internal(&partition.topic) {
-            let ids: ShortVec<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
-            let (records, client) = (ids[..].into(), client.filter(|_| matches!(batch.records, BatchRecords::Raw(_))));
-            let partition = partition.clone();
-            out.fact(match batch.kind {
-                BatchKind::Commit | BatchKind::Abort => {
-                    Fact::MarkerAppended { partition, offset: base_offset, leader_epoch, commit: batch.kind == BatchKind::Commit }
-                }
-                _ => Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client },
-            });
+            out.fact(Fact::appended(partition, &written, client));
         }
-        Ok(AppendedOffsets { base_offset, last_offset })
+        replica.log.append_and_flush(Rc::new(written), config.flush);
+        Ok(AppendedOffsets { base_offset, last_offset, leader_epoch })
     }
 
     /// The error for a partition that has no local replica: its directory failed, another broker hosts it, or it doesn't exist.
@@ -265,6 +264,7 @@ impl Broker {
                 partition: status.partition,
                 error: status.error,
                 base_offset: status.base_offset,
+                leader_epoch: status.leader_epoch,
                 current_leader,
             });
         }

@@ -3,6 +3,7 @@
 pub mod admin;
 pub mod consumer;
 mod coordinator;
+mod delivery;
 pub mod library;
 pub mod metadata;
 pub mod producer;

@@ -1,6 +1,7 @@
 //! Compares facts across runs by ignoring fields that depend on earlier events, such as offsets and epochs.
 
 use super::Fact;
+use crate::protocol::Isolation;
 use std::rc::Rc;
 
 impl Fact {
@@ -11,14 +12,16 @@ impl Fact {
         // Every field is listed, so that a new one does not compile until it is classified here.
         match &mut fact {
             Fact::RecordSent { record, partition: _, key: _, choice: _ } => record.number = 0,
-            Fact::RecordAcknowledged { record, partition: _, offset, sent_at } => {
-                record.number = 0;
+            Fact::RecordAcknowledged { record, partition: _, offset, leader_epoch, sent_at } => {
+                (record.number, *leader_epoch) = (0, 0);
                 *offset = offset.map(|_| 0);
                 *sent_at = 0;
             }
-            Fact::BatchSent { partition: _, records } => *records = 0,
-            Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _ } => {
-                (*base_offset, *last_offset, *leader_epoch, *acks) = (0, 0, 0, 0)
+            Fact::BatchSent { partition: _, records, acks, connection, producer_id, digests } => {
+                (*records, *acks, *connection, *producer_id, *digests) = (0, 0, 0, 0, None)
+            }
+            Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _, digests } => {
+                (*base_offset, *last_offset, *leader_epoch, *acks, *digests) = (0, 0, 0, 0, None)
             }
             Fact::RecordFailed { record, partition: _, error: _, sent_at } => {
                 record.number = 0;
@@ -26,8 +29,10 @@ impl Fact {
             }
             Fact::BatchRetried { partition: _, records, error: _ } => *records = 0,
             Fact::ProducerIdAssigned { producer_id, epoch } => (*producer_id, *epoch) = (0, 0),
-            Fact::RecordsRead { partition: _, first_offset, last_offset, records } => (*first_offset, *last_offset, *records) = (0, 0, 0),
-            Fact::OffsetsSkipped { partition: _, from, to } => (*from, *to) = (0, 0),
+            Fact::RecordsRead { partition: _, first_offset, last_offset, records, ranges, isolation } => {
+                (*first_offset, *last_offset, *records, *ranges, *isolation) = (0, 0, 0, Rc::default(), Isolation::HighWatermark)
+            }
+            Fact::OffsetsSkipped { partition: _, from, to, isolation } => (*from, *to, *isolation) = (0, 0, Isolation::HighWatermark),
             Fact::PositionReset { partition: _, offset } => *offset = 0,
             Fact::PartitionsAssigned { group: _, generation, partitions: _ } => *generation = 0,
             Fact::TargetAssigned { group: _, epoch, assignor: _ } => *epoch = 0,
@@ -36,10 +41,23 @@ impl Fact {
             Fact::RecordsShared { group: _, partition: _, first_offset, last_offset, member: _, change: _ } => {
                 (*first_offset, *last_offset) = (0, 0)
             }
-            Fact::Appended { partition: _, base_offset, last_offset, leader_epoch, records, client: _ } => {
-                (*base_offset, *last_offset, *leader_epoch, *records) = (0, 0, 0, Rc::default())
+            Fact::Appended {
+                partition: _,
+                base_offset,
+                last_offset,
+                leader_epoch,
+                records,
+                client: _,
+                transactional_producer_id,
+                digests,
+            } => {
+                (*base_offset, *last_offset, *leader_epoch, *records) = (0, 0, 0, Rc::default());
+                (*transactional_producer_id, *digests) = (0, None)
             }
-            Fact::MarkerAppended { partition: _, offset, leader_epoch, commit: _ } => (*offset, *leader_epoch) = (0, 0),
+            Fact::MarkerAppended { partition: _, offset, leader_epoch, commit: _, producer_id } => {
+                (*offset, *leader_epoch, *producer_id) = (0, 0, 0)
+            }
+            Fact::OffsetsCommitted { group: _, offsets: _, producer_id } => *producer_id = None,
             Fact::DuplicateFound { partition: _, base_offset } => *base_offset = 0,
             Fact::Replicated { partition: _, base_offset, last_offset } => (*base_offset, *last_offset) = (0, 0),
             Fact::FetchIgnored { partition: _, base_offset, last_offset, from, leads: _ } => {
@@ -76,7 +94,6 @@ impl Fact {
             | Fact::RebalanceOverdue { group: _, member: _ }
             | Fact::ProtocolChanged { group: _, protocol: _ }
             | Fact::GroupEmpty { group: _ }
-            | Fact::OffsetsCommitted { group: _, offsets: _ }
             | Fact::TransactionExtended { id: _, partitions: _, began: _ }
             | Fact::TransactionDecided { id: _, commit: _, by: _ }
             | Fact::TransactionCompleted { id: _, commit: _ }

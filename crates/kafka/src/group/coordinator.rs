@@ -368,7 +368,7 @@ impl GroupCoordinator {
             }
             AppendPurpose::EndTransaction { producer_id, commit } => {
                 for (group, offsets) in end_transaction(groups, partition, producer_id, commit, &mut cx) {
-                    cx.emit_fact(Fact::OffsetsCommitted { group, offsets });
+                    cx.emit_fact(Fact::OffsetsCommitted { group, offsets, producer_id: Some(producer_id) });
                 }
             }
             AppendPurpose::Offsets { answer, offsets } => {
@@ -377,7 +377,7 @@ impl GroupCoordinator {
                 }
                 let committed: Vec<_> = offsets.iter().filter_map(|(of, c)| Some((of.clone(), c.as_ref()?.offset))).collect();
                 if !committed.is_empty() {
-                    cx.emit_fact(Fact::OffsetsCommitted { group: name, offsets: committed });
+                    cx.emit_fact(Fact::OffsetsCommitted { group: name, offsets: committed, producer_id: None });
                 }
                 if let Some(answer) = answer {
                     cx.respond(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));

@@ -469,6 +469,8 @@ pub struct ProducedPartition {
     pub error: ErrorCode,
     /// The offset of the batch's first record, or -1 if there is an error.
     pub base_offset: i64,
+    /// The leader epoch in which the batch was written. Kafka does not send it; it tells observers which records were acknowledged.
+    pub leader_epoch: i32,
     /// The partition's current leader. It accompanies NOT_LEADER_OR_FOLLOWER if the broker knows the leader (KIP-951).
     pub current_leader: Option<LeaderIdAndEpoch>,
 }
@@ -476,7 +478,7 @@ pub struct ProducedPartition {
 impl ProducedPartition {
     /// The response for a batch that was not appended.
     pub fn failed(partition: TopicPartition, error: ErrorCode) -> ProducedPartition {
-        ProducedPartition { partition, error, base_offset: -1, current_leader: None }
+        ProducedPartition { partition, error, base_offset: -1, leader_epoch: -1, current_leader: None }
     }
 }
 

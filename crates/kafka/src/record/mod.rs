@@ -2,6 +2,7 @@
 
 pub mod compression;
 pub mod coordinator;
+mod digest;
 pub mod format;
 pub(crate) mod recorded;
 mod sent;
@@ -9,6 +10,7 @@ pub mod share;
 mod validator;
 
 use coordinator::CoordinatorRecord;
+pub use digest::{Digests, RecordDigest};
 pub(crate) use sent::DecompressedRecords;
 pub use sent::{KeyAndValue, RawRecords, RecordsUnavailable};
 use serde::{Deserialize, Serialize};
@@ -101,6 +103,25 @@ pub struct RecordId {
     pub producer: i32,
     /// How many records the producer sent before this record.
     pub number: u32,
+}
+
+/// The records from offset `from` up to but not including `to` that were written in one leader epoch. Offsets alone don't identify
+/// records, because different epochs can write different records at the same offset (KIP-101).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct OffsetRange {
+    pub epoch: i32,
+    pub from: i64,
+    pub to: i64,
+}
+
+impl OffsetRange {
+    /// Appends this range to a list, or extends the list's last range if this one follows it directly.
+    pub fn append_to(self, ranges: &mut Vec<OffsetRange>) {
+        match ranges.last_mut() {
+            Some(last) if (last.epoch, last.to) == (self.epoch, self.from) => last.to = self.to,
+            _ => ranges.push(self),
+        }
+    }
 }
 
 /// A Kafka record.
@@ -249,6 +270,11 @@ impl RecordBatch {
             BatchRecords::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
             BatchRecords::Raw(sent) => Some(sent.max_timestamp_ms()),
         }
+    }
+
+    /// The offsets of a batch that has been appended.
+    pub fn offsets(&self) -> OffsetRange {
+        OffsetRange { epoch: self.leader_epoch, from: self.base_offset, to: self.next_offset() }
     }
 
     pub fn next_offset(&self) -> i64 {

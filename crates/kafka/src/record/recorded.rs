@@ -1,10 +1,11 @@
 //! The compact serialization of Produce batches in recordings. It omits most data that a replay doesn't need.
 
 use super::format::BatchHeader;
-use super::{BatchRecords, RecordBatch, TopicPartition};
+use super::{BatchRecords, RecordBatch, RecordDigest, TopicPartition};
 use bytes::Bytes;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::rc::Rc;
 
 #[derive(Default, Serialize, Deserialize)]
 struct RecordedBatch {
@@ -30,6 +31,8 @@ enum Contents {
     /// A complete batch, stored as it is. Stock clients never send such batches, but a stored world can have one in flight. The other
     /// fields of `RecordedBatch` are then unused.
     Batch(RecordBatch),
+    /// The digests of a large batch, with its bytes if the recording keeps them. The digests of a small batch follow from its bytes.
+    Digests(Rc<[RecordDigest]>, Option<Bytes>),
 }
 
 impl From<&RecordBatch> for RecordedBatch {
@@ -40,7 +43,10 @@ impl From<&RecordBatch> for RecordedBatch {
         }
         let BatchHeader { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
         let lasts_ms = sent.header.max_timestamp_ms.wrapping_sub(base_timestamp_ms);
-        let records = sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes);
+        let records = match &sent.digests {
+            Some(digests) if !sent.is_small() => Contents::Digests(digests.clone(), sent.bytes.clone()),
+            _ => sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes),
+        };
         let size = size as u32;
         RecordedBatch {
             size,
@@ -76,9 +82,10 @@ impl RecordedBatch {
             base_sequence,
             records,
         } = self;
-        let bytes = match records {
-            Contents::LeftOut => None,
-            Contents::Bytes(bytes) => Some(bytes),
+        let (bytes, digests) = match records {
+            Contents::LeftOut => (None, None),
+            Contents::Bytes(bytes) => (Some(bytes), None),
+            Contents::Digests(digests, bytes) => (bytes, Some(digests).filter(|digests| digests.len() == count as usize)),
             Contents::Batch(batch) => return Some(batch),
         };
         let header = BatchHeader {
@@ -94,7 +101,11 @@ impl RecordedBatch {
             base_sequence,
             count,
         };
-        RecordBatch::from_header(header, bytes).ok()
+        let mut batch = RecordBatch::from_header(header, bytes).ok()?;
+        if let (BatchRecords::Raw(sent), Some(_)) = (&mut batch.records, &digests) {
+            Rc::make_mut(sent).digests = digests;
+        }
+        Some(batch)
     }
 }
 

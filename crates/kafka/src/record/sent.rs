@@ -5,11 +5,10 @@
 
 use super::compression::Compression;
 use super::format::{BatchHeader, CONTROL_FLAG, EncodedRecord, HEADER_BYTES, LOG_APPEND_TIME_FLAG, TRANSACTIONAL_FLAG};
-use super::{BatchKind, BatchRecords, Record, RecordBatch};
+use super::{BatchKind, BatchRecords, Digests, Record, RecordBatch};
 use crate::errors::ErrorCode;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, Serializer};
-use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
@@ -32,6 +31,8 @@ pub struct RawRecords {
     pub(super) is_kept: bool,
     /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
+    /// The digests of the records, which only observers of the run use.
+    pub(super) digests: Digests,
     /// A record without key or value, returned in place of every record when the batch is not decoded.
     placeholder: Record,
 }
@@ -94,17 +95,12 @@ impl DecompressedRecords {
 impl RawRecords {
     pub(super) fn new(header: BatchHeader, bytes: Option<Bytes>) -> RawRecords {
         let closed = Record { id: None, key: None, value: None, timestamp_ms: header.max_timestamp_ms, coordinator: None };
-        RawRecords { header, deltas: None, is_kept: false, bytes, placeholder: closed }
+        RawRecords { header, deltas: None, is_kept: false, bytes, digests: None, placeholder: closed }
     }
 
     /// The checksum of the batch as the client sent it.
     pub fn crc(&self) -> u32 {
         self.header.crc
-    }
-
-    /// The batch's base timestamp and maximum timestamp.
-    pub fn timestamps_ms(&self) -> (i64, i64) {
-        (self.header.base_timestamp_ms, self.header.max_timestamp_ms)
     }
 
     /// How far the clock in the batch's bytes is ahead of the cluster's, or 0 if a recording omitted the bytes.
@@ -133,6 +129,11 @@ impl RawRecords {
         self.header.size as i32
     }
 
+    /// Whether every recording keeps the bytes.
+    pub(super) fn is_small(&self) -> bool {
+        self.size_bytes() <= MAX_RECORDED_BATCH_BYTES
+    }
+
     pub(super) fn max_timestamp_ms(&self) -> i64 {
         self.header.max_timestamp_ms
     }
@@ -151,7 +152,7 @@ impl RawRecords {
         // The bytes of a recording are not compressed, whatever the client sent.
         let header = BatchHeader::read(bytes).unwrap_or(self.header);
         let compression = Compression::from_attributes(header.attributes).ok_or(RecordsUnavailable::Unreadable(Compression::None))?;
-        let data = compression.open(&bytes[HEADER_BYTES..]).filter(|data| header.records(data).is_some());
+        let data = bytes.get(HEADER_BYTES..).and_then(|data| compression.open(data)).filter(|data| header.records(data).is_some());
         Ok(DecompressedRecords { header, data: data.ok_or(RecordsUnavailable::Unreadable(compression))?.into_owned() })
     }
 
@@ -201,6 +202,10 @@ impl RecordBatch {
             return Err(ErrorCode::InvalidRecord);
         }
         Compression::from_attributes(header.attributes).ok_or(ErrorCode::UnknownServerError)?;
+        let mut sent = RawRecords::new(header, bytes);
+        if sent.is_small() {
+            sent.digests = sent.compute_digests();
+        }
         Ok(RecordBatch {
             base_offset: 0,
             last_offset: header.last_offset_delta.into(),
@@ -209,7 +214,7 @@ impl RecordBatch {
             producer_epoch: header.producer_epoch,
             base_sequence: header.base_sequence,
             kind: if header.attributes & TRANSACTIONAL_FLAG != 0 { BatchKind::Transactional } else { BatchKind::Data },
-            records: BatchRecords::Raw(Rc::new(RawRecords::new(header, bytes))),
+            records: BatchRecords::Raw(Rc::new(sent)),
         })
     }
 
@@ -306,17 +311,6 @@ impl RecordBatch {
         self.decode().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
     }
 
-    /// The keys of the batch's records. Returns `None` if a recording would omit the bytes, or they can't be decoded.
-    pub fn known_keys(&self) -> Option<BTreeSet<Rc<str>>> {
-        if let BatchRecords::Raw(sent) = &self.records
-            && sent.size_bytes() > MAX_RECORDED_BATCH_BYTES
-            && !sent.is_kept
-        {
-            return None;
-        }
-        Some(self.decode().ok()?.into_iter().filter_map(|(_, record)| record.key).collect())
-    }
-
     /// Whether any record has no key; a compacted topic rejects such records. Always false for a stock client's batch unless
     /// `marked_as_kept` was called.
     pub(crate) fn lacks_key(&self) -> bool {
@@ -332,7 +326,7 @@ impl RecordBatch {
     /// The batch as stored in a recording: its bytes are dropped unless it is small or its topic is compacted. Kept bytes are uncompressed.
     pub fn for_recording(&self, is_compacted: bool) -> RecordBatch {
         let BatchRecords::Raw(sent) = &self.records else { return self.clone() };
-        let bytes = if is_compacted || sent.size_bytes() <= MAX_RECORDED_BATCH_BYTES { sent.uncompressed() } else { None };
+        let bytes = if is_compacted || sent.is_small() { sent.uncompressed() } else { None };
         RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords { bytes, ..(**sent).clone() })), ..self.clone() }
     }
 

@@ -35,7 +35,9 @@ impl RecordBatch {
         // Records without a timestamp are never too old.
         let earliest_ms = timestamps().min().unwrap_or(i64::MAX / 2);
         let header = BatchHeader { base_timestamp_ms: earliest_ms, ..corrected }.shifted_back(ahead_ms);
-        Ok(RecordBatch { records: BatchRecords::Raw(Rc::new(RawRecords::new(header, Some(bytes)))), ..self })
+        let mut validated = RawRecords::new(header, Some(bytes));
+        validated.digests.clone_from(&sent.digests);
+        Ok(RecordBatch { records: BatchRecords::Raw(Rc::new(validated)), ..self })
     }
 
     /// The smallest record timestamp, or `None` if the batch has no records.
@@ -63,7 +65,7 @@ impl RecordBatch {
                 let bytes =
                     sent.bytes.as_ref().and_then(|bytes| Some(stamp(BatchHeader::parse(bytes).ok()?, on_client_clock).rewrite(bytes)));
                 let mut stamped = RawRecords::new(stamp(sent.header, now_ms), bytes.map(Into::into));
-                stamped.is_kept = sent.is_kept;
+                (stamped.is_kept, stamped.digests) = (sent.is_kept, sent.digests.clone());
                 BatchRecords::Raw(Rc::new(stamped))
             }
         }

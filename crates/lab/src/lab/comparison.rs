@@ -8,7 +8,7 @@ use super::why::is_informative;
 use crate::kafka::fact::{Fact, FactKind, FactSubject};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
-use crate::world::account::{ClientAccounting, ClientImpactReport, ClientWait, ReportedClient};
+use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
 use crate::world::trace::{TraceCause, TraceEntry};
 use crate::world::{Cluster, FIRST_CLIENT, World, canon};
 use records::RecordIndex;
@@ -39,37 +39,35 @@ pub struct RunMetrics {
     pub acknowledged: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
+    /// Records that a group passed without reading them.
+    pub skipped: u64,
     pub stored_twice: u64,
+    pub out_of_order: u64,
     /// Records that a group consumed more than once.
     pub read_twice: u64,
     /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
-    /// The longest time that a record waited for its acknowledgement.
+    /// The longest time without an acknowledgement.
     pub slowest_ack: Micros,
 }
 
 impl RunMetrics {
     pub fn from_report(report: &ClientImpactReport) -> RunMetrics {
-        let groups = report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_)));
         RunMetrics {
             acknowledged: report.total(|tally| tally.acknowledged),
             lost: report.lost_count(),
-            stored_twice: report.total(|tally| tally.stored_twice),
-            read_twice: groups.map(|client| client.tally.read_twice).sum(),
-            leaderless: report.leaderless,
-            slowest_ack: report
-                .clients
-                .iter()
-                .filter_map(|client| client.tally.longest_ack_wait.as_ref())
-                .map(ClientWait::duration)
-                .max()
-                .unwrap_or(0),
+            skipped: report.findings.count(Finding::Skipped),
+            stored_twice: report.findings.count(Finding::StoredTwice),
+            out_of_order: report.findings.count(Finding::OutOfOrder),
+            read_twice: report.findings.count(Finding::ReadTwice),
+            leaderless: report.leaderless(),
+            slowest_ack: report.findings.longest(Finding::WriteDelay),
         }
     }
 
     /// Whether the two sets of metrics have equal record counts, and none of their durations differ significantly.
     pub fn is_similar_to(&self, other: &RunMetrics) -> bool {
-        let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
+        let counts = |of: &RunMetrics| (of.acknowledged, of.lost, of.skipped, of.stored_twice, of.out_of_order, of.read_twice);
         counts(self) == counts(other)
             && !durations_differ_significantly(self.leaderless, other.leaderless)
             && !durations_differ_significantly(self.slowest_ack, other.slowest_ack)

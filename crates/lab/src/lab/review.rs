@@ -1,56 +1,102 @@
 //! Evaluates a whole run: which promises were kept or broken, and what the clients experienced.
 
-use super::why::WhyTarget;
+use super::why::{CauseStep, WhyTarget, combined_cause_chain};
 use super::{Lab, RecordedCommand, Replay};
 use crate::kafka::record::TopicPartition;
 use crate::world::World;
-use crate::world::account::{ClientAccounting, ClientImpactReport};
+use crate::world::account::{ClientAccounting, ClientImpactReport, Finding};
 use crate::world::command::{Command, Promise};
-use crate::world::promise::PromiseVerdict;
+use crate::world::error::LineError;
+use crate::world::promise::{Outcome, PromiseVerdict};
 use crate::world::trace::TraceEntry;
 use std::rc::Rc;
+
+/// How many of the preceding faults are shown for a harm that cannot be traced to one of them.
+const MAX_PRECEDING_FAULTS: usize = 3;
 
 /// The verdicts on a run's promises, and the report on its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunReview {
-    /// The verdict on each promise, with broken promises first.
+    /// The verdict on each promise: broken ones first, kept ones last. Default promises that do not apply to the run are left out.
     pub verdicts: Vec<PromiseVerdict>,
+    /// Verdicts that show harm which no promise of the run covers. They do not fail the run.
+    pub other_harm: Vec<PromiseVerdict>,
     pub report: ClientImpactReport,
-    /// The `on` commands that never fired. The faults that they would inject remain untested.
-    pub never_fired: Vec<Rc<Command>>,
+    /// The lines that should have injected a fault and did not, each with the reason if it was refused.
+    pub unapplied: Vec<(String, Option<LineError>)>,
+    has_own_promises: bool,
 }
 
 impl RunReview {
     /// Checks `promises` against the run. If `promises` is empty, checks the default promises, which apply to every application.
     pub fn new(promises: &[Promise], account: &ClientAccounting, world: &World) -> RunReview {
-        let promises = if promises.is_empty() { &Promise::DEFAULTS } else { promises };
-        let report = account.report(world);
+        let (has_own_promises, report) = (!promises.is_empty(), account.report(world));
+        let promises = if has_own_promises { promises } else { &Promise::DEFAULTS };
         let mut verdicts: Vec<PromiseVerdict> = promises.iter().map(|promise| promise.evaluate(&report, world)).collect();
-        verdicts.sort_by_cached_key(|verdict| verdict.is_kept);
-        RunReview { verdicts, report, never_fired: world.never_fired().cloned().collect() }
+        verdicts.retain(|of| {
+            has_own_promises || of.outcome != Outcome::NotTested || of.finding.is_some() || of.promise == Promise::NothingLost
+        });
+        verdicts.sort_by_cached_key(|verdict| verdict.outcome);
+        let others = Promise::DEFAULTS.into_iter().chain([Promise::NothingReadLost, Promise::StoredOnce]);
+        let mut other_harm: Vec<_> = others.filter(|other| !promises.contains(other)).map(|other| other.evaluate(&report, world)).collect();
+        let is_new = |other: &PromiseVerdict| verdicts.iter().all(|verdict| verdict.finding != other.finding);
+        other_harm.retain(|other| (other.outcome == Outcome::Broken && is_new(other)) || other.missing_without_ack > 0);
+        let unapplied = world.unapplied_commands().map(|of| (of.line.to_string(), of.refusal.clone().map(LineError::Refused))).collect();
+        RunReview { verdicts, other_harm, report, unapplied, has_own_promises }
     }
 
-    /// Whether every promise was kept and every `on` command fired.
+    /// The number of promises with this outcome.
+    pub fn count(&self, outcome: Outcome) -> usize {
+        self.verdicts.iter().filter(|verdict| verdict.outcome == outcome).count()
+    }
+
+    /// Whether every fault struck and no verdict fails the run.
     pub fn has_passed(&self) -> bool {
-        self.verdicts.iter().all(|verdict| verdict.is_kept) && self.never_fired.is_empty()
+        self.unapplied.is_empty() && !self.verdicts.iter().any(|verdict| self.fails_run(verdict))
+    }
+
+    /// Whether a verdict fails the run. The run's own promises must be tested. Without any, it is enough that one default promise was
+    /// tested, or that an external client connected.
+    pub fn fails_run(&self, verdict: &PromiseVerdict) -> bool {
+        match verdict.outcome {
+            Outcome::Broken => true,
+            Outcome::NotTested => self.has_own_promises || (self.count(Outcome::Kept) == 0 && !self.report.coverage.has_external_clients),
+            Outcome::Kept => false,
+        }
     }
 
     /// Returns the record or fact that the "Why?" panel should explain for a broken promise. `before` and `end` are the worlds at the start
     /// and end of the reviewed period.
     pub fn why_target(&self, promise: &Promise, [before, end]: [&World; 2]) -> Option<WhyTarget> {
+        let verdict = self.verdicts.iter().chain(&self.other_harm).find(|verdict| verdict.promise == *promise)?;
         let new = |(partition, position): (&TopicPartition, _)| {
             (!before.ledger.fate(partition, position).lost).then(|| WhyTarget::Record(partition.clone(), position))
         };
-        match promise {
-            Promise::NothingLost => end.ledger.lost_after_ack().find_map(new),
-            Promise::NothingReadLost => end.ledger.lost_after_read().find_map(new),
-            _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.worst_case_fact().map(WhyTarget::Fact),
+        let first_lost = || self.report.lost.first().map(|(partition, position)| WhyTarget::Record(partition.clone(), *position));
+        match verdict.finding? {
+            Finding::Lost => first_lost(),
+            Finding::LostAfterRead => end.ledger.lost_after_read().find_map(new),
+            Finding::Skipped | Finding::SkippedInput => verdict.worst_case_fact().map(WhyTarget::Fact).or_else(first_lost),
+            _ => verdict.worst_case_fact().map(WhyTarget::Fact),
         }
     }
 
     /// Returns the verdict of the first broken promise that has a known violation time.
     pub fn first_timed_violation(&self) -> Option<&PromiseVerdict> {
-        self.verdicts.iter().filter(|verdict| !verdict.is_kept).find(|verdict| verdict.worst_case_time().is_some())
+        self.verdicts.iter().filter(|verdict| verdict.outcome == Outcome::Broken).find(|verdict| verdict.worst_case_time().is_some())
+    }
+
+    /// The events that led to the first broken promise, oldest first. If they include no fault, the latest faults before it are added.
+    pub fn causes(&self, lab: &Lab) -> Vec<CauseStep> {
+        let Some(verdict) = self.first_timed_violation() else { return Vec::new() };
+        let mut targets = Vec::from_iter(self.why_target(&verdict.promise, [&World::new(), lab.world()]));
+        let chain = combined_cause_chain(lab, &targets);
+        if chain.iter().any(CauseStep::is_fault) {
+            return chain;
+        }
+        let earlier = self.report.faults.iter().rev().filter(|fault| Some(fault.at) <= verdict.worst_case_time());
+        targets.extend(earlier.take(MAX_PRECEDING_FAULTS).map(|fault| WhyTarget::Fact(fault.fact)));
+        combined_cause_chain(lab, &targets)
     }
 }
 

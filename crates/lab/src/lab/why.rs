@@ -7,7 +7,7 @@ use super::facts::Facts;
 use super::group_protocol::is_member_of_client;
 use super::{Lab, RecordedCommand};
 use crate::kafka::errors::{ErrorCode, Exception};
-use crate::kafka::fact::{Fact, ShareChange};
+use crate::kafka::fact::{Fact, FactKind, ShareChange};
 use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
@@ -22,7 +22,7 @@ use relations::{is_link_between, is_outcome, is_related, node_with_state_change,
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The maximum number of steps in a cause chain. A longer chain is shortened in the middle.
+/// The maximum number of steps in a cause chain. A longer chain is shortened in the middle, and keeps its faults longest.
 const MAX_CHAIN_STEPS: usize = 10;
 const KEPT_LEADING_STEPS: usize = 2;
 /// The maximum number of partitions for which a missing ack is explained.
@@ -50,6 +50,15 @@ impl CauseStep {
             _ => CauseKind::Command(recorded.command.clone()),
         };
         CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new() }
+    }
+
+    /// Whether the step is a fault, or the command that injects one.
+    pub fn is_fault(&self) -> bool {
+        match &self.what {
+            CauseKind::Command(command) => command.is_fault(),
+            CauseKind::Fact(entry) => entry.fact.kind() == FactKind::Fault,
+            CauseKind::Outside(..) | CauseKind::Timer(..) => false,
+        }
     }
 
     fn is_same_fact(&self, other: &CauseStep) -> bool {
@@ -171,8 +180,9 @@ pub fn combined_cause_chain(lab: &Lab, questions: &[WhyTarget]) -> Vec<CauseStep
             moments.push(moment);
         }
     }
-    if let Some(excess) = moments.len().checked_sub(MAX_CHAIN_STEPS) {
-        moments.drain(KEPT_LEADING_STEPS..KEPT_LEADING_STEPS + excess);
+    while moments.len() > MAX_CHAIN_STEPS {
+        let middle = &moments[KEPT_LEADING_STEPS..moments.len() - 1];
+        moments.remove(KEPT_LEADING_STEPS + middle.iter().position(|moment| !moment.is_fault()).unwrap_or(0));
     }
     moments
 }
@@ -548,19 +558,29 @@ impl<'a> CauseSearch<'a> {
             (None, Fact::BatchAcknowledged { leader_epoch, .. }) => *leader_epoch == epoch && e.fact.is_about_record(partition, offset),
             _ => false,
         }));
-        if !self.lab.world().ledger.fate(partition, position).lost {
+        let world = self.lab.world();
+        let fate = world.ledger.fate(partition, position);
+        if !fate.lost && !world.lost_records().contains(&(partition.clone(), position)) {
             let is_committed = |e: &TraceEntry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
             asked.extend(self.next_of(partition, appended, is_committed));
             return asked;
         }
-        let Some((lost, elected)) = self.loss(appended, partition, position) else { return asked };
+        // The disk failures and power losses that destroyed a copy.
+        let is_destroyed = |e: &TraceEntry| matches!(e.fact, Fact::DataLost { .. }) && e.fact.is_about_record(partition, offset);
+        let loss = self.loss(appended, partition, position);
+        asked.extend(
+            self.facts
+                .range(appended..loss.map_or(self.facts.next_number(), |(lost, _)| lost.max(appended)))
+                .filter(|(_, e)| is_destroyed(e)),
+        );
+        let Some((lost, elected)) = loss else { return asked };
         asked.extend(self.election(lost, partition));
         // The record was in flight to the new leader.
         let is_too_late = |e: &TraceEntry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
         asked.extend(self.next_of(partition, lost, |e| is_too_late(e) && e.fact.is_about_record(partition, offset)));
         // Why the followers did not replicate the record in time.
         let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
-        asked.extend(followers.filter_map(|follower| self.unreachable_cause(lost, follower, entry.node)));
+        asked.extend(followers.filter(|_| !fate.committed).filter_map(|follower| self.unreachable_cause(lost, follower, entry.node)));
         // Find where the old leader lost its copy: in a disk failure before the election, or in a later log truncation.
         let is_loss = |e: &TraceEntry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
         asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
@@ -649,7 +669,11 @@ impl<'a> CauseSearch<'a> {
                 let sent = records.last().and_then(|last| self.sent(number, *last));
                 // A record sent to a dead leader had to wait for the next election.
                 let elected = self.election(number, partition).filter(|elected| sent.is_some_and(|sent| elected.0 > sent.0));
-                return sent.into_iter().chain(elected).collect();
+                // The batch that holds a duplicate or a late record was retried.
+                let is_retry = |e: &TraceEntry| matches!(e.fact, Fact::BatchRetried { .. }) && e.fact.partition() == Some(partition);
+                let retried =
+                    sent.and_then(|(sent, send)| self.facts.range(sent..number).rfind(|(_, e)| e.node == send.node && is_retry(e)));
+                return sent.into_iter().chain(elected).chain(retried.filter(|_| elected.is_none())).collect();
             }
             Fact::RecordAcknowledged { record, offset: None, .. } => self.sent(number, *record),
             Fact::RecordAcknowledged { record, partition, offset: Some(offset), .. } => {
@@ -681,7 +705,10 @@ impl<'a> CauseSearch<'a> {
             Fact::OffsetsSkipped { partition, .. } => {
                 self.latest_of(partition, number, |fact| matches!(fact, Fact::MarkerAppended { .. } | Fact::LogCompacted { .. }))
             }
-            Fact::PositionReset { partition, .. } => self.assignment(number, node, partition),
+            Fact::PositionReset { partition, .. } => {
+                let removed = self.latest_of(partition, number, |fact| matches!(fact, Fact::RecordsRemoved { .. }));
+                return removed.into_iter().chain(self.assignment(number, node, partition)).collect();
+            }
             Fact::RecordsShared { .. } => self.cause_of_sharing(number, &entry.fact),
             Fact::RecordFailed { record, partition: Some(partition), .. } => {
                 let (failure, sent) = (self.produce_failure_causes(number, node, partition), self.sent(number, *record));
@@ -737,9 +764,11 @@ impl<'a> CauseSearch<'a> {
 
     /// Finds the fact that reports an earlier read of `offset` by the consumer's group.
     fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<NumberedFact<'a>> {
-        let group = self.lab.world().consumer(node)?.group.as_ref()?;
+        let world = self.lab.world();
+        let group = world.clients.get(&node).filter(|_| world.share_consumer(node).is_none())?.group()?;
         let members = self.lab.members_since(group);
-        let is_member = |e: &TraceEntry| members.get(&e.node).is_some_and(|since| *since <= e.at);
+        let is_external_member = |node| world.outside_client(node).is_some_and(|client| client.group.as_ref() == Some(group));
+        let is_member = |e: &TraceEntry| members.get(&e.node).is_some_and(|since| *since <= e.at) || is_external_member(e.node);
         self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
     }
 

@@ -201,7 +201,11 @@ impl FaultSearch {
     pub(crate) fn keeps_promise(&self, run: &str) -> Option<bool> {
         let mut lab = Player::open(run).ok()?.lab;
         lab.seek(self.base.world.now);
-        lab.review_since(lab.world()).verdicts.iter().find(|verdict| verdict.promise == self.promise).map(|verdict| verdict.is_kept)
+        lab.review_since(lab.world())
+            .verdicts
+            .iter()
+            .find(|verdict| verdict.promise == self.promise)
+            .map(|verdict| verdict.outcome != crate::world::promise::Outcome::Broken)
     }
 
     /// Resumes a stopped search of one shard from its report. The case that was in progress is started again.
@@ -470,7 +474,9 @@ impl FaultSearch {
     /// Whether a run has broken the promise.
     fn is_broken(&self, run: &SearchRun) -> bool {
         match &run.account {
-            Some(account) => !self.promise.evaluate(&account.report(&run.world), &run.world).is_kept,
+            Some(account) => {
+                self.promise.evaluate(&account.report(&run.world), &run.world).outcome == crate::world::promise::Outcome::Broken
+            }
             None => account::find_lost_records(&run.world).iter().any(|record| !self.lost_before.contains(record)),
         }
     }

@@ -75,7 +75,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
                 PartitionChoice::RoundRobin => write!(f, " choice=roundRobin"),
             }
         }
-        Fact::RecordAcknowledged { record: r, partition, offset, sent_at } => {
+        Fact::RecordAcknowledged { record: r, partition, offset, sent_at, .. } => {
             let offset = offset.map_or("?".to_string(), |o| o.to_string());
             write!(
                 f,
@@ -107,13 +107,13 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "TransactionDecided id={id} commit={commit} by={by}")
         }
         Fact::TransactionCompleted { id, commit } => write!(f, "TransactionCompleted id={id} commit={commit}"),
-        Fact::MarkerAppended { partition, offset, leader_epoch, commit } => {
+        Fact::MarkerAppended { partition, offset, leader_epoch, commit, .. } => {
             write!(f, "MarkerAppended {partition} offset={offset} leaderEpoch={leader_epoch} commit={commit}")
         }
-        Fact::RecordsRead { partition, first_offset, last_offset, records } => {
+        Fact::RecordsRead { partition, first_offset, last_offset, records, .. } => {
             write!(f, "RecordsRead {partition} firstOffset={first_offset} lastOffset={last_offset} records={records}")
         }
-        Fact::OffsetsSkipped { partition, from, to } => write!(f, "OffsetsSkipped {partition} from={from} to={to}"),
+        Fact::OffsetsSkipped { partition, from, to, .. } => write!(f, "OffsetsSkipped {partition} from={from} to={to}"),
         Fact::PositionReset { partition, offset } => write!(f, "PositionReset {partition} offset={offset}"),
         Fact::PartitionsRevoked { group, partitions: p } => write!(f, "PartitionsRevoked group={group} partitions={}", partitions(p)),
         Fact::PartitionsAssigned { group, generation, partitions: p } => {
@@ -134,7 +134,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
             write!(f, "GroupStable group={group} generation={generation} protocol={protocol} members={members}")
         }
         Fact::GroupEmpty { group } => write!(f, "GroupEmpty group={group}"),
-        Fact::OffsetsCommitted { group, offsets } => {
+        Fact::OffsetsCommitted { group, offsets, .. } => {
             let offsets: Vec<String> = offsets.iter().map(|(p, o)| format!("{p}@{o}")).collect();
             write!(f, "OffsetsCommitted group={group} offsets={}", offsets.join(","))
         }
@@ -161,7 +161,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
                 "BatchAcknowledged {partition} baseOffset={base_offset} lastOffset={last_offset} leaderEpoch={leader_epoch} acks={acks}"
             )
         }
-        Fact::BatchSent { partition, records } => write!(f, "BatchSent {partition} records={records}"),
+        Fact::BatchSent { partition, records, .. } => write!(f, "BatchSent {partition} records={records}"),
         Fact::RequestFailed { request, partition, error } => {
             let _ = write!(f, "RequestFailed request={request}");
             if let Some(partition) = partition {

@@ -219,6 +219,14 @@ pub enum Promise {
     StoredOnce,
     /// The records of a key are stored and read in the order in which they were sent, and none is missing in between.
     KeyOrder,
+    /// Every group reads every record, from its first position in each partition on.
+    ReadAll,
+    /// A `read_committed` consumer reads only records of committed transactions.
+    NoAbortedRead,
+    /// In a pipeline that commits its offsets in transactions, each input record is processed by exactly one committed transaction.
+    EffectOnce,
+    /// Every write is acknowledged within this time.
+    WriteWithin(Micros),
     /// Every record is read within this time of being stored. This applies to each group and to each consumer without a group.
     ReadWithin(Micros),
     /// Every partition that loses its leader has a new one within this time.
@@ -277,6 +285,17 @@ pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
 ];
 
 impl Command {
+    /// Whether the command injects a fault, now or later.
+    pub fn is_fault(&self) -> bool {
+        use Command::{Cut, Disk, Fail, Fault, Freeze, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
+        match self {
+            Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
+            Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
+            Cut { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Whether the command can be deferred with `after` or `on`. A command cannot be deferred if it creates the cluster, prints output,
     /// waits, or comes from an external client.
     pub fn can_be_delayed(&self) -> bool {
@@ -412,7 +431,7 @@ pub enum Command {
     After { delay: Micros, command: Rc<Command> },
     /// Applies another command each time the trigger occurs. `times` limits the number of repetitions; `None` means no limit.
     On { occurrence: Trigger, times: Option<u32>, command: Rc<Command> },
-    /// Cancels every `On` with this trigger, or all of them if `None`.
+    /// Cancels every `On` with this trigger. `None` cancels all of them, and the faults that `After` has yet to inject.
     Off(Option<Trigger>),
     /// Delays, drops or fails a request. `call` selects an outstanding request. If it is `None`, the fault applies to the request that
     /// triggered the enclosing `On`.
@@ -440,6 +459,10 @@ impl fmt::Display for Promise {
             Promise::ReadWithin(span) => write!(f, "promise read-within {}", DisplayDuration(*span)),
             Promise::OnlineWithin(span) => write!(f, "promise online-within {}", DisplayDuration(*span)),
             Promise::ReadOnce => f.write_str("promise read-once"),
+            Promise::ReadAll => f.write_str("promise read-all"),
+            Promise::NoAbortedRead => f.write_str("promise no-aborted-read"),
+            Promise::EffectOnce => f.write_str("promise effect-once"),
+            Promise::WriteWithin(span) => write!(f, "promise write-within {}", DisplayDuration(*span)),
             Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", QuoteIfNeeded(&answer.join("\n"))),
         }
     }

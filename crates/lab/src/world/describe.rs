@@ -206,7 +206,7 @@ fn describe_records(world: &World) -> Vec<String> {
     let of_judge = |fate: &'static str| {
         move |(partition, position): (&TopicPartition, OffsetAndEpoch)| (partition.clone(), Some(position), fate.to_owned())
     };
-    let lost = world.ledger.lost_after_ack().map(of_judge("lost after ack"));
+    let lost = world.lost_records().into_iter().map(|(partition, position)| (partition, Some(position), "lost after ack".to_owned()));
     let vanished = world.ledger.read_and_lost_without_ack().map(of_judge("lost after being read"));
     let duplicated = world.ledger.duplicated_records().map(of_judge("stored twice"));
     let all = lost.chain(vanished).chain(duplicated).chain(unanswered).chain(acked_but_unreplicated(world));

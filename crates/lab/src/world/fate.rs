@@ -2,31 +2,21 @@
 //!
 //! This is the single source for whether a record is safe, so that all parts of the page agree. Only offsets are kept, not records.
 
-mod resent;
-
 use super::Cluster;
+pub use super::record_set::OffsetAndEpoch;
+use super::record_set::{RecordSet, log_has};
 use super::trace::TraceEntry;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
-use crate::kafka::protocol::Api;
-use crate::kafka::record::{RecordBatch, RecordId, TopicPartition};
-use crate::sim::{NodeId, SortedMap};
-use resent::{RetryAnomaly, RetryDetector};
+use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
+use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// How many sends are kept per producer. Sends that have not completed are always kept.
 const MAX_RECENT_SENDS: usize = 32;
-
-/// Identifies a record in a partition. The offset alone is not enough, because different leader epochs can write different records at the
-/// same offset (KIP-101).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct OffsetAndEpoch {
-    pub epoch: i32,
-    pub offset: i64,
-}
 
 /// The status of a record that a producer has sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +27,7 @@ pub enum SendStatus {
     },
     /// Appended by the leader, which has not responded yet.
     Appended(OffsetAndEpoch),
-    Acknowledged(Option<OffsetAndEpoch>),
+    Acknowledged(OffsetAndEpoch),
     /// Sent with acks=0, so the producer gets no response.
     NoAckRequested,
     /// The producer gave up, although a leader may have appended the record.
@@ -51,6 +41,7 @@ pub enum SendStatus {
 pub struct LedgerSend {
     pub record: RecordId,
     pub partition: TopicPartition,
+    pub(crate) key: Option<Rc<str>>,
     /// The position at which a leader last appended the record. The producer may not know this position.
     pub appended: Option<OffsetAndEpoch>,
     pub status: SendStatus,
@@ -72,7 +63,7 @@ pub struct Fate {
     /// The high watermark has passed the record, so every replica in the ISR had it.
     pub committed: bool,
     pub read: bool,
-    /// The record was appended twice, because the producer retried and the leader could not detect the duplicate.
+    /// The record was appended twice, because a simulated producer retried and the leader could not detect the duplicate.
     pub duplicated: bool,
     /// The record's transaction was aborted, so its loss does not matter.
     pub aborted: bool,
@@ -131,153 +122,27 @@ pub struct Failover {
 impl Failover {
     fn lose(&mut self, records: &RecordSet) {
         self.lost += records.len() as usize;
-        let first = records.0.iter().map(OffsetRange::first);
-        self.first_lost = self.first_lost.into_iter().chain(first).min_by_key(|position| position.offset);
+        self.first_lost = self.first_lost.into_iter().chain(records.lowest()).min_by_key(|position| position.offset);
     }
-}
-
-/// A set of records, stored as ranges of offsets.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct RecordSet(Vec<OffsetRange>);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-struct OffsetRange {
-    epoch: i32,
-    from: i64,
-    to: i64,
-}
-
-impl OffsetRange {
-    fn one(OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> OffsetRange {
-        OffsetRange { epoch, from: offset, to: offset + 1 }
-    }
-
-    fn first(&self) -> OffsetAndEpoch {
-        OffsetAndEpoch { epoch: self.epoch, offset: self.from }
-    }
-
-    fn last(&self) -> OffsetAndEpoch {
-        OffsetAndEpoch { epoch: self.epoch, offset: self.to - 1 }
-    }
-}
-
-impl RecordSet {
-    fn add_one(&mut self, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) {
-        self.add(epoch, offset, offset + 1);
-    }
-
-    /// The indexes of the ranges that overlap `other`.
-    fn overlapping(&self, other: OffsetRange) -> std::ops::Range<usize> {
-        let first = self.0.partition_point(|s| (s.epoch, s.to) <= (other.epoch, other.from));
-        first..first + self.0[first..].iter().take_while(|s| s.epoch == other.epoch && s.from < other.to).count()
-    }
-
-    fn remove(&mut self, gone: OffsetRange) {
-        let touched = self.overlapping(gone);
-        let left = |s: &OffsetRange| [OffsetRange { to: s.to.min(gone.from), ..*s }, OffsetRange { from: s.from.max(gone.to), ..*s }];
-        let left: Vec<OffsetRange> = self.0[touched.clone()].iter().flat_map(left).filter(|rest| rest.from < rest.to).collect();
-        self.0.splice(touched, left);
-    }
-
-    fn without(mut self, others: &RecordSet) -> RecordSet {
-        others.0.iter().for_each(|range| self.remove(*range));
-        self
-    }
-
-    /// The records that are in both sets.
-    fn intersection(&self, others: &RecordSet) -> RecordSet {
-        self.clone().without(&self.clone().without(others))
-    }
-
-    /// Adds the records that `log` has in `from..to`.
-    fn add_from(&mut self, log: &Log, from: i64, to: i64) {
-        for entry in log.epochs.entries() {
-            let (first, end) = offsets_of(log, entry.epoch);
-            let (from, to) = (from.max(first), to.min(end));
-            if from < to {
-                self.add(entry.epoch, from, to);
-            }
-        }
-    }
-
-    fn add(&mut self, epoch: i32, from: i64, to: i64) {
-        // Fast path: most records directly follow the last range.
-        if let Some(last) = self.0.last_mut().filter(|last| last.epoch == epoch && (last.from..=last.to).contains(&from)) {
-            last.to = last.to.max(to);
-            return;
-        }
-        let mut new = OffsetRange { epoch, from, to };
-        let first = self.0.partition_point(|s| (s.epoch, s.to) < (epoch, from));
-        let touched = self.0[first..].iter().take_while(|s| s.epoch == epoch && s.from <= to).count();
-        for old in self.0.drain(first..first + touched) {
-            new.from = new.from.min(old.from);
-            new.to = new.to.max(old.to);
-        }
-        self.0.insert(first, new);
-    }
-
-    fn has(&self, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> bool {
-        let at = self.0.partition_point(|s| (s.epoch, s.to) <= (epoch, offset));
-        self.0.get(at).is_some_and(|s| s.epoch == epoch && s.from <= offset)
-    }
-
-    fn len(&self) -> u64 {
-        self.0.iter().map(|s| (s.to - s.from) as u64).sum()
-    }
-
-    fn iter(&self) -> impl Iterator<Item = OffsetAndEpoch> {
-        self.0.iter().flat_map(|s| (s.from..s.to).map(|offset| OffsetAndEpoch { epoch: s.epoch, offset }))
-    }
-
-    /// The records that a log lacks.
-    fn missing_in(&self, log: &Log) -> RecordSet {
-        let mut missing = RecordSet::default();
-        for OffsetRange { epoch, from, to } in &self.0 {
-            // Records before the log's start were deleted by retention, not lost.
-            let from = (*from).max(log.start_offset());
-            let (had_from, had_to) = offsets_of(log, *epoch);
-            for (a, b) in [(from, (*to).min(had_from)), (from.max(had_to), *to)] {
-                if a < b {
-                    missing.add(*epoch, a, b);
-                }
-            }
-        }
-        missing
-    }
-}
-
-/// The offsets of a leader epoch in a log; an empty range if it has none.
-fn offsets_of(log: &Log, epoch: i32) -> (i64, i64) {
-    let entries = log.epochs.entries();
-    let end = log.end_offset();
-    match entries.iter().position(|entry| entry.epoch == epoch) {
-        Some(at) => (entries[at].start_offset, entries.get(at + 1).map_or(end, |next| next.start_offset)),
-        None => (i64::MAX, i64::MAX),
-    }
-}
-
-fn has(log: &Log, position: OffsetAndEpoch) -> bool {
-    let (from, to) = offsets_of(log, position.epoch);
-    position.offset < log.start_offset() || (from..to).contains(&position.offset)
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct PartitionLedger {
+    /// The appended records that retention has not deleted.
     appended: RecordSet,
+    /// Like `appended`, with the transaction markers.
+    written: RecordSet,
     acknowledged: RecordSet,
     failed: RecordSet,
     committed: RecordSet,
     read: RecordSet,
     duplicated: RecordSet,
-    /// The second and later copies of duplicated records.
-    extra_copies: RecordSet,
-    /// Retried records that were appended after later records of the same client.
-    late: RecordSet,
-    resent: RetryDetector,
     aborted: RecordSet,
     /// Which producer each record is from.
     producers: SortedMap<i32, RecordSet>,
-    /// Appended records that the latest leader lacks.
+    /// The part of `written` that the latest leader lacks.
+    gone: RecordSet,
+    /// The records in `gone` that were not aborted.
     lost: RecordSet,
     /// The latest record acknowledged before it was committed.
     early: Option<OffsetAndEpoch>,
@@ -296,6 +161,16 @@ struct OpenTransaction {
     acknowledged: Vec<(TopicPartition, OffsetRange)>,
 }
 
+/// What a partition has lost for good.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Losses {
+    /// All records and transaction markers that are gone.
+    pub(super) gone: RecordSet,
+    /// The lost records that had been acknowledged, and those that had been read. Aborted records do not count.
+    pub(super) acknowledged: RecordSet,
+    pub(super) read: RecordSet,
+}
+
 /// Observes all facts to track the fate of every record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RecordLedger {
@@ -303,6 +178,8 @@ pub struct RecordLedger {
     transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
     partitions: SortedMap<TopicPartition, PartitionLedger>,
     sends: SortedMap<i32, VecDeque<LedgerSend>>,
+    /// The deleted partitions that had lost something, with the time of the deletion.
+    deleted: Vec<(Micros, TopicPartition, Losses)>,
 }
 
 impl RecordLedger {
@@ -311,7 +188,7 @@ impl RecordLedger {
         let node = entry.node;
         let log = |partition: &TopicPartition| cluster.brokers.get(&node.0)?.log(partition);
         match &entry.fact {
-            Fact::RecordSent { record, partition, .. } => {
+            Fact::RecordSent { record, partition, key, .. } => {
                 let sends = self.sends.entry(record.producer).or_default();
                 while sends.len() >= MAX_RECENT_SENDS && sends.front().is_some_and(LedgerSend::is_complete) {
                     sends.pop_front();
@@ -320,7 +197,10 @@ impl RecordLedger {
                 // it.
                 let at = sends.partition_point(|sent| sent.record.number < record.number);
                 let answer = SendStatus::Sent { retried: false };
-                sends.insert(at, LedgerSend { record: *record, partition: partition.clone(), appended: None, status: answer });
+                sends.insert(
+                    at,
+                    LedgerSend { record: *record, partition: partition.clone(), key: key.clone(), appended: None, status: answer },
+                );
             }
             Fact::BatchRetried { partition, .. } => {
                 for sent in self.sends.get_mut(&node.0).into_iter().flatten().filter(|sent| sent.partition == *partition) {
@@ -328,26 +208,22 @@ impl RecordLedger {
                         sent.status = SendStatus::Sent { retried: true };
                     }
                 }
-                if cluster.outside_client(node).is_some() {
-                    records_of(&mut self.partitions, partition).resent.on_retry(node);
-                }
             }
-            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client } => {
+            Fact::MarkerAppended { partition, offset, leader_epoch, .. } => {
+                records_of(&mut self.partitions, partition).write(OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }.into());
+            }
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, .. } => {
                 let of = records_of(&mut self.partitions, partition);
-                of.append(*leader_epoch, *base_offset, last_offset + 1);
+                let appended = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                of.append(appended);
                 if let Some(producer) = client.map(|client| client.0).or_else(|| Some(records.first()?.producer)) {
-                    of.producers.entry(producer).or_default().add(*leader_epoch, *base_offset, last_offset + 1);
+                    of.producers.entry(producer).or_default().add(appended);
                 }
                 let log = log(partition);
-                if let Some((client, log)) = client.zip(log)
-                    && let Some(batch) = log.batches(*base_offset, base_offset + 1).next()
-                {
-                    records_of(&mut self.partitions, partition).check_external_batch(client, batch, log);
-                }
                 for (offset, record) in (*base_offset..).zip(records.iter()) {
                     let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
                     let Some(sent) = self.sent_mut(*record) else { continue };
-                    let before = sent.appended.filter(|before| log.is_some_and(|log| has(log, *before)));
+                    let before = sent.appended.filter(|before| log.is_some_and(|log| log_has(log, *before)));
                     let has_failed = matches!(sent.status, SendStatus::Failed { .. });
                     // An old request can be appended late if a cut link delayed it. By then a retry may have completed, or the leader may
                     // have been deposed.
@@ -363,12 +239,11 @@ impl RecordLedger {
                     }
                     let of = records_of(&mut self.partitions, partition);
                     if has_failed {
-                        of.failed.add_one(position);
+                        of.failed.add(position);
                     }
                     if let Some(before) = before {
-                        of.duplicated.add_one(before);
-                        of.duplicated.add_one(position);
-                        of.extra_copies.add_one(position);
+                        of.duplicated.add(before);
+                        of.duplicated.add(position);
                     }
                 }
             }
@@ -377,60 +252,42 @@ impl RecordLedger {
                     records_of(&mut self.partitions, partition).committed.add_from(log, *from, *to);
                 }
             }
-            Fact::RecordAcknowledged { record, partition, offset, .. } => {
+            Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => {
                 let log = leader_log(cluster, partition);
-                let position = self.sent_mut(*record).and_then(|sent| {
-                    let appended = match sent.status {
-                        SendStatus::Appended(position) => Some(position),
-                        // A duplicate is acknowledged with the offset of the first attempt (`ProducerStateManager`).
-                        _ => offset.zip(log).and_then(|(offset, (log, _))| {
-                            log.epochs.epoch_for_offset(offset).map(|epoch| OffsetAndEpoch { epoch, offset })
-                        }),
-                    };
-                    let position = offset.and(appended);
-                    sent.appended = sent.appended.or(position);
-                    sent.status = if offset.is_some() { SendStatus::Acknowledged(position) } else { SendStatus::NoAckRequested };
-                    position
-                });
+                let position = offset.map(|offset| OffsetAndEpoch { epoch: *leader_epoch, offset });
+                if let Some(sent) = self.sent_mut(*record) {
+                    sent.appended = position.or(sent.appended);
+                    sent.status = position.map_or(SendStatus::NoAckRequested, SendStatus::Acknowledged);
+                }
                 if let Some(position) = position {
                     let records = records_of(&mut self.partitions, partition);
-                    records.acknowledge(OffsetRange::one(position), log);
+                    records.acknowledge(position.into(), log);
                     let transaction = self.transactions.iter_mut().find(|((producer, _), _)| *producer == node);
                     match transaction.map(|(_, transaction)| transaction) {
-                        Some(transaction) if transaction.aborted => records.abort(OffsetRange::one(position)),
-                        Some(transaction) => transaction.acknowledged.push((partition.clone(), OffsetRange::one(position))),
+                        Some(transaction) if transaction.aborted => records.abort(position.into()),
+                        Some(transaction) => transaction.acknowledged.push((partition.clone(), position.into())),
                         None => {}
                     }
                 }
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, .. } => {
                 let acknowledged = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
-                let of = records_of(&mut self.partitions, partition);
-                of.acknowledge(acknowledged, leader_log(cluster, partition));
-                of.resent.on_completed(node, true);
+                records_of(&mut self.partitions, partition).acknowledge(acknowledged, leader_log(cluster, partition));
                 if let Some(id) = transaction {
                     self.transactions.entry((node, id.clone())).or_default().acknowledged.push((partition.clone(), acknowledged));
                 }
             }
-            Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
-                records_of(&mut self.partitions, partition).resent.on_completed(node, false);
-            }
-            // Stop tracking which producer sent the deleted records.
-            Fact::RecordsRemoved { partition, to, .. } => {
-                for (_, sent) in records_of(&mut self.partitions, partition).producers.iter_mut() {
-                    sent.0.retain(|range| range.to > *to);
-                }
-            }
+            Fact::RecordsRemoved { partition, to, .. } => records_of(&mut self.partitions, partition).remove_before(*to),
             Fact::RecordFailed { record, partition, error, .. } => {
                 let Some(sent) = self.sent_mut(*record) else { return };
                 sent.status = SendStatus::Failed { error: *error };
                 if let Some((partition, position)) = partition.as_ref().zip(sent.appended) {
-                    records_of(&mut self.partitions, partition).failed.add_one(position);
+                    records_of(&mut self.partitions, partition).failed.add(position);
                 }
             }
-            Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
-                let Some((log, _)) = leader_log(cluster, partition) else { return };
-                records_of(&mut self.partitions, partition).read.add_from(log, *first_offset, last_offset + 1);
+            Fact::RecordsRead { partition, ranges, .. } => {
+                let of = records_of(&mut self.partitions, partition);
+                ranges.iter().for_each(|range| of.read.add(*range));
             }
             Fact::BecameLeader { partition, leader_epoch, .. } => {
                 if let Some(log) = log(partition) {
@@ -454,7 +311,13 @@ impl RecordLedger {
                     }
                 }
             }
-            Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
+            Fact::TopicDeleted { topic } => {
+                // The brokers still have their logs, because they learn of the deletion later.
+                let deleted = self.partitions.keys().filter(|partition| partition.topic == *topic);
+                let losses: Vec<_> = deleted.map(|partition| (entry.at, partition.clone(), self.losses(cluster, partition))).collect();
+                self.deleted.extend(losses.into_iter().filter(|(.., losses)| !losses.gone.is_empty()));
+                self.partitions.retain(|partition, _| partition.topic != *topic);
+            }
             _ => {}
         }
     }
@@ -493,7 +356,44 @@ impl RecordLedger {
         self.partitions.get(partition).map_or(0, |records| records.acknowledged.len())
     }
 
-    /// Acknowledged records that were lost.
+    /// What a partition has lost. A record is lost if the latest leader lacks it, or if no replica has it while there is no leader.
+    pub(super) fn losses(&self, cluster: &Cluster, partition: &TopicPartition) -> Losses {
+        let Some(of) = self.partitions.get(partition).filter(|of| !of.written.is_empty()) else { return Losses::default() };
+        let mut gone = of.gone.clone();
+        if !cluster.leader(partition).is_some_and(|leader| cluster.is_up(NodeId(leader))) || leader_log(cluster, partition).is_none() {
+            let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
+            gone.add_all(&logs.fold(of.written.clone(), |missing, log| missing.missing_in(log)));
+        }
+        let lost = gone.without(&of.aborted);
+        Losses { acknowledged: lost.intersection(&of.acknowledged), read: lost.intersection(&of.read), gone }
+    }
+
+    /// The losses of every existing partition that has any.
+    pub(super) fn all_losses<'a>(&'a self, cluster: &'a Cluster) -> impl Iterator<Item = (&'a TopicPartition, Losses)> {
+        self.partitions.keys().map(|partition| (partition, self.losses(cluster, partition))).filter(|(_, losses)| !losses.gone.is_empty())
+    }
+
+    /// What a partition had lost when its topic was deleted at the time `at`.
+    pub(super) fn losses_at_deletion(&self, partition: &TopicPartition, at: Micros) -> Losses {
+        let deleted = self.deleted.iter().find(|(deleted_at, of, _)| (*deleted_at, of) == (at, partition));
+        deleted.map(|(.., losses)| losses.clone()).unwrap_or_default()
+    }
+
+    /// The acknowledged records of a partition that are not lost, but that some replica lacks.
+    pub(super) fn unreplicated(&self, cluster: &Cluster, partition: &TopicPartition) -> RecordSet {
+        let Some(of) = self.partitions.get(partition) else { return RecordSet::default() };
+        let kept = of.acknowledged.intersection(&of.appended).without(&of.aborted).without(&self.losses(cluster, partition).gone);
+        let Some(registration) = cluster.metadata().and_then(|image| image.partition(partition)) else { return kept };
+        let mut missing = RecordSet::default();
+        for id in &registration.replicas {
+            missing.add_all(
+                &cluster.brokers.get(id).and_then(|broker| broker.log(partition)).map_or(kept.clone(), |log| kept.missing_in(log)),
+            );
+        }
+        missing
+    }
+
+    /// Acknowledged records that a leader lacks. `World::lost_records` adds those that no replica of a leaderless partition has.
     pub fn lost_after_ack(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).acknowledged)
     }
@@ -513,19 +413,9 @@ impl RecordLedger {
         self.all(|records| &records.duplicated)
     }
 
-    /// The extra copies of records that are in the log because a producer retried.
-    pub fn extra_copies(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
-        self.all(|records| &records.extra_copies).filter(|(partition, position)| !self.fate(partition, *position).lost)
-    }
-
-    /// The records that were stored out of order because an external client retried them.
-    pub(crate) fn reordered_records(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
-        self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
-    }
-
     /// The latest record of a producer in a partition.
     pub fn latest_record_of(&self, partition: &TopicPartition, producer: NodeId) -> Option<OffsetAndEpoch> {
-        self.partitions.get(partition)?.producers.get(&producer.0)?.0.last().map(OffsetRange::last)
+        self.partitions.get(partition)?.producers.get(&producer.0)?.last()
     }
 
     /// The producer that sent a record.
@@ -546,7 +436,7 @@ impl RecordLedger {
     /// The acknowledged records of a partition that are in none of these logs.
     pub fn missing_in<'a>(&self, partition: &TopicPartition, logs: impl Iterator<Item = &'a Log>) -> Vec<OffsetAndEpoch> {
         let Some(records) = self.partitions.get(partition) else { return Vec::new() };
-        logs.fold(records.acknowledged.clone().without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
+        logs.fold(records.acknowledged.without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
     }
 
     /// The effect of the election that started this leader epoch. Only the latest election is kept, so any other epoch gives `None`.
@@ -557,55 +447,55 @@ impl RecordLedger {
 }
 
 impl PartitionLedger {
-    /// Checks a batch from an external client against earlier batches, for duplicates and reordering.
-    fn check_external_batch(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) {
-        let new = OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: batch.next_offset() };
-        match self.resent.append(client, batch, log) {
-            Some(RetryAnomaly::Duplicate(before)) => {
-                let count: i64 = before.iter().map(|old| old.to - old.from).sum();
-                let again = OffsetRange { to: new.to.min(new.from + count), ..new };
-                for range in before.into_iter().chain([again]) {
-                    self.duplicated.add(range.epoch, range.from, range.to);
-                }
-                self.extra_copies.add(again.epoch, again.from, again.to);
-            }
-            Some(RetryAnomaly::Reordered) => self.late.add(new.epoch, new.from, new.to),
-            None => {}
-        }
-    }
-
     fn abort(&mut self, records: OffsetRange) {
-        self.aborted.add(records.epoch, records.from, records.to);
+        self.aborted.add(records);
         self.lost.remove(records);
     }
 
-    fn append(&mut self, epoch: i32, from: i64, to: i64) {
-        self.appended.add(epoch, from, to);
-        // An isolated leader keeps appending until it learns that another leader was elected.
-        if epoch < self.failover.leader_epoch {
-            self.lost.add(epoch, from, to);
+    fn append(&mut self, records: OffsetRange) {
+        self.appended.add(records);
+        if !self.write(records) {
+            self.lost.add(records);
+        }
+    }
+
+    /// Notes records or a marker that a leader has appended. Returns false if they are gone at once, because an isolated leader keeps
+    /// appending until it learns that another leader was elected.
+    fn write(&mut self, offsets: OffsetRange) -> bool {
+        self.written.add(offsets);
+        let is_current = offsets.epoch >= self.failover.leader_epoch;
+        if !is_current {
+            self.gone.add(offsets);
+        }
+        is_current
+    }
+
+    /// Forgets the records that were deleted on purpose, so that they cannot count as lost later. Earlier losses stay.
+    fn remove_before(&mut self, offset: i64) {
+        let removed = self.written.within(0..offset).without(&self.gone);
+        for set in [&mut self.written, &mut self.appended].into_iter().chain(self.producers.iter_mut().map(|(_, sent)| sent)) {
+            *set = set.without(&removed);
         }
     }
 
     /// Marks a range of records as acknowledged. `leading` holds the current leader's log and high watermark, if there is a leader.
     fn acknowledge(&mut self, acknowledged: OffsetRange, leading: Option<(&Log, i64)>) {
         let OffsetRange { epoch, from, to } = acknowledged;
-        self.acknowledged.add(epoch, from, to);
-        let is_there = leading.is_none_or(|(log, _)| has(log, acknowledged.first()) && has(log, acknowledged.last()));
-        if is_there && self.lost.overlapping(acknowledged).is_empty() {
+        let (first, last) = (OffsetAndEpoch { epoch, offset: from }, OffsetAndEpoch { epoch, offset: to - 1 });
+        self.acknowledged.add(acknowledged);
+        let is_there = leading.is_none_or(|(log, _)| log_has(log, first) && log_has(log, last));
+        if is_there && !self.lost.overlaps(acknowledged) {
             if leading.is_none_or(|(_, high_watermark)| to > high_watermark) {
-                self.early = Some(acknowledged.last());
+                self.early = Some(last);
             }
             return;
         }
         // The response of a deposed leader can arrive after the next election.
-        let all = RecordSet(vec![acknowledged]);
-        let mut lost = all.intersection(&self.lost);
-        for range in leading.map(|(log, _)| all.missing_in(log)).unwrap_or_default().0 {
-            lost.add(epoch, range.from, range.to);
-            self.lost.add(epoch, range.from, range.to);
-        }
-        self.failover.lose(&lost);
+        let all = RecordSet::from_iter([acknowledged]);
+        let missing = leading.map(|(log, _)| all.missing_in(log)).unwrap_or_default();
+        self.gone.add_all(&missing);
+        self.lost.add_all(&missing);
+        self.failover.lose(&all.intersection(&self.lost));
     }
 
     fn new_leader(&mut self, log: &Log, leader_epoch: i32, elected_in: i32) {
@@ -613,9 +503,12 @@ impl PartitionLedger {
         if leader_epoch < self.failover.leader_epoch {
             return;
         }
-        let before = std::mem::replace(&mut self.lost, self.appended.missing_in(log).without(&self.aborted));
-        let lucky = self.early.take().is_some_and(|position| has(log, position));
-        let kept = self.acknowledged.clone().without(&self.lost).0.last().map(OffsetRange::last);
+        // An unclean election can bring records back, but not those before the start of the new leader's log.
+        self.gone = self.gone.within(0..log.start_offset());
+        self.gone.add_all(&self.written.missing_in(log));
+        let before = std::mem::replace(&mut self.lost, self.gone.intersection(&self.appended).without(&self.aborted));
+        let lucky = self.early.take().is_some_and(|position| log_has(log, position));
+        let kept = self.acknowledged.without(&self.lost).last();
         // In ZooKeeper mode, the end of a reassignment bumps the leader epoch twice. Count the two bumps as one election.
         let same = Some(self.failover).filter(|failover| failover.elected_in == elected_in).unwrap_or_default();
         self.failover = Failover { leader_epoch, elected_in, early_ack_survived: lucky || same.early_ack_survived, kept, ..same };

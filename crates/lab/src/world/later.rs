@@ -8,7 +8,7 @@ use crate::kafka::fact::{Fact, FactSubject};
 use crate::kafka::fault::{partition_matches_name, request_mentions};
 use crate::kafka::protocol::Request;
 use crate::sim::network::{NetworkDelivery, Ticket};
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -53,6 +53,14 @@ pub(super) struct DueCommand {
     pub(super) request: Option<Ticket>,
 }
 
+/// An `after` or `on` line whose command has not taken effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnappliedCommand {
+    pub line: Rc<Command>,
+    /// Why the command was refused when it was due, or `None` if it has never been due.
+    pub refusal: Option<Refusal>,
+}
+
 /// The deferred commands, in the order in which they were registered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct DeferredCommands {
@@ -61,6 +69,8 @@ pub(super) struct DeferredCommands {
     due: VecDeque<(u64, Rc<Command>, Option<Ticket>)>,
     /// The requests that have already been matched against the triggers. Each is kept while its server is still handling it.
     seen: Vec<Ticket>,
+    /// The lines that have not taken effect, by command id. Cancelled lines stay here.
+    unapplied: SortedMap<u64, UnappliedCommand>,
 }
 
 impl DeferredCommands {
@@ -94,13 +104,14 @@ impl DeferredCommands {
         Ok(())
     }
 
-    /// Cancels the `on` commands with this trigger, or all of them if `what` is `None`.
+    /// Cancels the `on` commands with this trigger, or all of them and every fault of `after` if `what` is `None`.
     pub(super) fn cancel_on(&mut self, what: Option<&Trigger>) {
         self.waiting.retain(|waiting| match &waiting.until {
             FireCondition::Occurrence { occurrence, .. } if inner_command(&waiting.line).is_some() => {
                 what.is_some_and(|what| Trigger { nth: what.nth, ..occurrence.clone() } != *what)
             }
-            _ => true,
+            FireCondition::Instant(_) => what.is_some() || !waiting.line.is_fault(),
+            FireCondition::Occurrence { .. } => true,
         });
     }
 
@@ -110,12 +121,25 @@ impl DeferredCommands {
         self.waiting.iter().filter(is_finite).map(|waiting| waiting.id).collect()
     }
 
-    /// The `on` commands that have never fired.
-    pub(super) fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
-        let is_it = |waiting: &&DeferredCommand| {
-            matches!(waiting.until, FireCondition::Occurrence { last: None, .. }) && inner_command(&waiting.line).is_some()
-        };
-        self.waiting.iter().filter(is_it).map(|waiting| &waiting.line)
+    /// Starts to track whether an `after` or `on` line takes effect. Does nothing for other commands.
+    pub(super) fn track(&mut self, id: u64, line: &Command) {
+        if inner_command(line).is_some() {
+            self.unapplied.insert(id, UnappliedCommand { line: Rc::new(line.clone()), refusal: None });
+        }
+    }
+
+    /// Records the result of applying the command that the line with this id deferred.
+    pub(super) fn on_applied(&mut self, id: u64, command: &Command, result: Result<(), Refusal>) {
+        match result {
+            Ok(()) if inner_command(command).is_none() => _ = self.unapplied.remove(&id),
+            Ok(()) => {}
+            Err(refusal) => self.unapplied.get_mut(&id).into_iter().for_each(|unapplied| unapplied.refusal = Some(refusal.clone())),
+        }
+    }
+
+    /// The lines that should have taken effect and did not. A run may end before a delayed command that is not a fault, such as a restart.
+    pub(super) fn unapplied(&self) -> impl Iterator<Item = &UnappliedCommand> {
+        self.unapplied.values().filter(|of| of.refusal.is_some() || of.line.is_fault() || matches!(*of.line, Command::On { .. }))
     }
 
     /// Whether the command with this id is still registered.

@@ -14,6 +14,7 @@ mod later;
 pub mod paste;
 pub mod print;
 pub mod promise;
+mod record_set;
 pub mod script;
 pub mod shell_scripts;
 pub mod store;
@@ -21,7 +22,7 @@ pub mod trace;
 
 use crate::kafka::broker::Broker;
 use crate::kafka::protocol::Request;
-use crate::kafka::record::RecordId;
+use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId, Origin};
 use answers::{CommandTracker, PendingCommand};
 use cluster::apply::{CommandId, Refusal};
@@ -30,10 +31,10 @@ pub use cluster::{
     OutsideReply, OutsideWrite, OutsideWriteResult, ProducerNode, ShareNode, apply,
 };
 use command::Command;
-use fate::{LedgerSend, RecordLedger, SendStatus};
+use fate::{LedgerSend, OffsetAndEpoch, RecordLedger, SendStatus};
+pub use later::UnappliedCommand;
 use later::{DeferredCommands, DueCommand};
 use std::ops::Deref;
-use std::rc::Rc;
 use store::LoadWorldError;
 use trace::TraceEntry;
 
@@ -119,6 +120,7 @@ impl World {
         self.cluster.replies.clear();
         let id = self.answers.next_id();
         let pending = self.dispatch(id, command)?;
+        self.later.track(id, command);
         let answer = if pending.is_none() { self.immediate_output(command) } else { Vec::new() };
         self.answers.accept(id, pending, answer, &mut self.cluster);
         self.settle();
@@ -154,9 +156,18 @@ impl World {
         }
     }
 
-    /// The `on` commands that have not fired so far.
-    pub(crate) fn never_fired(&self) -> impl Iterator<Item = &Rc<Command>> {
-        self.later.never_fired()
+    /// The `on` lines and the delayed faults that have not taken effect so far.
+    pub fn unapplied_commands(&self) -> impl Iterator<Item = &UnappliedCommand> {
+        self.later.unapplied()
+    }
+
+    /// The acknowledged records that are lost. A record is lost if the leader lacks it, or if there is no leader and no replica has it.
+    pub fn lost_records(&self) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+        let mut lost = Vec::new();
+        for (partition, losses) in self.ledger.all_losses(self) {
+            lost.extend(losses.acknowledged.iter().map(|position| (partition.clone(), position)));
+        }
+        lost
     }
 
     /// Takes a command's output, or returns `None` if it is not available yet. The output is empty if the command prints nothing.
@@ -200,17 +211,20 @@ impl World {
         }
     }
 
-    /// Applies the deferred commands that are due. A command that is no longer possible is ignored.
+    /// Applies the deferred commands that are due. A command that is not possible has no effect.
     fn run_due_commands(&mut self) {
         while let Some(DueCommand { id, command, request }) = self.later.next_due(&self.cluster) {
-            if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
+            let result = if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
                 self.cluster.attribute_to(id);
                 self.cluster.inject(request, *fault);
+                Ok(())
             } else {
                 // The output of a deferred command is discarded.
-                _ = self.dispatch(id, &command);
+                let result = self.dispatch(id, &command).map(drop);
                 self.cluster.drop_undeliverable();
-            }
+                result
+            };
+            self.later.on_applied(id, &command, result);
             self.with_observers(Cluster::report_facts);
         }
     }

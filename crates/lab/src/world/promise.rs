@@ -1,27 +1,40 @@
-//! Evaluates a run's promises from its `ClientAccounting`. Each verdict says whether the promise was kept, with the evidence and its time.
+//! Evaluates a run's promises from its `ClientAccounting`. Each verdict says whether the promise was kept, broken or not tested, and why.
 //!
 //! This module returns data and no text, because test reports, the page and the fault search all share it.
 
-use super::account::{ClientImpactReport, ReportedClient, Reread, WorstCase};
+use super::account::{ClientImpactReport, Finding, ReportedClient, Reread, WorstCase};
 use super::command::Promise;
 use super::{World, describe};
 use crate::sim::{Micros, SECOND};
 use crate::world::script::answer_matches;
 
-/// Whether a promise was kept, with the evidence.
+/// The time in which the controller replaces a dead leader, with room for an election of the controller itself.
+const FAILOVER_DURATION: Micros = 30 * SECOND;
+
+/// What a run says about a promise. The order is that of importance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Outcome {
+    Broken,
+    /// Nothing happened that the promise is about, or the run does not show whether it was kept.
+    NotTested,
+    Kept,
+}
+
+/// The outcome for a promise, with the evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PromiseVerdict {
     pub promise: Promise,
-    pub is_kept: bool,
-    /// For a broken promise, the number of violating records. For a kept promise, the number of records checked.
+    pub outcome: Outcome,
+    /// The harm that breaks the promise, or the doubt that leaves it open. `None` if it was kept, or if there was nothing to check.
+    pub finding: Option<Finding>,
+    /// The number of records that the finding affects. For a kept promise, the number of records or partitions checked.
     pub records: u64,
-    /// The worst case, which may be set even if the promise was kept.
+    /// The worst case of the finding. For a kept promise about a time, the longest wait.
     pub worst: Option<WorstCase>,
-    /// Whether `records` counts holes. A hole is a failed record that is missing although later records were acknowledged. If this flag is
-    /// set, `worst` is the record after the first hole.
-    pub has_holes: bool,
     /// The largest range of records that was read twice.
     pub again: Option<Reread>,
+    /// For [`Promise::NothingLost`], the number of records that were sent with acks=0 and are not stored.
+    pub missing_without_ack: u64,
     /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
@@ -39,68 +52,105 @@ impl PromiseVerdict {
 }
 
 impl Promise {
-    /// The promises that are checked if a run declares none. They cover the Kafka guarantees that every application relies on.
-    pub(crate) const DEFAULTS: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
+    /// The promises that are checked if a run declares none. Every correct at-least-once or exactly-once application keeps them.
+    pub const DEFAULTS: [Promise; 5] =
+        [Promise::NothingLost, Promise::KeyOrder, Promise::ReadAll, Promise::NoAbortedRead, Promise::EffectOnce];
 
     /// Evaluates the promise against a run's report and its final world.
     pub(crate) fn evaluate(&self, report: &ClientImpactReport, world: &World) -> PromiseVerdict {
-        let worst = &report.worst;
-        let acknowledged = || report.total(|tally| tally.acknowledged);
-        let verdict = |wrong: u64, judged: u64, worst: &Option<WorstCase>| {
-            let (is_kept, records) = (wrong == 0, if wrong > 0 { wrong } else { judged });
-            PromiseVerdict {
-                promise: self.clone(),
-                is_kept,
-                records,
-                worst: worst.clone(),
-                has_holes: false,
-                again: None,
-                answer: Vec::new(),
-            }
+        let (findings, checked) = (&report.findings, self.checked_count(report));
+        let (harms, doubts) = self.findings();
+        let is_found = |finding: &Finding| match (self.wait_limit(), finding) {
+            (Some((wait, limit)), _) if wait == *finding => findings.longest(wait) > limit,
+            (Some((_, limit)), Finding::HiddenWait) => report.coverage.has_external_writes && report.leaderless() > limit,
+            _ => findings.count(*finding) > 0,
         };
-        let lasts_longer = |case: &Option<WorstCase>, than: Micros| u64::from(case.as_ref().is_some_and(|case| case.duration() > than));
+        let first = |among: &[Finding]| among.iter().copied().find(is_found);
+        let (outcome, finding) = match (first(harms), first(doubts)) {
+            (Some(harm), _) => (Outcome::Broken, Some(harm)),
+            (None, None) if checked > 0 => (Outcome::Kept, None),
+            (None, doubt) => (Outcome::NotTested, doubt),
+        };
+        let shown = finding.map(|finding| if finding == Finding::HiddenWait { Finding::Offline } else { finding });
+        let mut verdict = PromiseVerdict {
+            promise: self.clone(),
+            outcome,
+            finding,
+            records: finding.map_or(checked, |finding| findings.count(finding)),
+            worst: shown.or(self.wait_limit().map(|(wait, _)| wait)).and_then(|finding| findings.worst(finding)).cloned(),
+            again: report.largest_reread.clone().filter(|_| finding == Some(Finding::ReadTwice)),
+            missing_without_ack: if *self == Promise::NothingLost { findings.count(Finding::MissingWithoutAck) } else { 0 },
+            answer: Vec::new(),
+        };
+        if let Promise::Answer { what, answer: expected } = self {
+            verdict.answer = describe::describe(world, what);
+            verdict.outcome = if answer_matches(expected, &verdict.answer) { Outcome::Kept } else { Outcome::Broken };
+        }
+        verdict
+    }
+
+    /// The findings that break the promise, and those that leave it open. Each list is in the order of importance.
+    fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
+        use Finding as F;
         match self {
-            Promise::NothingLost => verdict(report.lost_count(), acknowledged(), &worst.lost),
-            Promise::NothingReadLost => {
-                verdict(report.total(|tally| tally.lost_after_read), report.total(|tally| tally.read), &worst.lost_after_read)
-            }
-            Promise::StoredOnce => {
-                verdict(report.total(|tally| tally.stored_twice), report.total(|tally| tally.retried.values().sum()), &worst.stored_twice)
-            }
-            Promise::KeyOrder if worst.hole.is_some() => {
-                PromiseVerdict { has_holes: true, ..verdict(report.total(|tally| tally.holes), 0, &worst.hole) }
-            }
-            Promise::KeyOrder => {
-                let wrong = report.top_level_clients().map(|client| client.tally.out_of_order).sum();
-                verdict(wrong, acknowledged(), &worst.out_of_order)
-            }
-            Promise::ReadWithin(span) => verdict(lasts_longer(&worst.unread, *span), report.total(|tally| tally.read), &worst.unread),
-            Promise::OnlineWithin(span) => verdict(lasts_longer(&worst.offline, *span), report.partitions.len() as u64, &worst.offline),
+            Promise::NothingLost => (&[F::Lost], &[F::Unreplicated]),
+            Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
+            Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
+            Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
+            Promise::ReadAll => (&[F::Skipped], &[F::SharedClientId, F::Unread]),
+            Promise::NoAbortedRead => (&[F::AbortedRead], &[]),
+            Promise::EffectOnce => (&[F::EffectTwice, F::NoEffect, F::SkippedInput], &[F::UncertainEffect, F::SharedClientId]),
+            Promise::ReadOnce => (&[F::ReadTwice], &[F::SharedClientId]),
+            Promise::WriteWithin(_) => (&[F::WriteDelay, F::WriteFailed], &[F::HiddenWait]),
+            Promise::ReadWithin(_) => (&[F::Skipped, F::ReadDelay], &[F::SharedClientId]),
+            Promise::OnlineWithin(_) => (&[F::Offline], &[F::StillOffline]),
+            Promise::Answer { .. } => (&[], &[]),
+        }
+    }
+
+    /// For a promise about a time, the wait that it limits and the limit.
+    fn wait_limit(&self) -> Option<(Finding, Micros)> {
+        match *self {
+            Promise::WriteWithin(limit) => Some((Finding::WriteDelay, limit)),
+            Promise::ReadWithin(limit) => Some((Finding::ReadDelay, limit)),
+            Promise::OnlineWithin(limit) => Some((Finding::Offline, limit)),
+            _ => None,
+        }
+    }
+
+    /// How many records or partitions the run gives the promise to check.
+    fn checked_count(&self, report: &ClientImpactReport) -> u64 {
+        let coverage = &report.coverage;
+        match self {
+            Promise::NothingLost => report.total(|tally| tally.acknowledged),
+            Promise::WriteWithin(_) => report.total(|tally| tally.acknowledged),
+            Promise::StoredOnce | Promise::KeyOrder => coverage.stored,
+            Promise::NothingReadLost => coverage.read,
+            Promise::ReadWithin(_) => report.total(|tally| tally.read),
+            Promise::ReadAll => coverage.read_by_groups,
             Promise::ReadOnce => {
-                let groups =
-                    || report.clients.iter().filter(|client| matches!(client.client, ReportedClient::Group(_))).map(|client| &client.tally);
-                let verdict = verdict(groups().map(|tally| tally.read_twice).sum(), groups().map(|tally| tally.read).sum(), &None);
-                PromiseVerdict { again: worst.read_twice.clone(), ..verdict }
+                report.clients.iter().filter(|of| matches!(of.client, ReportedClient::Group(_))).map(|of| of.tally.read).sum()
             }
-            Promise::Answer { what, answer: expected } => {
-                let answer = describe::describe(world, what);
-                PromiseVerdict { is_kept: answer_matches(expected, &answer), answer, ..verdict(0, 0, &None) }
-            }
+            Promise::NoAbortedRead => coverage.aborted_before_readers,
+            Promise::EffectOnce => coverage.transactional_inputs,
+            Promise::OnlineWithin(_) => coverage.partitions,
+            Promise::Answer { .. } => 1,
         }
     }
 
     /// Whether the promise is meaningful only for a run with consumers.
     pub fn needs_readers(&self) -> bool {
-        matches!(self, Promise::NothingReadLost | Promise::ReadWithin(_) | Promise::ReadOnce)
+        use Promise::{EffectOnce, NoAbortedRead, NothingReadLost, ReadAll, ReadOnce, ReadWithin};
+        matches!(self, NothingReadLost | ReadWithin(_) | ReadOnce | ReadAll | NoAbortedRead | EffectOnce)
     }
 
-    /// How long a run must continue after its last action before the verdict is certain.
+    /// How long a run may have to continue after its last action before the verdict is certain.
     pub fn required_wait(&self) -> Micros {
         match self {
-            Promise::ReadWithin(span) | Promise::OnlineWithin(span) => *span,
+            Promise::NothingLost | Promise::NothingReadLost => FAILOVER_DURATION,
             // Give the cluster time to settle.
             Promise::Answer { .. } => SECOND,
-            _ => 0,
+            _ => self.wait_limit().map_or(0, |(_, limit)| limit + 1),
         }
     }
 }

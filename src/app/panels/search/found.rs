@@ -5,7 +5,6 @@ use kafka_playground::lab::link::encode_link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseKind, CauseStep, cause_chain};
 use kafka_playground::lab::{Lab, RecordedCommand};
-use kafka_playground::scene::summary::is_fault;
 use kafka_playground::search::schedule::ReportedRun;
 use kafka_playground::text::search::{describe_violation, describe_violation_evidence, found_run_name};
 use kafka_playground::text::{Lang, Rich};
@@ -41,7 +40,7 @@ impl FoundRun {
         // enabled another fault.
         let others = commands_from(lab, first).into_iter().map(without_delay).filter(|moment| match &moment.what {
             CauseKind::Command(command) => {
-                moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what)
+                moments.is_empty() || command.is_fault() && !moments.iter().any(|known| known.what == moment.what)
             }
             _ => false,
         });

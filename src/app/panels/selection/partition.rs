@@ -32,7 +32,8 @@ pub(crate) struct PartitionPanel {
 pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, partition: &TopicPartition) -> Option<PartitionPanel> {
     let view = cluster.partition(partition)?;
     let waits = waiting::partition_wait_reasons(world, cluster, partition).into_iter().find(|one| matches!(one, WaitReason::Leader { .. }));
-    let (acknowledged, lost) = (world.ledger.acknowledged_count(partition) as i64, world.ledger.lost_count(partition));
+    let lost = world.lost_records().iter().filter(|(of, _)| of == partition).count();
+    let acknowledged = world.ledger.acknowledged_count(partition) as i64;
     Some(PartitionPanel {
         view: view.clone(),
         min_insync_replicas: cluster.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas),

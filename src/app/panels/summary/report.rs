@@ -4,11 +4,12 @@ use crate::app::act::{Act, RunAct, ShareFormat, TimeAct};
 use crate::app::ui::{Ui, format_run_time, icon, rich};
 use kafka_playground::lab::review::RunReview;
 use kafka_playground::sim::Micros;
-use kafka_playground::text::promise::{broken_count_label, describe_client_error, describe_evidence, describe_promise};
+use kafka_playground::text::promise::{describe_evidence, describe_promise};
+use kafka_playground::text::report::{describe_background, describe_client_errors, describe_unapplied, outcome_word, report_headline};
 use kafka_playground::text::{Lang, Rich, Word, format_duration_us};
 use kafka_playground::world::World;
 use kafka_playground::world::account::ClientWait;
-use kafka_playground::world::promise::PromiseVerdict;
+use kafka_playground::world::promise::{Outcome, PromiseVerdict};
 use yew::prelude::*;
 
 #[derive(Clone, PartialEq)]
@@ -20,16 +21,16 @@ pub(super) struct ReportView {
     figures: [(AttrValue, Word, bool); 4],
     /// One row per promise, with the broken promises first.
     promises: Vec<PromiseRow>,
-    /// Scenario lines whose trigger never fired.
-    never_fired: Vec<String>,
-    errors: Vec<Rich>,
+    /// The lists below the promises, each with its title and whether it reports a problem.
+    sections: [(Word, bool, Vec<Rich>); 3],
+    background: Vec<Rich>,
 }
 
 #[derive(Clone, PartialEq)]
 struct PromiseRow {
     promise: Rich,
     proof: Rich,
-    is_kept: bool,
+    outcome: Outcome,
     worst: Option<Micros>,
 }
 
@@ -38,13 +39,13 @@ pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &s
     let promised = |verdict: &PromiseVerdict| PromiseRow {
         promise: describe_promise(lang, &verdict.promise),
         proof: describe_evidence(lang, verdict, |node| world.name(node)),
-        is_kept: verdict.is_kept,
-        worst: verdict.worst_case_time().filter(|_| !verdict.is_kept),
+        outcome: verdict.outcome,
+        worst: verdict.worst_case_time().filter(|_| verdict.outcome == Outcome::Broken),
     };
     let count = |count: u64, name: Word, is_trouble: bool| (count.to_string().into(), name, is_trouble && count > 0);
     let still = report.acks.stalls.iter().chain(&report.reads.stalls).map(ClientWait::duration).max().unwrap_or(0);
     ReportView {
-        title: broken_count_label(lang, review).into(),
+        title: report_headline(lang, review).into(),
         about: format!("{name} · {}", format_duration_us(lang, report.until - report.since)).into(),
         figures: [
             count(report.total(|tally| tally.acknowledged), Word::FigureAcknowledged, false),
@@ -53,8 +54,16 @@ pub(super) fn build_view(lang: Lang, review: &RunReview, world: &World, name: &s
             (format_duration_us(lang, still).into(), Word::FigureStill, still > 0),
         ],
         promises: review.verdicts.iter().map(promised).collect(),
-        never_fired: review.never_fired.iter().map(|line| line.to_string()).collect(),
-        errors: report.errors.iter().map(|error| describe_client_error(lang, error)).collect(),
+        sections: [
+            (
+                Word::NeverStruck,
+                true,
+                review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref())).collect(),
+            ),
+            (Word::OtherHarmSeen, true, review.other_harm.iter().map(|verdict| promised(verdict).proof).collect()),
+            (Word::ErrorsSeen, false, describe_client_errors(lang, report)),
+        ],
+        background: describe_background(lang, report),
     }
 }
 
@@ -70,14 +79,11 @@ pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
             <p class="dim">{ &view.about }</p>
             <dl class="report-figures">{ for view.figures.iter().map(figure) }</dl>
             <ul class="report-promises">{ for view.promises.iter().map(|promised| line(ui, promised)) }</ul>
-            if !view.never_fired.is_empty() {
-                <h3 class="bad">{ ui.translate(Word::NeverSetOff) }</h3>
-                <ul class="report-errors">{ for view.never_fired.iter().map(|line| html! { <li><code>{ line }</code></li> }) }</ul>
+            for (title, is_trouble, items) in view.sections.iter().filter(|(.., items)| !items.is_empty()) {
+                <h3 class={is_trouble.then_some("bad")}>{ ui.translate(*title) }</h3>
+                <ul class="report-errors">{ for items.iter().map(|item| html! { <li>{ rich(item) }</li> }) }</ul>
             }
-            if !view.errors.is_empty() {
-                <h3>{ ui.translate(Word::ErrorsSeen) }</h3>
-                <ul class="report-errors">{ for view.errors.iter().map(|error| html! { <li>{ rich(error) }</li> }) }</ul>
-            }
+            <ul class="report-background dim">{ for view.background.iter().map(|sentence| html! { <li>{ rich(sentence) }</li> }) }</ul>
             <div class="report-tools">
                 { button("link", Word::CopyLink, ShareFormat::Link) }
                 { button("copy", Word::CopyReport, ShareFormat::Report) }
@@ -87,11 +93,16 @@ pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
 }
 
 fn line(ui: &Ui, promised: &PromiseRow) -> Html {
-    let PromiseRow { promise, proof, is_kept, worst } = promised;
-    let (sign, word) = if *is_kept { ("check", Word::Holds) } else { ("x", Word::Broken) };
+    let PromiseRow { promise, proof, outcome, worst } = promised;
+    let (sign, class) = match outcome {
+        Outcome::Broken => ("x", "is-broken"),
+        Outcome::NotTested => ("minus", "is-untested"),
+        Outcome::Kept => ("check", "is-kept"),
+    };
+    let word = ui.translate(outcome_word(*outcome));
     html! {
-        <li class={if *is_kept { "is-kept" } else { "is-broken" }} data-kept={is_kept.to_string()}>
-            <span class="report-sign" role="img" aria-label={ui.translate(word)}>{ icon(sign) }</span>
+        <li {class} data-kept={(*outcome == Outcome::Kept).to_string()}>
+            <span class="report-sign" role="img" aria-label={word}>{ icon(sign) }</span>
             <div>
                 if let Some(at) = worst {
                     <button type="button" class="report-worst" onclick={ui.callback(Act::Time(TimeAct::At(*at)))}>
@@ -99,6 +110,9 @@ fn line(ui: &Ui, promised: &PromiseRow) -> Html {
                     </button>
                 } else {
                     <b>{ rich(promise) }</b>
+                    if *outcome == Outcome::NotTested {
+                        { " " }<span class="dim" aria-hidden="true">{ word }</span>
+                    }
                 }
                 <p>{ rich(proof) }</p>
             </div>

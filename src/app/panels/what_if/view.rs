@@ -10,7 +10,7 @@ use kafka_playground::text::{
     MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_measured_duration, failing_brokers_label, failure_duration_label, format_duration_us,
     inject_failure_label, rows_measured_label, table_time_label,
 };
-use kafka_playground::world::account::{ClientStats, ClientWait};
+use kafka_playground::world::account::{ClientStats, ClientWait, Finding};
 use std::ops::Range;
 use yew::prelude::*;
 
@@ -164,20 +164,26 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &WhatIfRow) -> Html {
     }
 }
 
-/// Renders the longest wait of any client, or a dot while the row has no result yet.
+/// Renders the longest wait of any client, or a dot while the row has no result yet. `>` marks a wait that never ended.
 fn waits(ui: &Ui, outcome: Option<&FailureImpact>, of: fn(&ClientStats) -> Option<&ClientWait>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let longest = outcome.report.top_level_clients().filter_map(|client| of(&client.tally)).map(ClientWait::duration).max().unwrap_or(0);
-    let class = if longest >= MIN_REPORTED_WAIT_DURATION { "bad" } else { "dim" };
-    html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { format_duration_us(ui.lang, longest) } }</span></td> }
+    let longest = outcome.report.top_level_clients().filter_map(|client| of(&client.tally)).max_by_key(|wait| wait.duration());
+    let is_long = longest.is_some_and(|wait| wait.duration() >= MIN_REPORTED_WAIT_DURATION);
+    let text = match longest {
+        Some(wait) if is_long && wait.is_ongoing => format!("> {}", format_duration_us(ui.lang, wait.duration())),
+        Some(wait) => format_duration_us(ui.lang, wait.duration()),
+        None => "–".to_owned(),
+    };
+    html! { <td class="num"><span class={if is_long { "bad" } else { "dim" }}>{ text }</span></td> }
 }
 
 /// Renders the number of acknowledged records that were lost. Appends `+` if a producer also gave up on records, or if records were
-/// duplicated or reordered.
+/// skipped, duplicated, reordered, or lost with acks=0.
 fn lost(ui: &Ui, outcome: Option<&FailureImpact>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
-    let harmed = |tally: &ClientStats| tally.given_up + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
-    let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally));
+    let harmed = |tally: &ClientStats| tally.given_up + tally.skipped + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;
+    let has_more = outcome.report.top_level_clients().any(|client| harmed(&client.tally))
+        || outcome.report.findings.count(Finding::MissingWithoutAck) > 0;
     let lost = outcome.report.lost_count();
     html! {
         <td class="num">

@@ -5,11 +5,11 @@ use super::{Consumer, OffsetReset};
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::{FetchPartition, FetchRequest, FetchedPartition, ListedOffset, OffsetQuery, Request, Response};
-use crate::record::{BatchKind, Record, TopicPartition};
+use crate::protocol::{FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response};
+use crate::record::{Record, TopicPartition};
 use crate::sim::{MILLISECOND, Micros, NodeId, ShortVec, SortedMap};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// The state of a partition's position (`SubscriptionState.FetchStates`).
@@ -372,7 +372,7 @@ impl Consumer {
             return 0;
         }
         match got.error {
-            E::None => return deliver(position, &mut self.received, got, limit, out),
+            E::None => return deliver(position, &mut self.received, got, limit, self.config.isolation, out),
             E::OffsetOutOfRange => self.reset_position(now, &got.partition, Exception::OffsetOutOfRange, out),
             error => {
                 // Kafka retries immediately. The simulation backs off so that a leaderless partition does not flood the network.
@@ -477,55 +477,13 @@ fn deliver(
     received: &mut ReceivedRecords,
     got: &FetchedPartition,
     limit: usize,
+    isolation: Isolation,
     out: &mut Effects,
 ) -> usize {
-    let from = position.offset;
-    let (mut next, mut epoch) = (from, None);
-    let (mut first, mut last, mut count) = (None, from, 0);
-    // As in Kafka's `CompletedFetch`, `to_come` holds the aborted transactions that have not been reached yet. `aborted` holds the
-    // producers whose current transaction is aborted.
-    let mut to_come = got.aborted.clone();
-    to_come.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
-    let mut aborted = BTreeSet::new();
-    for batch in &got.batches {
-        if count == limit {
-            break;
-        }
-        while let Some((producer_id, _)) = to_come.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {
-            aborted.insert(producer_id);
-        }
-        if batch.kind == BatchKind::Abort {
-            aborted.remove(&batch.producer_id);
-        }
-        if batch.next_offset() <= from {
-            continue;
-        }
-        next = batch.next_offset();
-        epoch = Some(batch.leader_epoch);
-        let is_aborted = batch.kind == BatchKind::Transactional && aborted.contains(&batch.producer_id);
-        if is_aborted || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
-            continue;
-        }
-        for (offset, record) in batch.iter().filter(|(offset, _)| *offset >= from) {
-            if count == limit {
-                next = offset;
-                break;
-            }
-            first.get_or_insert(offset);
-            last = offset;
-            count += 1;
-            received.push(&got.partition, offset, record.clone());
-        }
-    }
+    let delivery = got.deliver(position.offset, limit, |offset, record| received.push(&got.partition, offset, record.clone()));
     position.high_watermark = got.high_watermark;
-    position.offset = next;
-    position.offset_epoch = epoch.unwrap_or(position.offset_epoch);
-    if let Some(first_offset) = first {
-        out.fact(Fact::RecordsRead { partition: got.partition.clone(), first_offset, last_offset: last, records: count as i32 });
-    }
-    let read_to = if first.is_some() { last + 1 } else { from };
-    if read_to < next {
-        out.fact(Fact::OffsetsSkipped { partition: got.partition.clone(), from: read_to, to: next });
-    }
-    count
+    position.offset = delivery.next_offset;
+    position.offset_epoch = delivery.leader_epoch.unwrap_or(position.offset_epoch);
+    delivery.facts(&got.partition, isolation).for_each(|fact| out.fact(fact));
+    delivery.records
 }

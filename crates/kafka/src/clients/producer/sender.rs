@@ -187,7 +187,7 @@ impl Producer {
                 if let Some(call) = self.calls.remove(&call) {
                     for (partition, id) in call.batches {
                         self.accumulator.unmute(&partition);
-                        self.complete(now, &partition, id, ErrorCode::NetworkException, -1, out);
+                        self.complete(now, id, &ProducedPartition::failed(partition, ErrorCode::NetworkException), out);
                     }
                 }
             }
@@ -197,19 +197,15 @@ impl Producer {
     pub(super) fn on_produce_response(&mut self, now: Micros, in_flight: InFlightProduce, reply: &Reply, out: &mut Effects) {
         for (partition, id) in in_flight.batches {
             self.accumulator.unmute(&partition);
-            let (error, base_offset) = match &reply.result {
-                Ok(Response::Written) => (ErrorCode::None, -1),
-                Ok(Response::Produce(results)) => match results.iter().find(|produced| produced.partition == partition) {
-                    Some(ProducedPartition { error, base_offset, current_leader, .. }) => {
-                        if let Some(LeaderIdAndEpoch { leader_id: leader, leader_epoch }) = current_leader {
-                            self.metadata.apply_leader_hint(&partition, *leader, *leader_epoch);
-                        }
-                        (*error, *base_offset)
-                    }
-                    None => (ErrorCode::UnknownServerError, -1),
-                },
-                Ok(Response::Error(error)) => (*error, -1),
-                Ok(_) => (ErrorCode::UnknownServerError, -1),
+            let without_offset = |error| ProducedPartition::failed(partition.clone(), error);
+            let produced = match &reply.result {
+                Ok(Response::Written) => without_offset(ErrorCode::None),
+                Ok(Response::Produce(results)) => {
+                    let produced = results.iter().find(|produced| produced.partition == partition);
+                    produced.cloned().unwrap_or_else(|| without_offset(ErrorCode::UnknownServerError))
+                }
+                Ok(Response::Error(error)) => without_offset(*error),
+                Ok(_) => without_offset(ErrorCode::UnknownServerError),
                 Err(CallError::Unreachable) => {
                     // The request was never sent, so the batch is re-enqueued without counting an attempt.
                     if let Some(batch) = self.accumulator.get_mut(id) {
@@ -218,14 +214,18 @@ impl Producer {
                     }
                     continue;
                 }
-                Err(CallError::Disconnected) => (ErrorCode::NetworkException, -1),
-                Err(CallError::TimedOut) => (ErrorCode::RequestTimedOut, -1),
+                Err(CallError::Disconnected) => without_offset(ErrorCode::NetworkException),
+                Err(CallError::TimedOut) => without_offset(ErrorCode::RequestTimedOut),
             };
-            self.complete(now, &partition, id, error, base_offset, out);
+            if let Some(LeaderIdAndEpoch { leader_id, leader_epoch }) = produced.current_leader {
+                self.metadata.apply_leader_hint(&partition, leader_id, leader_epoch);
+            }
+            self.complete(now, id, &produced, out);
         }
     }
 
-    fn complete(&mut self, now: Micros, partition: &TopicPartition, id: BatchId, error: ErrorCode, base_offset: i64, out: &mut Effects) {
+    fn complete(&mut self, now: Micros, id: BatchId, produced: &ProducedPartition, out: &mut Effects) {
+        let ProducedPartition { ref partition, error, base_offset, leader_epoch, .. } = *produced;
         if error.is_invalid_metadata() {
             self.metadata.request_update();
         }
@@ -237,7 +237,7 @@ impl Producer {
             ErrorCode::None | ErrorCode::DuplicateSequenceNumber => {
                 self.identity.on_acknowledged(partition, id, base_sequence, last_sequence);
                 let base_offset = if error.is_none() && base_offset >= 0 { Some(base_offset) } else { None };
-                self.acknowledge(now, id, base_offset, out);
+                self.acknowledge(now, id, base_offset, leader_epoch, out);
             }
             ErrorCode::MessageTooLarge if records > 1 && !expired => {
                 let parts = self.accumulator.split(id);
@@ -268,13 +268,13 @@ impl Producer {
         }
     }
 
-    fn acknowledge(&mut self, now: Micros, id: BatchId, base_offset: Option<i64>, out: &mut Effects) {
+    fn acknowledge(&mut self, now: Micros, id: BatchId, base_offset: Option<i64>, leader_epoch: i32, out: &mut Effects) {
         let Some(batch) = self.accumulator.remove(id) else { return };
         let batch = self.record_completed(now, batch, None);
         for (delta, appended) in batch.records.iter().enumerate() {
             let (record, sent_at) = (appended.id, appended.sent_at);
             let offset = base_offset.map(|base| base + delta as i64);
-            out.fact(Fact::RecordAcknowledged { record, partition: batch.partition.clone(), offset, sent_at });
+            out.fact(Fact::RecordAcknowledged { record, partition: batch.partition.clone(), offset, leader_epoch, sent_at });
         }
     }
 

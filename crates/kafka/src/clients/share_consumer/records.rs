@@ -5,12 +5,13 @@ use super::ShareConsumer;
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
+use crate::protocol::Isolation;
 use crate::protocol::share::{
     Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareFetchedPartition, ShareRequest, ShareResponse,
 };
 use crate::protocol::{PartitionError, Request, Response};
 use crate::record::share::TopicIdPartition;
-use crate::record::{BatchKind, Record, TopicId, TopicPartition};
+use crate::record::{BatchKind, OffsetRange, Record, TopicId, TopicPartition};
 use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -37,6 +38,7 @@ pub(super) struct LeaderSession {
 pub(super) struct FetchedRecord {
     partition: TopicPartition,
     offset: i64,
+    leader_epoch: i32,
     record: Record,
     deliveries: i32,
     from: NodeId,
@@ -74,17 +76,25 @@ impl ShareConsumer {
             self.held = std::mem::take(&mut self.renewed);
             return;
         }
-        let mut read: Option<(TopicPartition, i64, i64)> = None;
-        let mut tell = |read: Option<(TopicPartition, i64, i64)>| {
-            if let Some((partition, first_offset, last_offset)) = read {
-                let records = (last_offset - first_offset + 1) as i32;
-                out.fact(Fact::RecordsRead { partition, first_offset, last_offset, records });
+        let mut read: Option<(TopicPartition, OffsetRange)> = None;
+        let mut tell = |read: Option<(TopicPartition, OffsetRange)>| {
+            if let Some((partition, range @ OffsetRange { from, to, .. })) = read {
+                // The isolation level is a setting of the group, which the member does not know.
+                let (ranges, isolation) = ([range].into(), Isolation::HighWatermark);
+                out.fact(Fact::RecordsRead {
+                    partition,
+                    first_offset: from,
+                    last_offset: to - 1,
+                    records: (to - from) as i32,
+                    ranges,
+                    isolation,
+                });
             }
         };
-        for FetchedRecord { partition, offset, record, deliveries, from } in std::mem::take(&mut self.fetched) {
+        for FetchedRecord { partition, offset, leader_epoch: epoch, record, deliveries, from } in std::mem::take(&mut self.fetched) {
             match &mut read {
-                Some((of, _, last)) if *of == partition && *last + 1 == offset => *last = offset,
-                _ => tell(read.replace((partition.clone(), offset, offset))),
+                Some((of, range)) if *of == partition && (range.epoch, range.to) == (epoch, offset) => range.to += 1,
+                _ => tell(read.replace((partition.clone(), OffsetRange { epoch, from: offset, to: offset + 1 }))),
             }
             self.received.push_delivery(&partition, offset, record, deliveries);
             if self.config.explicit {
@@ -258,12 +268,13 @@ impl ShareConsumer {
     fn buffer_records(&mut self, from: NodeId, got: &ShareFetchedPartition) {
         let Some(leader) = self.leaders.get_mut(&from) else { return };
         let data = got.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
-        let mut records = data.flat_map(|batch| batch.iter()).peekable();
+        let mut records = data.flat_map(|batch| batch.iter().map(|(offset, record)| (offset, (batch.leader_epoch, record)))).peekable();
         for acquired in &got.acquired {
             for offset in acquired.first..=acquired.last {
                 while records.next_if(|(at, _)| *at < offset).is_some() {}
                 match records.next_if(|(at, _)| *at == offset) {
-                    Some((_, record)) => self.fetched.push_back(FetchedRecord {
+                    Some((_, (leader_epoch, record))) => self.fetched.push_back(FetchedRecord {
+                        leader_epoch,
                         partition: got.partition.clone(),
                         offset,
                         record: record.clone(),

@@ -9,9 +9,9 @@ const MAX_TRACKED_BATCHES: usize = 10_000;
 
 /// The sequence number and the time of a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct FactAt {
-    pub(super) at: Micros,
-    pub(super) fact: u64,
+pub(crate) struct FactAt {
+    pub(crate) at: Micros,
+    pub(crate) fact: u64,
 }
 
 #[derive(Clone, Copy, Debug)]

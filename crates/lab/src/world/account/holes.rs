@@ -4,8 +4,8 @@
 //! A record sent after the error does not create a hole, because the application knew of the error and chose to continue. All records
 //! without a key are treated as having the same key.
 
+use super::finding::WorstCase;
 use super::history::FactAt;
-use super::report::WorstCase;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::NodeId;
@@ -14,9 +14,6 @@ use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::TraceEntry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-
-/// The maximum number of failed records that are tracked. Further ones are ignored.
-const MAX_FAILED_RECORDS: usize = 1_000;
 
 /// A record without an ack.
 #[derive(Clone, Debug)]
@@ -33,7 +30,8 @@ struct Unacknowledged {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Holes {
     records: BTreeMap<RecordId, Unacknowledged>,
-    given_up: usize,
+    /// The holes that later acks need not look at, because a record that was sent after the failure has been acknowledged.
+    settled: Vec<(RecordId, Unacknowledged)>,
 }
 
 impl Holes {
@@ -51,21 +49,26 @@ impl Holes {
                     }
                 }
             }
-            Fact::RecordFailed { record, .. } if self.given_up == MAX_FAILED_RECORDS => _ = self.records.remove(record),
             Fact::RecordFailed { record, .. } => {
                 if let Some(known) = self.records.get_mut(record) {
                     known.given_up = Some(FactAt { at: entry.at, fact: number });
-                    self.given_up += 1;
                 }
             }
             Fact::RecordAcknowledged { record, offset, sent_at, .. } => {
                 let Some(later) = self.records.remove(record) else { return };
-                for (_, earlier) in self.records.range_mut(RecordId { number: 0, ..*record }..*record) {
-                    let was_open = earlier.given_up.is_none_or(|given_up| *sent_at < given_up.at);
-                    if was_open && earlier.partition == later.partition && earlier.key == later.key {
+                let mut settled = Vec::new();
+                for (id, earlier) in self.records.range_mut(RecordId { number: 0, ..*record }..*record) {
+                    if earlier.partition != later.partition {
+                        continue;
+                    }
+                    if earlier.given_up.is_some_and(|given_up| given_up.at <= *sent_at) {
+                        settled.push(*id);
+                    } else if earlier.key == later.key {
                         earlier.successor = earlier.successor.or(*offset);
                     }
                 }
+                let settled = settled.iter().filter_map(|id| self.records.remove_entry(id));
+                self.settled.extend(settled.filter(|(_, earlier)| earlier.successor.is_some()));
             }
             Fact::Killed | Fact::Stopped => self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some()),
             _ => {}
@@ -74,20 +77,13 @@ impl Holes {
 
     /// Returns a `WorstCase` for each hole. Each case points to the first record after its hole.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = WorstCase> {
-        self.records.iter().filter_map(|(record, of)| {
-            let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;
+        self.records.iter().chain(self.settled.iter().map(|(record, of)| (record, of))).filter_map(|(record, of)| {
+            let (given_up, offset) = of.given_up.zip(of.successor)?;
             let is_stored = of.appended.is_some_and(|position| !world.ledger.fate(&of.partition, position).lost);
             // A transaction with a failed record can only be aborted, which also discards the later records.
             let aborts =
                 world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());
-            (!is_stored && !aborts).then(|| WorstCase {
-                partition: of.partition.clone(),
-                offset,
-                reader: None,
-                from: at,
-                to: at,
-                fact: Some(fact),
-            })
+            (!is_stored && !aborts).then(|| WorstCase::of_record(&of.partition, offset, Some(given_up), world.now))
         })
     }
 }

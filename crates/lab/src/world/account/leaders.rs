@@ -1,80 +1,163 @@
-//! Measures how long partitions have no leader. Each interval starts when the leader dies, which is before the controller notices and marks
-//! the partition offline.
+//! Measures how long clients cannot reach a leader of each partition. A leader that is dead, paused or cut off from the clients is no
+//! leader, whether or not the controller has noticed.
 
+use super::finding::{Finding, Findings, WorstCase};
+use super::history::FactAt;
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
-use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{Micros, NodeId, SortedMap};
-use crate::world::World;
+use crate::kafka::record::{Topic, TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::trace::TraceEntry;
+use crate::world::{FIRST_CLIENT, World};
+use std::collections::BTreeSet;
+use std::ops::Range;
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Leader {
-    Broker(NodeId),
-    NoneSince(Micros),
+/// A new partition needs a moment to get its first leader. A shorter wait than this is not an outage.
+const FIRST_LEADER_DELAY: Micros = SECOND;
+
+#[derive(Clone, Debug)]
+struct PartitionLeader {
+    /// The latest leader epoch, or -1 until the partition has had a leader.
+    epoch: i32,
+    /// The broker that acts as the leader.
+    broker: Option<NodeId>,
+    offline_since: Option<FactAt>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaders {
-    /// The latest leader epoch and the leader of each partition.
-    partitions: SortedMap<TopicPartition, (i32, Leader)>,
-    /// The longest completed interval without a leader.
-    longest: Micros,
+    partitions: SortedMap<TopicPartition, PartitionLeader>,
+    reachability: Reachability,
+    /// The longest outage that has ended.
+    longest: Findings,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Reachability {
+    running: BTreeSet<NodeId>,
+    paused: BTreeSet<NodeId>,
+    /// The links that are cut, as (from, to).
+    cuts: BTreeSet<(NodeId, NodeId)>,
+}
+
+impl Reachability {
+    /// Whether a broker responds to any client. If no client is running, the other brokers stand in for clients.
+    fn is_reachable(&self, broker: NodeId) -> bool {
+        let is_cut = |peer: &NodeId| self.cuts.contains(&(broker, *peer)) || self.cuts.contains(&(*peer, broker));
+        let first = if self.running.last() >= Some(&NodeId(FIRST_CLIENT)) { FIRST_CLIENT } else { 0 };
+        let mut peers = self.running.range(NodeId(first)..).filter(|peer| **peer != broker).peekable();
+        !self.paused.contains(&broker) && (peers.peek().is_none() || !peers.all(is_cut))
+    }
+}
+
+impl PartitionLeader {
+    /// The ongoing outage, measured until `now`.
+    fn outage(&self, partition: &TopicPartition, now: Micros) -> Option<WorstCase> {
+        let since = self.offline_since.filter(|since| self.epoch >= 0 || now - since.at >= FIRST_LEADER_DELAY)?;
+        Some(WorstCase { to: now, ..WorstCase::of_record(partition, -1, Some(since), now) })
+    }
+
+    fn update(&mut self, partition: &TopicPartition, now: FactAt, reachability: &Reachability, longest: &mut Findings) {
+        if self.broker.is_some_and(|broker| reachability.is_reachable(broker)) {
+            self.outage(partition, now.at).into_iter().for_each(|outage| longest.add_wait(Finding::Offline, outage));
+            self.offline_since = None;
+        } else {
+            self.offline_since.get_or_insert(now);
+        }
+    }
 }
 
 impl Leaders {
     pub(super) fn begin(world: &World) -> Leaders {
-        let mut leaders = Leaders::default();
+        let brokers = world.brokers.keys().map(|id| NodeId(*id));
+        let running: BTreeSet<NodeId> = brokers.chain(world.clients.keys().copied()).filter(|node| world.is_up(*node)).collect();
+        let paused = running.iter().copied().filter(|node| world.is_paused(*node)).collect();
+        let cuts = world.network.changed_links().filter(|(_, link)| link.cut).map(|(ends, _)| *ends).collect();
+        let mut leaders = Leaders { reachability: Reachability { running, paused, cuts }, ..Leaders::default() };
         for (name, topic) in world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name)) {
             for (index, registration) in (0..).zip(&topic.partitions) {
-                let broker = NodeId(registration.leader);
-                let leader = if world.is_up(broker) { Leader::Broker(broker) } else { Leader::NoneSince(world.now) };
-                leaders.partitions.insert(TopicPartition::new(name, index), (registration.leader_epoch, leader));
+                let broker = Some(NodeId(registration.leader)).filter(|broker| world.is_up(*broker));
+                let leader = PartitionLeader { epoch: registration.leader_epoch, broker, offline_since: None };
+                leaders.partitions.insert(TopicPartition::new(name, index), leader);
             }
         }
+        leaders.update_all(FactAt { at: world.now, fact: world.fact_count });
         leaders
     }
 
-    pub(super) fn on_fact(&mut self, TraceEntry { at, node, fact, .. }: &TraceEntry) {
-        let resign = |(_, leader): &mut (i32, Leader)| {
-            if *leader == Leader::Broker(*node) {
-                *leader = Leader::NoneSince(*at);
+    pub(super) fn on_fact(&mut self, now: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) {
+        // Only brokers report their start. A client is known from its first fact on.
+        let named = if let Fact::LinkCut { to, .. } = fact { *to } else { *node };
+        for client in [*node, named].into_iter().filter(|node| node.0 >= FIRST_CLIENT) {
+            if self.reachability.running.insert(client) {
+                self.update_all(now);
             }
-        };
+        }
+        let Reachability { running, paused, cuts } = &mut self.reachability;
         match fact {
-            // A broker that was paused or cut off can learn of its election after it was deposed.
-            Fact::BecameLeader { partition, leader_epoch, .. }
-                if self.partitions.get(partition).is_some_and(|(latest, _)| latest > leader_epoch) => {}
-            Fact::BecameLeader { partition, leader_epoch, .. } if !is_internal(&partition.topic) => {
-                if let Some((_, Leader::NoneSince(since))) =
-                    self.partitions.insert(partition.clone(), (*leader_epoch, Leader::Broker(*node)))
-                {
-                    self.longest = self.longest.max(at - since);
-                }
-            }
-            Fact::BecameFollower { partition, .. } => self.partitions.get_mut(partition).into_iter().for_each(resign),
-            Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => {
-                self.partitions.iter_mut().for_each(|(_, leader)| resign(leader))
-            }
+            Fact::BecameLeader { partition, leader_epoch, .. } => return self.set_leader(now, partition, *leader_epoch, Some(*node)),
             Fact::LeaderElected { partition, to: NO_LEADER, leader_epoch, .. } => {
-                if let Some((latest, leader)) = self.partitions.get_mut(partition) {
-                    *latest = *leader_epoch;
-                    if let Leader::Broker(_) = leader {
-                        *leader = Leader::NoneSince(*at);
-                    }
-                }
+                return self.set_leader(now, partition, *leader_epoch, None);
             }
+            Fact::BecameFollower { partition, .. } => {
+                let led = self.partitions.get(partition).filter(|leader| leader.broker == Some(*node)).map(|leader| leader.epoch);
+                return led.into_iter().for_each(|epoch| self.set_leader(now, partition, epoch, None));
+            }
+            Fact::TopicCreated { topic, partitions, .. } => return self.add_partitions(now, topic, 0..*partitions),
+            Fact::PartitionsAdded { topic, from, to } => return self.add_partitions(now, topic, *from..*to),
             Fact::TopicDeleted { topic } => {
-                self.longest = self.longest_leaderless_duration(*at);
-                self.partitions.retain(|partition, _| partition.topic != *topic);
+                let outages: Vec<_> = self.outages(now.at).filter(|outage| outage.partition.topic == *topic).collect();
+                outages.into_iter().for_each(|outage| self.longest.add_wait(Finding::Offline, outage));
+                return self.partitions.retain(|partition, _| partition.topic != *topic);
             }
-            _ => {}
+            Fact::Started => _ = running.insert(*node),
+            Fact::Killed | Fact::Stopped | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost => {
+                running.remove(node);
+                paused.remove(node);
+                self.partitions.iter_mut().for_each(|(_, leader)| _ = leader.broker.take_if(|broker| broker == node));
+            }
+            Fact::Paused => _ = paused.insert(*node),
+            Fact::Resumed => _ = paused.remove(node),
+            Fact::LinkCut { from, to, both_ways } => cuts.extend([(*from, *to)].into_iter().chain(both_ways.then_some((*to, *from)))),
+            Fact::LinkHealed { from, to } => _ = cuts.remove(&(*from, *to)),
+            _ => return,
+        }
+        self.update_all(now);
+    }
+
+    fn add_partitions(&mut self, now: FactAt, topic: &Topic, indexes: Range<i32>) {
+        for index in indexes.filter(|_| !is_internal(topic)) {
+            let new = PartitionLeader { epoch: -1, broker: None, offline_since: Some(now) };
+            self.partitions.entry(TopicPartition::new(topic, index)).or_insert(new);
         }
     }
 
-    /// The longest interval in which any partition had no leader, including intervals that are still open at `now`.
-    pub(super) fn longest_leaderless_duration(&self, now: Micros) -> Micros {
-        let lasts = |(_, leader): &(i32, Leader)| if let Leader::NoneSince(since) = leader { now - since } else { 0 };
-        self.partitions.values().map(lasts).fold(self.longest, Micros::max)
+    fn set_leader(&mut self, now: FactAt, partition: &TopicPartition, epoch: i32, broker: Option<NodeId>) {
+        // A broker that was paused or cut off can learn of its election after it was deposed.
+        let Some(leader) = self.partitions.get_mut(partition).filter(|leader| leader.epoch <= epoch) else { return };
+        leader.broker = broker;
+        leader.update(partition, now, &self.reachability, &mut self.longest);
+        leader.epoch = epoch;
+    }
+
+    fn update_all(&mut self, now: FactAt) {
+        for (partition, leader) in self.partitions.iter_mut() {
+            leader.update(partition, now, &self.reachability, &mut self.longest);
+        }
+    }
+
+    /// The ongoing outages, measured until `now`.
+    pub(super) fn outages(&self, now: Micros) -> impl Iterator<Item = WorstCase> {
+        self.partitions.iter().filter_map(move |(partition, leader)| leader.outage(partition, now))
+    }
+
+    /// Adds the longest outage and the ongoing ones to `findings`. Returns the number of partitions.
+    pub(super) fn report(&self, now: Micros, findings: &mut Findings) -> u64 {
+        self.longest.worst(Finding::Offline).into_iter().for_each(|outage| findings.add_wait(Finding::Offline, outage.clone()));
+        for outage in self.outages(now) {
+            findings.add(Finding::StillOffline, 1, Some(outage.clone()));
+            findings.add_wait(Finding::Offline, outage);
+        }
+        self.partitions.len() as u64
     }
 }

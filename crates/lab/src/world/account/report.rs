@@ -1,8 +1,12 @@
 //! The report that `ClientAccounting` produces: the statistics of each client and each partition.
 
+use super::finding::{Finding, Findings};
+use super::history::FactAt;
 use super::lane::ActivityTimeline;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
 /// A producer, group or consumer in a report. A group member's reads count both for the group and for the member.
@@ -20,9 +24,27 @@ pub struct ClientWait {
     pub partition: Option<TopicPartition>,
     pub from: Micros,
     pub to: Micros,
+    /// Whether the client was still waiting at the end of the report.
+    pub is_ongoing: bool,
 }
 
 impl ClientWait {
+    pub(super) fn new(partition: Option<&TopicPartition>, from: Micros, to: Micros) -> ClientWait {
+        ClientWait { partition: partition.cloned(), from, to, is_ongoing: false }
+    }
+
+    pub(super) fn ongoing(self) -> ClientWait {
+        ClientWait { is_ongoing: true, ..self }
+    }
+
+    /// Replaces `known` if this wait is longer, or as long and still ongoing.
+    pub(super) fn keep_if_longest(&self, known: &mut Option<ClientWait>) {
+        let rank = |wait: &ClientWait| (wait.duration(), wait.is_ongoing);
+        if self.duration() > 0 && known.as_ref().is_none_or(|known| rank(known) < rank(self)) {
+            *known = Some(self.clone());
+        }
+    }
+
     pub fn duration(&self) -> Micros {
         self.to - self.from
     }
@@ -45,66 +67,6 @@ pub struct Reread {
     pub fact: u64,
 }
 
-/// The worst instance of one kind of problem: the affected record or partition, and the time.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WorstCase {
-    pub partition: TopicPartition,
-    /// The offset of the first affected record, or -1 if the whole partition is affected.
-    pub offset: i64,
-    /// The client that read the record, or should have read it.
-    pub reader: Option<ReportedClient>,
-    pub from: Micros,
-    pub to: Micros,
-    /// The number of the fact that shows the problem.
-    pub(crate) fact: Option<u64>,
-}
-
-impl WorstCase {
-    pub fn duration(&self) -> Micros {
-        self.to - self.from
-    }
-
-    /// The instant at which the problem was worst. For an interval, this is just before its end.
-    pub fn at(&self) -> Micros {
-        if self.from < self.to { self.to - 1 } else { self.to }
-    }
-
-    /// Keeps whichever of `known` and `new` ended first.
-    pub(super) fn keep_first(known: &mut Option<WorstCase>, new: WorstCase) {
-        if known.as_ref().is_none_or(|known| new.to < known.to) {
-            *known = Some(new);
-        }
-    }
-
-    /// Keeps whichever of `known` and `new` lasted longer.
-    pub(super) fn keep_longest(known: &mut Option<WorstCase>, new: WorstCase) {
-        if new.duration() > known.as_ref().map_or(0, WorstCase::duration) {
-            *known = Some(new);
-        }
-    }
-}
-
-/// The worst instance of each kind of problem, over all partitions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WorstCases {
-    /// The first acknowledged record that was lost, with the time of the loss.
-    pub(crate) lost: Option<WorstCase>,
-    /// The first record that was lost after being read, with the time of the loss.
-    pub(crate) lost_after_read: Option<WorstCase>,
-    /// The first hole: a record that was acknowledged although an earlier record with the same key failed. The time is that of the failure.
-    pub(crate) hole: Option<WorstCase>,
-    /// The first record that was stored a second time.
-    pub(crate) stored_twice: Option<WorstCase>,
-    /// The first record that was stored or read out of order.
-    pub(crate) out_of_order: Option<WorstCase>,
-    /// The longest delay between storing a record and reading it. Each group and each standalone consumer counts as a reader.
-    pub(crate) unread: Option<WorstCase>,
-    /// The longest time that a partition was offline.
-    pub(crate) offline: Option<WorstCase>,
-    /// The largest range of records that was read twice.
-    pub(crate) read_twice: Option<Reread>,
-}
-
 /// How often a client received an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientErrorCount {
@@ -116,10 +78,11 @@ pub struct ClientErrorCount {
 /// The statistics of one client, or of all clients of one partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientStats {
-    /// The longest time that a record waited for its ack or its failure.
+    /// The longest time without an ack. It goes on when the producer gives a record up, until a later record is acknowledged.
     pub longest_ack_wait: Option<ClientWait>,
     /// The longest time in which nothing was read although records were available.
     pub unread: Option<ClientWait>,
+    /// Acknowledged records, without those of aborted transactions.
     pub acknowledged: u64,
     /// Records that were sent with acks=0.
     pub sent_without_ack: u64,
@@ -132,16 +95,14 @@ pub struct ClientStats {
     pub given_up: u64,
     /// Acknowledged records that were lost.
     pub lost: u64,
-    /// Records that were lost after a consumer had read them.
-    pub(crate) lost_after_read: u64,
-    /// Records that failed and were never stored, although a later record with the same key was acknowledged.
-    pub(crate) holes: u64,
-    /// Records that were stored a second time because a producer retried.
+    /// Records that a group passed without reading them.
+    pub skipped: u64,
+    /// Records that were stored a second time.
     pub stored_twice: u64,
     pub read_twice: u64,
     /// Records that have been neither acknowledged nor failed yet.
     pub unacked: u64,
-    /// For a producer, the records stored after later ones. For a reader, the records read after a later one with the same key.
+    /// The records that a producer stored, or that a reader read, after a later one with the same key.
     pub out_of_order: u64,
     /// The most recent range of records that was read twice.
     pub last_reread: Option<Reread>,
@@ -153,12 +114,6 @@ impl ClientStats {
     }
 }
 
-pub(super) fn keep_longest_wait(known: &mut Option<ClientWait>, partition: Option<&TopicPartition>, from: Micros, to: Micros) {
-    if from < to && known.as_ref().is_none_or(|wait| wait.duration() < to - from) {
-        *known = Some(ClientWait { partition: partition.cloned(), from, to });
-    }
-}
-
 /// The client impact over an interval of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientImpactReport {
@@ -167,20 +122,58 @@ pub struct ClientImpactReport {
     /// Producers, groups, and consumers, in this order.
     pub clients: Vec<ClientReport>,
     pub partitions: Vec<(TopicPartition, ClientStats)>,
-    /// The partitions without a leader at the end of the interval.
+    /// The partitions in which clients cannot reach a leader at the end of the interval.
     pub offline: Vec<TopicPartition>,
-    /// The longest time that any partition had no leader. It is measured from the death or resignation of one leader until the next took
-    /// over.
-    pub leaderless: Micros,
     /// The brokers whose session timed out.
     pub expired: Vec<i32>,
     /// Whether a host lost power or a link was cut. Peers are not notified of such a failure.
     pub has_silent_failure: bool,
-    pub(crate) worst: WorstCases,
+    pub findings: Findings,
+    pub coverage: Coverage,
+    /// The acknowledged records that were lost, including those of topics that were deleted afterwards.
+    pub lost: Vec<(TopicPartition, OffsetAndEpoch)>,
+    /// The largest range of records that was read twice.
+    pub(crate) largest_reread: Option<Reread>,
+    /// The first fact of each fault that struck.
+    pub(crate) faults: Vec<FactAt>,
+    pub notes: Vec<Note>,
     /// Sorted by error, then by client.
     pub errors: Vec<ClientErrorCount>,
     pub acks: ActivityTimeline,
     pub reads: ActivityTimeline,
+}
+
+/// How much a run gave the promises to check. A promise without any is not tested.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Coverage {
+    /// The stored records, without lost and aborted ones.
+    pub stored: u64,
+    /// The distinct records that were read, without aborted ones.
+    pub read: u64,
+    /// The partitions that records were appended to.
+    pub written_partitions: u64,
+    /// The partitions that were watched for a leader.
+    pub partitions: u64,
+    /// The distinct records that groups read, summed over the groups.
+    pub read_by_groups: u64,
+    /// The aborted records that a `read_committed` consumer came to.
+    pub aborted_before_readers: u64,
+    /// The input records whose offsets were committed in transactions.
+    pub transactional_inputs: u64,
+    /// Whether an external client connected, and whether one wrote.
+    pub has_external_clients: bool,
+    pub has_external_writes: bool,
+}
+
+/// Something that breaks no promise, but that the reader of a report should know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Note {
+    /// `kill` closed the connections of this external client. Its process went on.
+    OnlyDisconnected(Rc<str>),
+    /// An external client sent the same request this many times in a row.
+    RepeatedRequest { client: Rc<str>, api: Api, count: u64 },
+    /// The reassignment of these partitions had not finished.
+    Reassigning(Vec<TopicPartition>),
 }
 
 /// The statistics of one producer, group or consumer.
@@ -210,7 +203,17 @@ impl ClientImpactReport {
 
     /// The number of acknowledged records that were lost.
     pub fn lost_count(&self) -> u64 {
-        self.total(|tally| tally.lost)
+        self.lost.len() as u64
+    }
+
+    /// The longest time in which clients could not reach a leader of some partition.
+    pub fn leaderless(&self) -> Micros {
+        self.findings.longest(Finding::Offline)
+    }
+
+    /// The number of faults that struck.
+    pub fn fault_count(&self) -> usize {
+        self.faults.len()
     }
 
     /// The sum of `count` over all partitions.

@@ -34,7 +34,7 @@ pub(super) fn check_commit(
     fact: &Fact,
     committed_to: impl Fn(&Topic, TopicId, i32) -> i64,
 ) -> Result<(), (Invariant, TopicPartition, String)> {
-    let Fact::OffsetsCommitted { group, offsets } = fact else { return Ok(()) };
+    let Fact::OffsetsCommitted { group, offsets, .. } = fact else { return Ok(()) };
     let mut known = cluster.brokers.values().filter_map(|broker| broker.groups.describe(group));
     let Some(image) = cluster.metadata().filter(|_| known.any(|group| !group.members.is_empty())) else { return Ok(()) };
     for (partition, offset) in offsets {

@@ -25,6 +25,7 @@ use crate::world::answers::PendingCommand;
 use crate::world::command::{Command, NO_LEADER, NewCluster, NodeName, PartitionRegistration, Placement, SendSpec, SubscriptionSpec};
 use crate::world::store::LoadWorldError;
 use crate::world::trace::TraceCause;
+use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 // How long the `start` command waits. The first limit is for a broker to be unfenced, and the second for a controller to start.
@@ -39,7 +40,7 @@ const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
 
 /// Why a command was refused.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refusal {
     /// The first command must be `cluster`, and `cluster` may not appear again.
     ClusterFirst,
@@ -56,7 +57,7 @@ pub enum Refusal {
 }
 
 /// The condition that a command requires of a node, a partition or a log directory.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Requirement {
     Running,
     Stopped,

@@ -8,7 +8,7 @@ use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
-use crate::kafka::record::{BatchKind, RecordBatch, TopicPartition};
+use crate::kafka::record::{RecordBatch, TopicPartition};
 use crate::sim::network::NO_TIMEOUT;
 use crate::sim::{EPOCH, MILLISECOND, NodeId};
 use crate::world::command::{Command, Library, Outside};
@@ -42,7 +42,7 @@ impl Cluster {
                 self.defer(client, DeferredInput::Outside(self.origin, input.clone()))
             }
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
-                let told = self.outside_mut(client).map(|node| node.on_request(now, request)).unwrap_or_default();
+                let told = self.outside_mut(client).map(|node| node.on_request(now, connection, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
                 // Real clients enforce their own timeouts, and close the connection when one expires.
                 let timeout = Some(NO_TIMEOUT).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
@@ -175,7 +175,7 @@ impl Cluster {
             self.add_fact(client, fact);
         }
         match &response {
-            Response::Produce(produced) => self.emit_acks(ends, request, produced),
+            Response::Produce(produced) => self.emit_acks(client, request, produced),
             Response::Fetch(fetched) => self.emit_reads(client, request, fetched),
             _ => {}
         }
@@ -186,33 +186,32 @@ impl Cluster {
     }
 
     /// Emits a `BatchAcknowledged` fact for each batch that the response acknowledges.
-    fn emit_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
+    fn emit_acks(&mut self, client: NodeId, request: &Request, produced: &[ProducedPartition]) {
         let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
-        for ProducedPartition { partition, error, base_offset, .. } in produced {
+        for ProducedPartition { partition, error, base_offset, leader_epoch, .. } in produced {
             let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
-            let (partition, base_offset) = (partition.clone(), *base_offset);
-            let last_offset = base_offset + batch.last_offset - batch.base_offset;
-            let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(&partition));
-            // The log has no epoch for the offset if it was truncated while the response was in flight.
-            let Some(leader_epoch) = log.and_then(|log| log.epochs.epoch_for_offset(base_offset)) else { continue };
-            let (acks, transaction) = (*acks, transaction.clone());
-            self.add_fact(client, Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, acks, transaction });
+            let fact = Fact::BatchAcknowledged {
+                partition: partition.clone(),
+                base_offset: *base_offset,
+                last_offset: base_offset + batch.last_offset - batch.base_offset,
+                leader_epoch: *leader_epoch,
+                acks: *acks,
+                transaction: transaction.clone(),
+                digests: batch.digests(),
+            };
+            self.add_fact(client, fact);
         }
     }
 
-    /// Emits one `RecordsRead` fact per partition that has records in the response.
+    /// Emits the facts about the records that a consumer takes from a fetch response.
     fn emit_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
         let Request::Fetch(fetch) = request else { return };
-        for got in fetched {
+        for got in fetched.iter().filter(|got| !got.batches.is_empty()) {
             let Some(asked) = fetch.partitions.iter().find(|asked| asked.partition == got.partition) else { continue };
-            let data = || got.batches.iter().filter(|batch| matches!(batch.kind, BatchKind::Data | BatchKind::Transactional));
-            let Some((first, last)) = data().next().zip(data().next_back()) else { continue };
-            // The client skips the records before its position.
-            let first_offset = first.base_offset.max(asked.fetch_offset);
-            let skipped = first.iter().take_while(|(offset, _)| *offset < first_offset).count();
-            let records = (data().map(|batch| batch.records.len()).sum::<usize>() - skipped) as i32;
-            let partition = got.partition.clone();
-            self.add_fact(client, Fact::RecordsRead { partition, first_offset, last_offset: last.last_offset, records });
+            if self.outside_client(client).is_some_and(|node| node.is_reading(&got.partition)) {
+                let delivery = got.deliver(asked.fetch_offset, usize::MAX, |_, _| {});
+                delivery.facts(&got.partition, fetch.isolation).for_each(|fact| self.add_fact(client, fact));
+            }
         }
     }
 

@@ -13,6 +13,10 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
         ("read-within", 'w'),
         ("online-within", 'o'),
         ("read-once", 'r'),
+        ("read-all", 'a'),
+        ("no-aborted-read", 'b'),
+        ("effect-once", 'e'),
+        ("write-within", 'p'),
         ("describe", 'd'),
     ];
     Ok(match line.choice(&known)? {
@@ -23,6 +27,10 @@ pub(super) fn parse_promise(line: &mut LineParser) -> Parsed<Promise> {
         'w' => Promise::ReadWithin(within(line)?),
         'o' => Promise::OnlineWithin(within(line)?),
         'r' => Promise::ReadOnce,
+        'a' => Promise::ReadAll,
+        'b' => Promise::NoAbortedRead,
+        'e' => Promise::EffectOnce,
+        'p' => Promise::WriteWithin(within(line)?),
         _ => {
             let what = describe(line)?;
             let mut options = line.options(&["answer"], None)?;

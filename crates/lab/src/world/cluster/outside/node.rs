@@ -6,17 +6,21 @@ use crate::kafka::fact::Fact;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
 use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
 use crate::kafka::protocol::subscription::{CONSUMER_PROTOCOL_TYPE, decode_assignment};
-use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
+use crate::kafka::protocol::{Api, FetchedPartition, ProducedPartition, Request, Response};
 use crate::kafka::record::{BatchRecords, RecordBatch, TopicPartition};
-use crate::sim::{Micros, SortedMap};
+use crate::sim::{Micros, PortableHasher, SECOND, SortedMap};
 use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
+use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 /// The maximum number of partitions whose reads or writes are tracked per client.
 const MAX_TRACKED_PARTITIONS: usize = 1_000;
 /// How many failed batches are kept per partition to recognize retries.
 const MAX_FAILED_BATCHES: usize = 16;
+
+/// A consumer without a group that does not fetch a partition for this long has stopped reading it.
+const MAX_FETCH_INTERVAL: Micros = 5 * SECOND;
 
 /// An external client. It counts as running while it has open connections.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -38,8 +42,20 @@ pub struct OutsideNode {
     /// The assigned partitions of each group member that uses this client id. There can be several members, because several programs can
     /// use the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
-    /// The checksums and errors of failed batches, which the client may retry.
-    failed: SortedMap<TopicPartition, Vec<(u32, OutsideFailure)>>,
+    /// The fingerprints and errors of failed batches, which the client may retry.
+    failed: SortedMap<TopicPartition, Vec<(u64, OutsideFailure)>>,
+    /// How often the client has repeated its latest request of each API. Requests that clients repeat by design are left out.
+    pub(crate) repeats: Vec<RepeatedRequest>,
+}
+
+/// A request that a client has sent several times without a change.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(crate) struct RepeatedRequest {
+    pub(crate) api: Api,
+    hash: u64,
+    count: u64,
+    /// The highest count that any request of this API has reached.
+    pub(crate) max_count: u64,
 }
 
 /// The state of an external client's writes to one partition.
@@ -92,6 +108,12 @@ pub struct OutsideRead {
     pub failure: Option<OutsideFailure>,
     /// The time at which the latest fetch succeeded. `None` while the fetch is pending, and if it failed.
     pub answered_at: Option<Micros>,
+    /// The highest offset that the client has asked for or received.
+    furthest: i64,
+    /// Whether the latest fetch succeeded and reached the end of the partition.
+    is_caught_up: bool,
+    /// Whether the consumer has left its group since its latest fetch. It then ignores the response.
+    has_left: bool,
 }
 
 impl OutsideNode {
@@ -109,7 +131,18 @@ impl OutsideNode {
             group: None,
             members: SortedMap::new(),
             failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
+            repeats: before.map(|before| before.repeats.clone()).unwrap_or_default(),
         }
+    }
+
+    /// Whether the client still wants the records of a partition that it has fetched.
+    pub(super) fn is_reading(&self, partition: &TopicPartition) -> bool {
+        self.reads.get(partition).map_or(self.reads.len() >= MAX_TRACKED_PARTITIONS, |read| !read.has_left)
+    }
+
+    /// Whether the client read a partition to its end and has not fetched it since.
+    pub(crate) fn has_finished(&self, partition: &TopicPartition) -> bool {
+        self.reads.get(partition).is_none_or(|read| read.is_caught_up)
     }
 
     /// The start of the client's current wait for an ack, or `None` if it is not waiting. Each ack restarts the wait.
@@ -119,21 +152,27 @@ impl OutsideNode {
     }
 
     /// Processes a request from the client, and returns the facts to emit.
-    pub(super) fn on_request(&mut self, now: Micros, request: &Request) -> Vec<Fact> {
+    pub(super) fn on_request(&mut self, now: Micros, connection: u64, request: &Request) -> Vec<Fact> {
         self.last_request_at = now;
+        self.count_repeat(request);
         match request {
             Request::Produce { acks, batches, .. } => {
-                return batches.iter().flat_map(|(partition, batch)| self.on_batch_sent(now, partition, *acks, batch)).collect();
+                return batches
+                    .iter()
+                    .flat_map(|(partition, batch)| self.on_batch_sent(now, connection, partition, *acks, batch))
+                    .collect();
             }
             Request::Fetch(fetch) => {
-                let mut told = Vec::new();
+                let (mut told, has_group) = (Vec::new(), self.group.is_some());
                 for asked in &fetch.partitions {
                     let (partition, offset) = (&asked.partition, asked.fetch_offset);
                     let Some(read) = self.read_mut(partition) else { continue };
-                    if read.next.is_none() {
+                    let is_idle = read.answered_at.is_some_and(|at| now - at > MAX_FETCH_INTERVAL);
+                    let starts_again = !has_group && read.is_caught_up && is_idle;
+                    if read.next.is_none() || offset > read.furthest || starts_again {
                         told.push(Fact::PositionReset { partition: partition.clone(), offset });
                     }
-                    *read = OutsideRead { next: Some(offset), failure: None, answered_at: None };
+                    *read = OutsideRead { next: Some(offset), furthest: read.furthest.max(offset), ..OutsideRead::default() };
                 }
                 return told;
             }
@@ -157,13 +196,28 @@ impl OutsideNode {
         Vec::new()
     }
 
-    /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
-    fn on_batch_sent(&mut self, now: Micros, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
-        let records = batch.records.len() as i32;
-        let mut told = Vec::new();
-        if acks != 0 {
-            told.push(Fact::BatchSent { partition: partition.clone(), records });
+    fn count_repeat(&mut self, request: &Request) {
+        let api = request.api();
+        if ["Produce", "Fetch", "Heartbeat", "Commit", "Acknowledge", "Txn"].iter().any(|routine| api.name().contains(routine)) {
+            return;
         }
+        let mut hasher = PortableHasher::default();
+        request.hash(&mut hasher);
+        let hash = hasher.finish();
+        match self.repeats.iter_mut().find(|known| known.api == api) {
+            Some(known) => {
+                let count = if known.hash == hash { known.count + 1 } else { 1 };
+                *known = RepeatedRequest { api, hash, count, max_count: known.max_count.max(count) };
+            }
+            None => self.repeats.push(RepeatedRequest { api, hash, count: 1, max_count: 1 }),
+        }
+    }
+
+    /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
+    fn on_batch_sent(&mut self, now: Micros, connection: u64, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
+        let (records, producer_id) = (batch.records.len() as i32, batch.producer_id);
+        let mut told =
+            vec![Fact::BatchSent { partition: partition.clone(), records, acks, connection, producer_id, digests: batch.digests() }];
         if !self.writes.contains_key(partition) && self.writes.len() >= MAX_TRACKED_PARTITIONS {
             return told;
         }
@@ -175,7 +229,7 @@ impl OutsideNode {
             write.waits_since.get_or_insert(now);
         }
         if let Some(failed) = self.failed.get_mut(partition)
-            && let Some(again) = failed.iter().position(|(crc, _)| Some(*crc) == checksum(batch))
+            && let Some(again) = failed.iter().position(|(known, _)| Some(*known) == fingerprint(batch))
         {
             let (_, trouble) = failed.remove(again);
             told.push(Fact::BatchRetried { partition: partition.clone(), records, error: trouble.error() });
@@ -254,9 +308,9 @@ impl OutsideNode {
         // The client does not retry after a non-retriable error.
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
-        } else if let Some(crc) = checksum(batch) {
+        } else if let Some(fingerprint) = fingerprint(batch) {
             let failed = self.failed.entry(partition.clone()).or_default();
-            failed.push((crc, trouble));
+            failed.push((fingerprint, trouble));
             failed.drain(..failed.len().saturating_sub(MAX_FAILED_BATCHES));
             if self.failed.len() > MAX_TRACKED_PARTITIONS {
                 self.failed.retain(|partition, _| self.writes.contains_key(partition));
@@ -271,7 +325,9 @@ impl OutsideNode {
             read.answered_at = read.failure.is_none().then_some(now);
             if let Some(last) = got.batches.last() {
                 read.next = read.next.max(Some(last.next_offset()));
+                read.furthest = read.furthest.max(last.next_offset());
             }
+            read.is_caught_up = read.failure.is_none() && (got.batches.is_empty() || read.next >= Some(got.high_watermark));
         }
     }
 
@@ -305,7 +361,10 @@ impl OutsideNode {
     }
 
     fn remove_member(&mut self, member_id: &str) {
-        if self.members.remove(member_id).is_some() && !self.members.is_empty() {
+        let Some(partitions) = self.members.remove(member_id) else { return };
+        if self.members.is_empty() {
+            self.reads.iter_mut().for_each(|(partition, read)| read.has_left = partitions.contains(partition));
+        } else {
             self.drop_unassigned_reads();
         }
     }
@@ -327,7 +386,9 @@ impl OutsideNode {
     }
 }
 
-/// The CRC that identifies a batch from a stock client.
-fn checksum(batch: &RecordBatch) -> Option<u32> {
-    if let BatchRecords::Raw(sent) = &batch.records { Some(sent.crc()) } else { None }
+/// Identifies a stock client's batch by its first record, because a client may add records to a batch that it retries. If the record is
+/// not known, only an unchanged batch is recognized.
+fn fingerprint(batch: &RecordBatch) -> Option<u64> {
+    let BatchRecords::Raw(sent) = &batch.records else { return None };
+    Some(batch.digests().and_then(|digests| Some(digests.first()?.content)).unwrap_or(sent.crc().into()))
 }

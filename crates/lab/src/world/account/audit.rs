@@ -1,0 +1,262 @@
+//! Follows every record from its producer to its readers. At the time of a report, it compares what clients were told with what the logs
+//! still hold.
+
+mod groups;
+mod pipelines;
+mod records;
+mod summary;
+mod transactions;
+
+use super::history::FactAt;
+use crate::kafka::fact::{Fact, FactKind};
+use crate::kafka::protocol::{Api, Isolation};
+use crate::kafka::record::{OffsetRange, Topic, TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::World;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+use crate::world::trace::TraceEntry;
+use groups::GroupProgress;
+use records::{Attempt, Identity, Origin, Records, StoredCopy};
+use std::rc::Rc;
+use transactions::{Marker, TransactionalBatch, Transactions};
+
+#[derive(Clone, Debug, Default)]
+struct PartitionAudit {
+    appended: RecordSet,
+    acknowledged: RecordSet,
+    read: RecordSet,
+    /// The records of external clients that have no digest.
+    unidentified: RecordSet,
+    transactions: Transactions,
+    high_watermark: i64,
+    /// What `read_committed` consumers have read, and the highest offset that one has reached.
+    committed_reads: RecordSet,
+    committed_reads_end: i64,
+    /// The offsets and the fact of each such read, in partitions that have transactions.
+    committed_read_facts: Vec<(std::ops::Range<i64>, FactAt)>,
+    was_compacted: bool,
+    groups: SortedMap<Rc<str>, GroupProgress>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct TopicAudit {
+    records: Records,
+    partitions: SortedMap<i32, PartitionAudit>,
+    /// Whether a produce request of an external client has failed.
+    has_failed_writes: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Audit {
+    topics: SortedMap<Topic, TopicAudit>,
+    /// The deleted topics, each with the time of its deletion. Tests often delete their topics before they end.
+    deleted: Vec<(Topic, Micros, TopicAudit)>,
+    /// The number of the latest fact that gives a client a reason to send a record again.
+    last_trouble: u64,
+}
+
+impl Audit {
+    /// Starts at the world's current time, with the records that simulated producers are still sending.
+    pub(super) fn begin(world: &World) -> Audit {
+        let (mut audit, when) = (Audit::default(), FactAt { at: world.now, fact: world.fact_count });
+        for (&sender, _) in world.producers() {
+            for sent in world.ledger.recent_sends(sender).filter(|sent| !sent.is_complete()) {
+                let (records, partition) = (&mut audit.topic(&sent.partition).records, sent.partition.partition);
+                records.on_simulated_send(sent.record, sent.key.as_deref(), simulated_attempt(sender, partition, when));
+                if let Some(position) = sent.appended {
+                    records.on_appended(
+                        Identity::Simulated(sent.record),
+                        StoredCopy { partition, position, sender, appended: when },
+                        false,
+                    );
+                }
+            }
+        }
+        audit
+    }
+
+    /// Registers a group that is already reading a partition when the audit begins, and the records that it has yet to read.
+    pub(super) fn begin_group(&mut self, world: &World, group: &Rc<str>, partition: &TopicPartition, next: i64, owner: Option<NodeId>) {
+        let known_from = self.partition(partition).groups.values().filter_map(|progress| progress.start).min().unwrap_or(i64::MAX);
+        let mut progress = GroupProgress::starting_at(next);
+        progress.was_assigned = true;
+        progress.members.extend(owner);
+        self.partition(partition).groups.insert(group.clone(), progress);
+        let Some(replica) = world.leader(partition).and_then(|leader| world.brokers.get(&leader)?.replicas.get(partition)) else { return };
+        self.partition(partition).high_watermark = replica.high_watermark;
+        let when = FactAt { at: world.now, fact: world.fact_count };
+        for batch in replica.log.batches(next, known_from.min(replica.log.end_offset())) {
+            self.on_written(when, &Fact::appended(partition, batch, None));
+        }
+    }
+
+    fn topic(&mut self, partition: &TopicPartition) -> &mut TopicAudit {
+        self.topics.entry(partition.topic.clone()).or_default()
+    }
+
+    fn partition(&mut self, partition: &TopicPartition) -> &mut PartitionAudit {
+        self.topic(partition).partitions.entry(partition.partition).or_default()
+    }
+
+    fn groups(&mut self, partition: &TopicPartition) -> impl Iterator<Item = &mut GroupProgress> {
+        self.partition(partition).groups.iter_mut().map(|(_, progress)| progress)
+    }
+
+    fn partitions_of(&mut self, group: &Rc<str>) -> impl Iterator<Item = &mut GroupProgress> {
+        self.topics.iter_mut().flat_map(|(_, topic)| topic.partitions.iter_mut()).filter_map(move |(_, of)| of.groups.get_mut(group))
+    }
+
+    /// Handles the last member leaving a group voluntarily. What its client id reads later is not read for the group.
+    pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
+        self.partitions_of(group).for_each(|progress| progress.members.clear());
+    }
+
+    /// Processes the next fact. For an external client's acknowledgement, returns the time at which it first sent these records.
+    pub(super) fn on_fact(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry) -> Option<Micros> {
+        if fact.is_internal() {
+            return None;
+        }
+        let node = *node;
+        match fact {
+            Fact::RecordSent { record, partition, key, .. } => {
+                self.topic(partition).records.on_simulated_send(
+                    *record,
+                    key.as_deref(),
+                    simulated_attempt(node, partition.partition, when),
+                );
+            }
+            Fact::RecordAcknowledged { record, partition, offset, leader_epoch, .. } => match offset {
+                Some(offset) => self.partition(partition).acknowledged.add(OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }),
+                None => self.topic(partition).records.on_sent_without_ack(*record),
+            },
+            Fact::BatchSent { partition, acks, connection, producer_id, digests: Some(digests), .. } => {
+                let origin = if *producer_id >= 0 { Origin::ProducerId(*producer_id) } else { Origin::Connection(*connection) };
+                let attempt = Attempt { sender: node, partition: partition.partition, origin, wants_ack: *acks != 0, when };
+                let (last_trouble, records) = (self.last_trouble, &mut self.topic(partition).records);
+                digests.iter().for_each(|digest| records.on_external_send(*digest, attempt, last_trouble));
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, digests, .. } => {
+                self.partition(partition).acknowledged.add(OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
+                let records = &mut self.topic(partition).records;
+                return digests.as_ref()?.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
+            }
+            Fact::RequestFailed { request, partition, .. } => {
+                self.last_trouble = when.fact;
+                if let (Api::Produce, Some(partition)) = (request, partition) {
+                    self.topic(partition).has_failed_writes = true;
+                }
+            }
+            Fact::Appended { partition, base_offset, leader_epoch, records, client, transactional_producer_id, digests, .. } => {
+                self.on_written(when, fact);
+                let simulated = records.iter().map(|record| (Identity::Simulated(*record), NodeId(record.producer)));
+                let digests = digests.iter().flat_map(|digests| digests.iter());
+                let external = digests.filter_map(|digest| Some((Identity::Content(digest.content), (*client)?)));
+                let topic = self.topic(partition);
+                for (offset, (identity, sender)) in (*base_offset..).zip(simulated.chain(external)) {
+                    let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
+                    let copy = StoredCopy { partition: partition.partition, position, sender, appended: when };
+                    topic.records.on_appended(identity, copy, *transactional_producer_id >= 0);
+                }
+            }
+            Fact::MarkerAppended { commit, .. } => {
+                self.on_written(when, fact);
+                self.last_trouble = if *commit { self.last_trouble } else { when.fact };
+            }
+            Fact::HighWatermarkAdvanced { partition, to, .. } => self.partition(partition).high_watermark = *to,
+            Fact::BecameLeader { partition, start_offset, .. } => {
+                let PartitionAudit { groups, appended, .. } = self.partition(partition);
+                groups.iter_mut().for_each(|(_, progress)| progress.on_new_leader(*start_offset, appended));
+            }
+            Fact::LogCompacted { partition, .. } => self.partition(partition).was_compacted = true,
+            Fact::RecordsRead { partition, first_offset, last_offset, ranges, isolation, .. } => {
+                self.groups(partition).for_each(|progress| progress.on_read(node, ranges, when));
+                let of = self.partition(partition);
+                ranges.iter().for_each(|range| of.read.add(*range));
+                if *isolation == Isolation::LastStable {
+                    ranges.iter().for_each(|range| of.committed_reads.add(*range));
+                    of.committed_reads_end = of.committed_reads_end.max(last_offset + 1);
+                    if !of.transactions.batches.is_empty() {
+                        of.committed_read_facts.push((*first_offset..last_offset + 1, when));
+                    }
+                }
+            }
+            Fact::OffsetsSkipped { partition, from, to, isolation } => {
+                self.groups(partition).for_each(|progress| progress.on_passed(node, *from..*to, when));
+                if *isolation == Isolation::LastStable {
+                    let of = self.partition(partition);
+                    of.committed_reads_end = of.committed_reads_end.max(*to);
+                }
+            }
+            Fact::PositionReset { partition, offset } => self.groups(partition).for_each(|of| of.on_position(node, *offset, when)),
+            Fact::OffsetsCommitted { group, offsets, producer_id } => {
+                for (partition, offset) in offsets.iter().filter(|(partition, _)| !is_internal(&partition.topic)) {
+                    self.partition(partition).groups.entry(group.clone()).or_default().on_commit(*offset, *producer_id, when);
+                }
+            }
+            Fact::GroupEmpty { group } => self.partitions_of(group).for_each(|progress| progress.is_empty = true),
+            // A group that reads the topic has to read a new partition from its beginning (KAFKA-20539).
+            Fact::PartitionsAdded { topic, from, to } => {
+                let partitions = &mut self.topics.get_mut(topic)?.partitions;
+                let started = partitions.values().flat_map(|of| &of.groups).filter(|(_, of)| of.was_assigned && of.start.is_some());
+                let groups: SortedMap<_, _> = started.map(|(group, _)| (group.clone(), GroupProgress::starting_at(0))).collect();
+                (*from..*to).for_each(|index| partitions.entry(index).or_default().groups = groups.clone());
+            }
+            Fact::TopicDeleted { topic } => self.deleted.extend(self.topics.remove(topic).map(|audit| (topic.clone(), when.at, audit))),
+            Fact::ConnectionLost { .. } | Fact::Disconnected | Fact::Stopped | Fact::RebalanceStarted { .. } => {
+                self.last_trouble = when.fact
+            }
+            fact if fact.kind() == FactKind::Fault => self.last_trouble = when.fact,
+            _ => {}
+        }
+        None
+    }
+
+    /// Handles an appended batch or marker.
+    fn on_written(&mut self, when: FactAt, fact: &Fact) {
+        match fact {
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client, transactional_producer_id, digests } => {
+                let (of, offsets) =
+                    (self.partition(partition), OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
+                of.appended.add(offsets);
+                if client.is_some() && digests.is_none() {
+                    of.unidentified.add(offsets);
+                }
+                if let producer_id @ 0.. = *transactional_producer_id {
+                    let sender = client.or(records.first().map(|record| NodeId(record.producer)));
+                    of.transactions.batches.push(TransactionalBatch {
+                        producer_id,
+                        sender,
+                        offsets,
+                        digests: digests.clone(),
+                        appended: when,
+                    });
+                }
+            }
+            Fact::MarkerAppended { partition, offset, leader_epoch, commit, producer_id } => {
+                let marker = Marker { position: OffsetAndEpoch { epoch: *leader_epoch, offset: *offset }, commit: *commit, appended: when };
+                self.partition(partition).transactions.markers.entry(*producer_id).or_default().push(marker);
+            }
+            _ => {}
+        }
+    }
+
+    /// Makes `node` the owner of a partition in a consumer group. An external client can stand for several consumers in several groups.
+    pub(super) fn on_assigned(&mut self, node: NodeId, is_external: bool, group: &Rc<str>, partition: &TopicPartition) {
+        let groups = &mut self.partition(partition).groups;
+        let mut is_shared = false;
+        for (_, other) in groups.iter_mut().filter(|(name, other)| *name != group && other.members.contains(&node)) {
+            if is_external && !other.is_empty {
+                (other.has_shared_member, is_shared) = (true, true);
+            } else {
+                other.members.retain(|member| *member != node);
+            }
+        }
+        let progress = groups.entry(group.clone()).or_default();
+        progress.assign(node);
+        progress.has_shared_member |= is_shared;
+    }
+}
+
+fn simulated_attempt(sender: NodeId, partition: i32, when: FactAt) -> Attempt {
+    Attempt { sender, partition, origin: Origin::Simulated, wants_ack: true, when }
+}

@@ -1,0 +1,144 @@
+//! Follows a group through a partition: which records it has read, where it stands, and what its transactions have committed.
+
+use crate::kafka::record::OffsetRange;
+use crate::sim::NodeId;
+use crate::world::account::history::FactAt;
+use crate::world::record_set::RecordSet;
+use std::collections::VecDeque;
+use std::ops::Range;
+
+/// A transaction's commit of the group's offset.
+#[derive(Clone, Debug)]
+pub(super) struct TransactionalCommit {
+    pub(super) producer_id: i64,
+    /// The committed offset before and after.
+    pub(super) offsets: Range<i64>,
+    pub(super) when: FactAt,
+    /// The number of the fact that reports the latest read of the first newly committed record.
+    pub(super) read_in: Option<u64>,
+    /// The offset at which the owner's uninterrupted reading began.
+    pub(super) reading_from: i64,
+    /// Whether an earlier transaction had already committed beyond `reading_from` when that reading began.
+    pub(super) is_reread: bool,
+    /// Whether the previous commit came from another producer.
+    pub(super) follows_other_producer: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct GroupProgress {
+    /// The consumers to which the partition has been assigned. The owner is the last. A member stays when its session expires, because it
+    /// goes on reading until it notices.
+    pub(super) members: Vec<NodeId>,
+    pub(super) was_assigned: bool,
+    /// Whether a coordinator has found the group empty since the latest assignment.
+    pub(super) is_empty: bool,
+    /// Whether a member also read the partition for another group, so that reads cannot be attributed.
+    pub(super) has_shared_member: bool,
+    /// The group's first position. Earlier records are not expected to be read.
+    pub(super) start: Option<i64>,
+    /// The records before the first position that a truncation has removed. `start` has moved back to the truncation.
+    pub(super) before_start: RecordSet,
+    /// The offset at which the group continues.
+    pub(super) position: i64,
+    pub(super) read: RecordSet,
+    /// The offsets that the position has jumped over.
+    pub(super) jumps: Vec<(Range<i64>, FactAt)>,
+    /// The numbers of the facts that report a read below the end of the previous one.
+    pub(super) rewinds: Vec<u64>,
+    pub(super) transactional_commits: Vec<TransactionalCommit>,
+    /// The latest committed offset, with the producer id if a transaction committed it.
+    committed: Option<(i64, Option<i64>)>,
+    /// The owner's latest read: the reader, and the end of the read.
+    last_read: Option<(NodeId, i64)>,
+    reading_from: i64,
+    is_reread: bool,
+    /// The end and the fact number of each read that has not been committed.
+    uncommitted_reads: VecDeque<(i64, u64)>,
+}
+
+impl GroupProgress {
+    pub(super) fn starting_at(offset: i64) -> GroupProgress {
+        GroupProgress { start: Some(offset), position: offset, ..GroupProgress::default() }
+    }
+
+    pub(super) fn assign(&mut self, node: NodeId) {
+        self.members.retain(|member| *member != node);
+        self.members.push(node);
+        (self.was_assigned, self.is_empty) = (true, false);
+    }
+
+    /// Moves the position if `node` is the owner.
+    pub(super) fn on_position(&mut self, node: NodeId, offset: i64, when: FactAt) {
+        if self.members.last() == Some(&node) {
+            self.move_to(offset, when);
+        }
+    }
+
+    fn move_to(&mut self, offset: i64, when: FactAt) {
+        if self.start.is_some() && offset > self.position {
+            self.jumps.push((self.position..offset, when));
+        }
+        self.start.get_or_insert(offset);
+        self.position = offset;
+    }
+
+    /// Handles offsets without a readable record, which the consumer passes after its latest read.
+    pub(super) fn on_passed(&mut self, node: NodeId, offsets: Range<i64>, when: FactAt) {
+        if self.members.last() == Some(&node) {
+            self.move_to(offsets.start, when);
+            self.position = offsets.end;
+        }
+    }
+
+    pub(super) fn on_read(&mut self, node: NodeId, ranges: &[OffsetRange], when: FactAt) {
+        let Some((first, last)) = ranges.first().zip(ranges.last()).filter(|_| self.members.contains(&node)) else { return };
+        ranges.iter().for_each(|range| self.read.add(*range));
+        if self.members.last() != Some(&node) {
+            return;
+        }
+        self.on_passed(node, first.from..last.to, when);
+        let is_rewind = self.last_read.is_some_and(|(_, end)| first.from < end);
+        let committed = self.committed.filter(|(_, producer_id)| producer_id.is_some()).map_or(0, |(offset, _)| offset);
+        let catches_up = self.last_read.is_some_and(|(_, end)| end < first.from && end <= committed && committed <= first.from);
+        if is_rewind || catches_up || self.last_read.is_none_or(|(reader, _)| reader != node) {
+            (self.reading_from, self.is_reread) = (first.from, first.from < committed);
+        }
+        if is_rewind {
+            self.rewinds.push(when.fact);
+            self.uncommitted_reads.retain(|(end, _)| *end <= first.from);
+        }
+        self.last_read = Some((node, last.to));
+        self.uncommitted_reads.push_back((last.to, when.fact));
+    }
+
+    pub(super) fn on_commit(&mut self, offset: i64, producer_id: Option<i64>, when: FactAt) {
+        if !self.was_assigned {
+            *self = GroupProgress::starting_at(offset);
+        } else if offset > self.position || self.start.is_none() {
+            self.move_to(offset, when);
+        }
+        if let Some(producer_id) = producer_id {
+            let from = self.committed.map(|(offset, _)| offset).or(self.start).unwrap_or(offset);
+            self.transactional_commits.push(TransactionalCommit {
+                producer_id,
+                offsets: from..offset,
+                when,
+                read_in: self.uncommitted_reads.iter().find(|(end, _)| *end > from).map(|(_, fact)| *fact),
+                reading_from: self.reading_from,
+                is_reread: std::mem::take(&mut self.is_reread),
+                follows_other_producer: self.committed.and_then(|(_, previous)| previous).is_some_and(|previous| previous != producer_id),
+            });
+        }
+        self.committed = Some((offset, producer_id));
+        self.uncommitted_reads.drain(..self.uncommitted_reads.partition_point(|(end, _)| *end <= offset));
+    }
+
+    /// Handles a new leader whose log ends at `end`. Whether the consumer notices a truncation shows only in its later reads.
+    pub(super) fn on_new_leader(&mut self, end: i64, appended: &RecordSet) {
+        if let Some(start) = self.start.filter(|start| end < *start) {
+            self.before_start.add_all(&appended.within(end..start));
+            self.start = Some(end);
+        }
+        self.position = self.position.min(end);
+    }
+}

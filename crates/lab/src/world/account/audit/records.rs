@@ -1,0 +1,219 @@
+//! Follows each record of a topic from its first send into the log, to find duplicates, reordering and records that never arrived.
+//!
+//! A simulated producer's record has an id. An external client's record is identified by its key and value. If a client repeats a content
+//! although nothing has gone wrong, it writes equal records on purpose, and a second copy no longer proves a duplicate.
+
+use crate::kafka::record::{RecordDigest, RecordId};
+use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::world::account::history::FactAt;
+use crate::world::record_set::OffsetAndEpoch;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// An application may send a record again if its acknowledgement takes this long.
+const SLOW_ACK_DURATION: Micros = 100 * MILLISECOND;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Identity {
+    Simulated(RecordId),
+    Content(u64),
+}
+
+/// What shows that two records come from the same producer. Several programs can share a client id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    Simulated,
+    ProducerId(i64),
+    Connection(u64),
+}
+
+/// A copy of a record in a log.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StoredCopy {
+    pub(super) partition: i32,
+    pub(super) position: OffsetAndEpoch,
+    pub(super) sender: NodeId,
+    pub(super) appended: FactAt,
+}
+
+/// One attempt to write a record.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Attempt {
+    pub(super) sender: NodeId,
+    pub(super) partition: i32,
+    pub(super) origin: Origin,
+    pub(super) wants_ack: bool,
+    pub(super) when: FactAt,
+}
+
+#[derive(Clone, Debug)]
+struct TrackedRecord {
+    key: u64,
+    /// The record's place in the order of sending. A retry keeps it.
+    sequence: u64,
+    /// The first attempt with this sequence, and the latest attempt.
+    first: Attempt,
+    latest: Attempt,
+    acknowledged_at: Option<Micros>,
+    /// Whether the content stands for several records.
+    is_ambiguous: bool,
+    copies: Vec<StoredCopy>,
+}
+
+/// The appends of the records that one producer sent to one partition with one key.
+#[derive(Clone, Debug, Default)]
+struct KeyHistory {
+    /// Each append, as the record, its sequence, and the index of the copy.
+    appends: Vec<(Identity, u64, usize)>,
+    /// Whether the sequences ever went down. Losses and aborts decide later whether that shows in the log.
+    is_suspect: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Records {
+    records: BTreeMap<Identity, TrackedRecord>,
+    /// The history of each producer, key and partition.
+    keys: BTreeMap<(NodeId, u64, i32), KeyHistory>,
+    /// The records with several copies.
+    repeated: BTreeSet<Identity>,
+    /// The records that an external client sent or that were sent with acks=0, and that have no acknowledgement.
+    unacknowledged: BTreeSet<Identity>,
+    sends: u64,
+    /// Whether any content stands for several records.
+    pub(super) has_equal_records: bool,
+}
+
+/// A copy that follows a later record with the same key.
+pub(super) struct Reordering {
+    pub(super) copy: StoredCopy,
+    /// Whether both records are known to come from one producer.
+    pub(super) is_certain: bool,
+}
+
+impl Records {
+    pub(super) fn on_simulated_send(&mut self, record: RecordId, key: Option<&str>, send: Attempt) {
+        self.insert(Identity::Simulated(record), RecordDigest::new(key.map(str::as_bytes), None).key, send);
+    }
+
+    /// Handles a record of an external client. `last_trouble` is the number of the latest fact that gives a client a reason to send again.
+    pub(super) fn on_external_send(&mut self, digest: RecordDigest, send: Attempt, last_trouble: u64) {
+        let identity = Identity::Content(digest.content);
+        self.unacknowledged.insert(identity);
+        let Some(known) = self.records.get_mut(&identity) else { return self.insert(identity, digest.key, send) };
+        let waited = known.acknowledged_at.unwrap_or(send.when.at) - known.latest.when.at;
+        let has_reason = last_trouble > known.latest.when.fact || (known.latest.wants_ack && waited >= SLOW_ACK_DURATION);
+        known.is_ambiguous |= !has_reason;
+        self.has_equal_records |= !has_reason;
+        // A record that comes again after its acknowledgement was sent by the application, so it has a new place in the order.
+        if known.acknowledged_at.take().is_some() || !known.latest.wants_ack {
+            self.sends += 1;
+            (known.sequence, known.first) = (self.sends, send);
+        }
+        known.latest = send;
+    }
+
+    fn insert(&mut self, identity: Identity, key: u64, send: Attempt) {
+        self.sends += 1;
+        let (sequence, copies) = (self.sends, Vec::with_capacity(1));
+        let record = TrackedRecord { key, sequence, first: send, latest: send, acknowledged_at: None, is_ambiguous: false, copies };
+        self.records.insert(identity, record);
+    }
+
+    /// Notes that a simulated producer sent a record with acks=0.
+    pub(super) fn on_sent_without_ack(&mut self, record: RecordId) {
+        if let Some(known) = self.records.get_mut(&Identity::Simulated(record)) {
+            known.latest.wants_ack = false;
+            self.unacknowledged.insert(Identity::Simulated(record));
+        }
+    }
+
+    /// Notes the acknowledgement of an external client's record. Returns the time of its first attempt, if that is known.
+    pub(super) fn on_acknowledged(&mut self, digest: RecordDigest, at: Micros) -> Option<Micros> {
+        let identity = Identity::Content(digest.content);
+        let known = self.records.get_mut(&identity).filter(|_| self.unacknowledged.remove(&identity))?;
+        known.acknowledged_at = Some(at);
+        Some(known.first.when.at).filter(|_| !known.is_ambiguous && known.first.origin.may_be(known.latest.origin))
+    }
+
+    pub(super) fn on_appended(&mut self, identity: Identity, copy: StoredCopy, is_transactional: bool) {
+        let Some(record) = self.records.get_mut(&identity) else { return };
+        // The transaction that follows an aborted one may send the same records in a new order.
+        if is_transactional && matches!(identity, Identity::Content(_)) {
+            self.sends += 1;
+            record.sequence = self.sends;
+        }
+        let history = self.keys.entry((copy.sender, record.key, copy.partition)).or_default();
+        history.is_suspect |= history.appends.last().is_some_and(|(_, sequence, _)| *sequence > record.sequence);
+        history.appends.push((identity, record.sequence, record.copies.len()));
+        record.copies.push(copy);
+        if record.copies.len() == 2 {
+            self.repeated.insert(identity);
+        }
+    }
+
+    /// The second and later copies of each record, and whether each is certainly a duplicate. `counts` selects the copies that consumers
+    /// can read.
+    pub(super) fn extra_copies<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = (&'a StoredCopy, bool)> {
+        self.repeated.iter().flat_map(move |identity| {
+            let is_certain = matches!(identity, Identity::Simulated(_)) || !self.has_equal_records;
+            self.records[identity].copies.iter().filter(|copy| counts(copy)).skip(1).map(move |copy| (copy, is_certain))
+        })
+    }
+
+    /// The records whose first copy follows the first copy of a later record with the same key.
+    pub(super) fn reorderings(&self, counts: &impl Fn(&StoredCopy) -> bool) -> Vec<Reordering> {
+        let mut found = Vec::new();
+        for history in self.keys.values().filter(|history| history.is_suspect) {
+            let copy = |(identity, sequence, index): &(Identity, u64, usize)| (*identity, *sequence, self.records[identity].copies[*index]);
+            let mut copies: Vec<_> = history.appends.iter().map(copy).filter(|(.., copy)| counts(copy)).collect();
+            copies.sort_by_key(|(.., copy)| copy.position.offset);
+            let (mut seen, mut latest) = (BTreeSet::new(), None::<(u64, &TrackedRecord)>);
+            for (identity, sequence, copy) in copies.into_iter().filter(|(identity, ..)| seen.insert(*identity)) {
+                let record = &self.records[&identity];
+                match latest {
+                    _ if record.is_ambiguous => {}
+                    Some((highest, later)) if sequence < highest => {
+                        found.push(Reordering { copy, is_certain: record.shares_origin(later) })
+                    }
+                    _ => latest = Some((sequence, record)),
+                }
+            }
+        }
+        found
+    }
+
+    /// Counts the keys that a producer has stored in several partitions, and returns a record of one of them.
+    pub(super) fn keys_in_several_partitions(&self, counts: &impl Fn(&StoredCopy) -> bool) -> (Option<&StoredCopy>, u64) {
+        let no_key = RecordDigest::new(None, None).key;
+        let first_copy = |history: &KeyHistory| {
+            history.appends.iter().map(|(identity, _, index)| &self.records[identity].copies[*index]).find(|copy| counts(copy))
+        };
+        let keys: Vec<_> = self.keys.iter().filter(|((_, key, _), _)| *key != no_key).collect();
+        let by_key = keys.chunk_by(|((sender, key, _), _), ((other_sender, other_key, _), _)| (sender, key) == (other_sender, other_key));
+        let mut moved =
+            by_key.filter(|all| all.len() > 1).filter_map(|all| all.iter().filter_map(|(_, history)| first_copy(history)).nth(1));
+        let first = moved.next();
+        (first, first.into_iter().chain(moved).count() as u64)
+    }
+
+    /// The first attempt of each record that has no acknowledgement, and whether consumers can read a copy of it. Records of simulated
+    /// producers are included only if they were sent with acks=0.
+    pub(super) fn unacknowledged<'a>(&'a self, counts: &'a impl Fn(&StoredCopy) -> bool) -> impl Iterator<Item = (Attempt, bool)> {
+        self.unacknowledged
+            .iter()
+            .map(|identity| &self.records[identity])
+            .map(move |record| (Attempt { wants_ack: record.latest.wants_ack, ..record.first }, record.copies.iter().any(counts)))
+    }
+}
+
+impl Origin {
+    /// Whether two attempts can come from the same producer. A producer keeps its id, but not its connection.
+    fn may_be(self, other: Origin) -> bool {
+        self == other || matches!((self, other), (Origin::Connection(_), Origin::Connection(_)))
+    }
+}
+
+impl TrackedRecord {
+    fn shares_origin(&self, other: &TrackedRecord) -> bool {
+        [self.first, self.latest].iter().any(|own| [other.first.origin, other.latest.origin].contains(&own.origin))
+    }
+}

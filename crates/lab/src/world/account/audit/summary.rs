@@ -1,0 +1,202 @@
+//! Turns the audit into the findings and the statistics of a report.
+
+use super::groups::GroupProgress;
+use super::records::{Reordering, StoredCopy};
+use super::transactions::TransactionOutcome;
+use super::{Audit, PartitionAudit, TopicAudit, pipelines};
+use crate::kafka::record::{Topic, TopicPartition};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::world::World;
+use crate::world::account::finding::{Finding, WorstCase};
+use crate::world::account::history::FactAt;
+use crate::world::account::report::ReportedClient;
+use crate::world::account::summary::Summary;
+use crate::world::fate::Losses;
+use crate::world::record_set::RecordSet;
+use std::rc::Rc;
+
+/// A record that was sent or stored less than this long ago may still be on its way.
+const IN_FLIGHT_DURATION: Micros = SECOND;
+
+/// What has become of the records of a partition.
+struct Fates<'a> {
+    partition: TopicPartition,
+    audit: &'a PartitionAudit,
+    losses: Losses,
+    aborted: RecordSet,
+    /// The records of open transactions.
+    open: RecordSet,
+    /// The records that are neither lost nor aborted.
+    stored: RecordSet,
+    is_deleted: bool,
+}
+
+impl Audit {
+    /// Adds the findings about all records to a report.
+    pub(in crate::world::account) fn summarize(&self, summary: &mut Summary) {
+        let existing = self.topics.iter().map(|(name, topic)| (name, None, topic));
+        let (mut inputs, mut outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
+        for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
+            let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
+            let fates: SortedMap<i32, Fates> = fates.collect();
+            topic.summarize_records(name, &fates, summary);
+            for (_, fates) in fates {
+                fates.summarize(summary);
+                let groups = fates.audit.groups.iter().filter(|(_, progress)| progress.was_assigned && !progress.has_shared_member);
+                inputs.extend(groups.map(|(group, progress)| (fates.partition.clone(), group, progress)));
+                losses.push((fates.audit, fates.losses.gone));
+            }
+        }
+        if inputs.iter().any(|(.., progress)| !progress.transactional_commits.is_empty()) {
+            outputs.extend(losses.iter().flat_map(|(audit, gone)| audit.transactions.outcomes(gone)));
+            pipelines::check(&inputs, &outputs, &mut summary.tallies.findings);
+        }
+    }
+
+    /// Whether the summary includes an existing partition.
+    pub(in crate::world::account) fn covers(&self, partition: &TopicPartition) -> bool {
+        self.topics.get(&partition.topic).is_some_and(|topic| topic.partitions.contains_key(&partition.partition))
+    }
+
+    /// Whether an external client has sent a record that is not acknowledged.
+    pub(in crate::world::account) fn has_unacknowledged(&self) -> bool {
+        self.topics.values().any(|topic| topic.records.unacknowledged(&|_| true).any(|(attempt, _)| attempt.wants_ack))
+    }
+}
+
+impl TopicAudit {
+    /// Finds duplicates, reordering, and records without an acknowledgement.
+    fn summarize_records(&self, topic: &Topic, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
+        let now = summary.now;
+        let counts = |copy: &StoredCopy| fates.get(&copy.partition).is_some_and(|fates| fates.stored.has(copy.position));
+        let case = |copy: &StoredCopy| {
+            WorstCase::of_record(&TopicPartition::new(topic, copy.partition), copy.position.offset, Some(copy.appended), now)
+        };
+        for (copy, is_certain) in self.records.extra_copies(&counts) {
+            let case = case(copy);
+            if is_certain {
+                summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.stored_twice += 1);
+            }
+            summary.tallies.findings.add(if is_certain { Finding::StoredTwice } else { Finding::EqualContents }, 1, Some(case));
+        }
+        for Reordering { copy, is_certain } in self.records.reorderings(&counts) {
+            let case = case(&copy);
+            if is_certain {
+                summary.tallies.count(&case.partition, Some(ReportedClient::Producer(copy.sender)), |tally| tally.out_of_order += 1);
+                summary.tallies.findings.add(Finding::OutOfOrder, 1, Some(case));
+            } else if self.has_failed_writes {
+                summary.tallies.findings.add(Finding::UncertainOrder, 1, Some(case));
+            }
+        }
+        let (moved, count) = self.records.keys_in_several_partitions(&counts);
+        summary.tallies.findings.add(Finding::KeyInSeveralPartitions, count, moved.map(case));
+        let unidentified = fates.values().map(|fates| fates.audit.unidentified.intersection(&fates.stored).len()).sum();
+        summary.tallies.findings.add(Finding::UnknownContents, unidentified, None);
+        if self.has_failed_writes {
+            summary.tallies.findings.add(Finding::UncertainOrder, unidentified + u64::from(self.records.has_equal_records), None);
+        }
+        for (attempt, is_stored) in self.records.unacknowledged(&counts) {
+            let case = WorstCase::of_record(&TopicPartition::new(topic, attempt.partition), -1, Some(attempt.when), now);
+            if attempt.wants_ack {
+                summary
+                    .tallies
+                    .findings
+                    .add_wait(Finding::WriteDelay, WorstCase { client: Some(ReportedClient::Producer(attempt.sender)), to: now, ..case });
+            } else if !is_stored && (now - attempt.when.at > IN_FLIGHT_DURATION || !summary.world.is_up(attempt.sender)) {
+                summary.tallies.findings.add(Finding::MissingWithoutAck, 1, Some(case));
+            }
+        }
+    }
+}
+
+impl<'a> Fates<'a> {
+    fn new(summary: &mut Summary, topic: &Topic, index: i32, audit: &'a PartitionAudit, deleted_at: Option<Micros>) -> Fates<'a> {
+        let (world, partition) = (summary.world, TopicPartition::new(topic, index));
+        let mut losses =
+            deleted_at.map_or_else(|| world.ledger.losses(world, &partition), |at| world.ledger.losses_at_deletion(&partition, at));
+        let [mut aborted, mut open, mut undone] = [(); 3].map(|()| RecordSet::default());
+        for (batch, outcome) in audit.transactions.outcomes(&losses.gone) {
+            match outcome {
+                TransactionOutcome::Committed => {}
+                TransactionOutcome::Open => open.add(batch.offsets),
+                TransactionOutcome::Undone => undone.add(batch.offsets),
+                TransactionOutcome::Aborted => {
+                    aborted.add(batch.offsets);
+                    let count = RecordSet::from_iter([batch.offsets]).intersection(&audit.acknowledged).len();
+                    let producer = batch.sender.map(ReportedClient::Producer);
+                    summary.tallies.count(&partition, producer, |tally| tally.acknowledged = tally.acknowledged.saturating_sub(count));
+                }
+            }
+        }
+        losses.acknowledged = losses.acknowledged.without(&aborted);
+        losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
+        let stored = audit.appended.without(&losses.gone).without(&aborted).without(&undone);
+        Fates { partition, audit, losses, aborted, open, stored, is_deleted: deleted_at.is_some() }
+    }
+
+    fn summarize(&self, summary: &mut Summary) {
+        let Fates { partition, audit, .. } = self;
+        summary.add_losses(partition, &self.losses);
+        summary.coverage.stored += self.stored.len();
+        summary.coverage.read += audit.read.without(&self.aborted).len();
+        summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
+        summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
+
+        let mut uncommitted = self.aborted.clone();
+        uncommitted.add_all(&self.open);
+        let exposed = uncommitted.intersection(&audit.committed_reads);
+        let read_in = |offset| audit.committed_read_facts.iter().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
+        let case = exposed.lowest().map(|first| WorstCase::of_record(partition, first.offset, read_in(first.offset), summary.now));
+        summary.tallies.findings.add(Finding::AbortedRead, exposed.len(), case);
+
+        for (group, progress) in audit.groups.iter().filter(|(_, progress)| progress.was_assigned) {
+            self.summarize_group(group, progress, summary);
+        }
+    }
+
+    fn summarize_group(&self, group: &Rc<str>, progress: &GroupProgress, summary: &mut Summary) {
+        let (world, now, partition) = (summary.world, summary.now, &self.partition);
+        let client = ReportedClient::Group(group.clone());
+        let case = |records: &RecordSet, shown: &dyn Fn(i64) -> Option<FactAt>| {
+            let first = records.lowest()?.offset;
+            Some(WorstCase { client: Some(client.clone()), ..WorstCase::of_record(partition, first, shown(first), now) })
+        };
+        let from_start = |records: &RecordSet| records.within(progress.start.unwrap_or(0)..i64::MAX).without(&progress.before_start);
+        let expected = from_start(&self.stored).without(&self.open);
+        if progress.has_shared_member {
+            return summary.tallies.findings.add(Finding::SharedClientId, expected.len(), case(&expected, &|_| None));
+        }
+        let unread = self.not_compacted(world, expected.without(&progress.read));
+        let furthest_read = progress.read.without(&self.losses.gone).last().map_or(0, |last| last.offset);
+        let position = progress.position.max(furthest_read);
+        let mut skipped = unread.within(0..position);
+        skipped.add_all(&from_start(&self.losses.acknowledged).without(&progress.read));
+        let jump = |offset| progress.jumps.iter().rev().find(|(offsets, _)| offsets.contains(&offset)).map(|(_, when)| *when);
+        summary.tallies.findings.add(Finding::Skipped, skipped.len(), case(&skipped, &jump));
+        if !progress.transactional_commits.is_empty() {
+            summary.tallies.findings.add(Finding::SkippedInput, skipped.len(), case(&skipped, &jump));
+        }
+        summary.tallies.count(partition, Some(client.clone()), |tally| tally.skipped += skipped.len());
+
+        let behind = unread.within(position..self.audit.high_watermark);
+        let stored_at = behind.lowest().and_then(|first| summary.stored_at(partition, first.offset));
+        let is_up = |owner: &NodeId| world.is_up(*owner);
+        if !(progress.members.last().is_some_and(is_up) && stored_at.is_some_and(|at| now - at < IN_FLIGHT_DURATION)) {
+            summary.tallies.findings.add(Finding::Unread, behind.len(), case(&behind, &|_| None));
+        }
+        summary.coverage.read_by_groups += progress.read.without(&self.aborted).len();
+        let committed = progress.transactional_commits.iter().map(|commit| commit.offsets.end).max().unwrap_or(0);
+        summary.coverage.transactional_inputs += expected.within(0..committed).len();
+    }
+
+    /// Leaves out the records that compaction has removed. A consumer need not read those.
+    fn not_compacted(&self, world: &World, records: RecordSet) -> RecordSet {
+        if !self.audit.was_compacted {
+            return records;
+        }
+        let leader = world.leader(&self.partition).filter(|_| !self.is_deleted);
+        let Some(log) = leader.and_then(|leader| world.brokers.get(&leader)?.log(&self.partition)) else { return RecordSet::default() };
+        let is_kept = |offset| log.batches(offset, offset + 1).flat_map(|batch| batch.iter()).any(|(at, _)| at == offset);
+        records.iter().filter(|position| position.offset < log.start_offset() || is_kept(position.offset)).map(Into::into).collect()
+    }
+}

@@ -1,0 +1,59 @@
+//! The transactional batches of a partition, and what their markers made of them.
+
+use crate::kafka::record::{Digests, OffsetRange};
+use crate::sim::{NodeId, SortedMap};
+use crate::world::account::history::FactAt;
+use crate::world::record_set::{OffsetAndEpoch, RecordSet};
+
+#[derive(Clone, Debug)]
+pub(super) struct TransactionalBatch {
+    pub(super) producer_id: i64,
+    pub(super) sender: Option<NodeId>,
+    pub(super) offsets: OffsetRange,
+    pub(super) digests: Digests,
+    pub(super) appended: FactAt,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Marker {
+    pub(super) position: OffsetAndEpoch,
+    pub(super) commit: bool,
+    pub(super) appended: FactAt,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TransactionOutcome {
+    Open,
+    Committed,
+    Aborted,
+    /// The transaction was committed, but its marker was lost and the next one aborts it.
+    Undone,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Transactions {
+    pub(super) batches: Vec<TransactionalBatch>,
+    /// The markers of each producer id, in the order in which they were appended.
+    pub(super) markers: SortedMap<i64, Vec<Marker>>,
+}
+
+impl Transactions {
+    /// The outcome of each batch. `gone` holds the records and markers that the partition has lost.
+    pub(super) fn outcomes<'a>(&'a self, gone: &'a RecordSet) -> impl Iterator<Item = (&'a TransactionalBatch, TransactionOutcome)> {
+        self.batches.iter().map(|batch| {
+            let markers = self.markers.get(&batch.producer_id).map_or(&[][..], Vec::as_slice);
+            let later = &markers[markers.partition_point(|marker| marker.appended.fact < batch.appended.fact)..];
+            // A deposed leader can append the marker of an earlier transaction late.
+            let last = OffsetAndEpoch { epoch: batch.offsets.epoch, offset: batch.offsets.to - 1 };
+            let following = || later.iter().filter(|marker| marker.position > last);
+            let in_log = following().find(|marker| !gone.has(marker.position));
+            let outcome = match (following().next().map(|marker| marker.commit), in_log.map(|marker| marker.commit)) {
+                (None, _) => TransactionOutcome::Open,
+                (Some(false), _) => TransactionOutcome::Aborted,
+                (Some(true), Some(false)) => TransactionOutcome::Undone,
+                (Some(true), _) => TransactionOutcome::Committed,
+            };
+            (batch, outcome)
+        })
+    }
+}

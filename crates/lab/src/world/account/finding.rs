@@ -1,0 +1,136 @@
+//! The kinds of harm that a run can do, and the reasons why harm cannot be ruled out. Verdicts on promises are made from these.
+
+use super::history::FactAt;
+use super::report::ReportedClient;
+use crate::kafka::record::TopicPartition;
+use crate::sim::{Micros, SortedMap};
+
+/// Something that was observed in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Finding {
+    // ---- harm
+    /// Acknowledged records were lost.
+    Lost,
+    /// Records were lost after a consumer had read them.
+    LostAfterRead,
+    /// Records that were sent with acks=0 are not stored.
+    MissingWithoutAck,
+    /// Records were stored a second time.
+    StoredTwice,
+    /// Records failed and are missing, although a later record with the same key was acknowledged.
+    Gap,
+    /// Records were stored or read after a later record with the same key.
+    OutOfOrder,
+    /// A group passed records without reading them, or lost the chance to read them.
+    Skipped,
+    /// A `read_committed` consumer read records whose transaction was not committed.
+    AbortedRead,
+    /// A group read records again.
+    ReadTwice,
+    /// A producer gave up on records.
+    WriteFailed,
+    /// Committed transactions processed input records twice.
+    EffectTwice,
+    /// A transaction committed the offsets of input records that only an aborted transaction had processed.
+    NoEffect,
+    /// A group that commits its offsets in transactions skipped records.
+    SkippedInput,
+    // ---- the longest waits, which are harm if they exceed a promised time
+    /// The delay between storing a record and reading it.
+    ReadDelay,
+    /// The time without an acknowledgement.
+    WriteDelay,
+    /// The time in which clients could not reach a leader of a partition.
+    Offline,
+    // ---- doubts
+    /// Acknowledged records are missing on some replica of a partition that has no leader at the end.
+    Unreplicated,
+    /// Records have the same content as earlier ones, in a topic to which clients write equal records on purpose.
+    EqualContents,
+    /// The contents of an external client's records were not recorded.
+    UnknownContents,
+    /// Requests failed, and the records do not show whether a retry changed their order.
+    UncertainOrder,
+    /// A producer wrote keys to several partitions. Kafka keeps the order only within a partition.
+    KeyInSeveralPartitions,
+    /// Several groups read a partition under one client id.
+    SharedClientId,
+    /// A group had not read records when the run ended.
+    Unread,
+    /// A pipeline may have processed input records twice or not at all, and its output does not show it.
+    UncertainEffect,
+    /// Partitions have no leader at the end.
+    StillOffline,
+    /// A partition was offline for longer than promised, and an external client may have held records back meanwhile.
+    HiddenWait,
+}
+
+/// The worst instance of a finding: the affected record or partition, and the time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WorstCase {
+    pub partition: TopicPartition,
+    /// The offset of the first affected record, or -1 if the whole partition is affected.
+    pub offset: i64,
+    /// The client that waited, that read the record, or that should have read it.
+    pub client: Option<ReportedClient>,
+    pub from: Micros,
+    pub to: Micros,
+    /// The number of the fact that shows the problem.
+    pub(crate) fact: Option<u64>,
+}
+
+impl WorstCase {
+    /// The case of a record. `shown` is the fact that shows the problem; without one, the time is `now`.
+    pub(super) fn of_record(partition: &TopicPartition, offset: i64, shown: Option<FactAt>, now: Micros) -> WorstCase {
+        let at = shown.map_or(now, |shown| shown.at);
+        WorstCase { partition: partition.clone(), offset, client: None, from: at, to: at, fact: shown.map(|shown| shown.fact) }
+    }
+
+    pub fn duration(&self) -> Micros {
+        self.to - self.from
+    }
+
+    /// The instant at which the problem was worst. For an interval, this is just before its end.
+    pub fn at(&self) -> Micros {
+        if self.from < self.to { self.to - 1 } else { self.to }
+    }
+}
+
+/// The findings of a run, each with the number of affected records and its worst case.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Findings(SortedMap<Finding, (u64, Option<WorstCase>)>);
+
+impl Findings {
+    /// The number of affected records, summed over all partitions and groups.
+    pub fn count(&self, finding: Finding) -> u64 {
+        self.0.get(&finding).map_or(0, |(count, _)| *count)
+    }
+
+    /// The longest case of a wait, or the earliest case of any other finding.
+    pub fn worst(&self, finding: Finding) -> Option<&WorstCase> {
+        self.0.get(&finding)?.1.as_ref()
+    }
+
+    /// The duration of the worst case, or 0.
+    pub fn longest(&self, finding: Finding) -> Micros {
+        self.worst(finding).map_or(0, WorstCase::duration)
+    }
+
+    pub(super) fn add(&mut self, finding: Finding, count: u64, case: Option<WorstCase>) {
+        if count == 0 {
+            return;
+        }
+        let (known_count, known) = self.0.entry(finding).or_default();
+        *known_count += count;
+        if case.as_ref().is_some_and(|case| known.as_ref().is_none_or(|known| case.to < known.to)) {
+            *known = case;
+        }
+    }
+
+    /// Keeps a wait if it is the longest so far.
+    pub(super) fn add_wait(&mut self, finding: Finding, case: WorstCase) {
+        if case.duration() > self.longest(finding) {
+            self.0.insert(finding, (1, Some(case)));
+        }
+    }
+}

@@ -1,0 +1,321 @@
+//! Measures how long records wait for their readers, and which records a group reads twice.
+
+use super::finding::{Finding, WorstCase};
+use super::history::FactAt;
+use super::report::{ClientWait, ReportedClient, Reread};
+use super::{ClientAccounting, Tallies};
+use crate::kafka::record::{OffsetRange, RecordId, TopicPartition};
+use crate::sim::{Micros, NodeId, SortedMap};
+use crate::world::trace::TraceEntry;
+use std::rc::Rc;
+
+/// Ordering is checked for at most this many keys per reader. Further keys are not checked.
+const MAX_KEYS_PER_READER: usize = 1_000;
+/// Keys are kept for this many unread records per partition.
+const MAX_UNREAD_KEYED_RECORDS: usize = 10_000;
+
+/// A record with a key that at least one reader has not read yet.
+#[derive(Clone, Debug)]
+pub(super) struct KeyedRecord {
+    offset: i64,
+    record: RecordId,
+    key: Rc<str>,
+}
+
+/// The progress of a consumer or group in one partition.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ReaderProgress {
+    /// The time at which this reader started reading the partition.
+    pub(super) since: Micros,
+    /// Whether the group left after reading everything, so that new records do not count as unread.
+    is_done: bool,
+    /// The next offset to read, or `None` until the position is known.
+    pub(super) next: Option<i64>,
+    /// One past the highest offset ever read.
+    pub(super) read_to: i64,
+    /// The time at which the reader started waiting, or `None` if it is not waiting. A reader waits while records are available but it
+    /// reads none.
+    pub(super) waits_since: Option<Micros>,
+    /// Whether the reader had read everything when its wait began.
+    was_caught_up: bool,
+    /// The group's committed offset.
+    pub(super) committed: i64,
+    /// The consumer that read most recently, and the time of that read.
+    pub(super) last: Option<(NodeId, Micros)>,
+    /// The member to which the partition was most recently assigned.
+    pub(super) owner: Option<NodeId>,
+}
+
+impl ReaderProgress {
+    pub(super) fn new(since: Micros) -> ReaderProgress {
+        ReaderProgress { since, ..ReaderProgress::default() }
+    }
+}
+
+impl ClientAccounting {
+    /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
+    pub(super) fn readers_of(
+        &self,
+        consumer: NodeId,
+        partition: &TopicPartition,
+        offset: i64,
+    ) -> impl Iterator<Item = ReportedClient> + use<> {
+        let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
+        // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
+        let fits = |group: &&Rc<str>| {
+            let reader = self.partitions.get(partition).and_then(|of| of.readers.get(&ReportedClient::Group((*group).clone())));
+            let next = reader.filter(|reader| reader.owner == Some(consumer)).map(|reader| reader.next);
+            match next {
+                Some(Some(next)) if next == offset => 0,
+                Some(None) => 1,
+                Some(_) => 2,
+                None => 3,
+            }
+        };
+        let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
+        [Some(ReportedClient::Consumer(consumer)), group.cloned().map(ReportedClient::Group)].into_iter().flatten()
+    }
+
+    /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
+    pub(super) fn on_group_left(&mut self, group: &Rc<str>) {
+        self.audit.on_group_left(group);
+        let client = ReportedClient::Group(group.clone());
+        for (_, of) in self.partitions.iter_mut() {
+            if let Some(reader) = of.readers.get_mut(&client) {
+                reader.is_done = reader.waits_since.is_none();
+            }
+        }
+    }
+
+    pub(super) fn on_appended(&mut self, partition: &TopicPartition, base_offset: i64, records: &[RecordId]) {
+        let Some(of) = self.partitions.get_mut(partition).filter(|of| !of.readers.is_empty()) else { return };
+        for (offset, record) in (base_offset..).zip(records) {
+            let Some(open) = self.unacked.get_mut(record).filter(|open| !open.is_stored) else { continue };
+            if let Some(key) = open.key.clone().filter(|_| of.keyed.len() < MAX_UNREAD_KEYED_RECORDS) {
+                // A duplicate of a record does not count as out of order.
+                open.is_stored = true;
+                of.keyed.push_back(KeyedRecord { offset, record: *record, key });
+            }
+        }
+    }
+
+    /// Handles a new leader whose log ends at `end`. The previous leader's records from that offset on have to be resent.
+    pub(super) fn on_new_leader(&mut self, partition: &TopicPartition, leader_epoch: i32, end: i64) {
+        let of = self.partitions.entry(partition.clone()).or_default();
+        // A broker that was paused can become leader for an epoch that has already ended.
+        if leader_epoch < of.leader_epoch {
+            return;
+        }
+        (of.end, of.leader_epoch) = (end, leader_epoch);
+        while let Some(last) = of.keyed.pop_back() {
+            if last.offset < end {
+                of.keyed.push_back(last);
+                break;
+            }
+            if let Some(open) = self.unacked.get_mut(&last.record) {
+                open.is_stored = false;
+            }
+        }
+    }
+
+    /// Starts or ends the wait of each reader of a partition, depending on whether it has unread records.
+    pub(super) fn update_reader_waits(&mut self, at: Micros, partition: &TopicPartition) {
+        let Some(of) = self.partitions.get_mut(partition) else { return };
+        for (client, reader) in of.readers.iter_mut() {
+            // An owner that has not asked for its position yet has read nothing.
+            let next = reader.next.or(reader.owner.map(|_| reader.committed));
+            let has_more = !reader.is_done && next.is_some_and(|next| next < of.end);
+            match reader.waits_since {
+                None if has_more => {
+                    (reader.waits_since, reader.was_caught_up) = (Some(at), reader.last.is_none_or(|(_, read_at)| read_at < at))
+                }
+                Some(since) if !has_more => {
+                    reader.waits_since = None;
+                    let wait = ClientWait::new(Some(partition), since, at);
+                    self.tallies.add_unread(client, is_independent(&self.groups, client), reader.read_to, wait);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    pub(super) fn on_records_read(
+        &mut self,
+        fact: u64,
+        entry: &TraceEntry,
+        partition: &TopicPartition,
+        ranges: &[OffsetRange],
+        records: u64,
+    ) {
+        let Some((first, last)) = ranges.first().zip(ranges.last()).map(|(first, last)| (first.from, last.to - 1)) else { return };
+        let (at, node) = (entry.at, entry.node);
+        self.tallies.reads.record_event(at);
+        let readers: Vec<ReportedClient> = self.readers_of(node, partition, first).collect();
+        let is_member = readers.len() > 1;
+        let of = self.partitions.entry(partition.clone()).or_default();
+        for client in readers {
+            let is_group = matches!(client, ReportedClient::Group(_));
+            let unread = of.history.stored_at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
+            let reader = of.readers.entry(client.clone()).or_insert_with(|| ReaderProgress::new(at));
+            let (read_to, before) = (reader.read_to, reader.last);
+            if let Some(stored) = unread.filter(|_| is_group || !is_member) {
+                let from = stored.at.max(reader.since);
+                let (partition, offset, client) = (partition.clone(), read_to.max(first), Some(client.clone()));
+                self.tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: at, fact: Some(fact) });
+            }
+            reader.read_to = read_to.max(last + 1);
+            reader.next = reader.next.max(Some(last + 1));
+            reader.last = Some((node, at));
+            if let Some(since) = reader.waits_since.take() {
+                self.tallies.add_unread(&client, is_group || !is_member, first, ClientWait::new(Some(partition), since, at));
+            }
+            let committed = reader.committed;
+            let is_owner = reader.owner == Some(node);
+            self.tallies.clients.entry(client.clone()).or_default().read += records;
+            if is_group || !is_member {
+                self.tallies.partition(partition).read += records;
+            }
+            // A reread below the committed offset is not counted, because the offsets were reset on purpose. Share groups are skipped too,
+            // because the leader counts their redeliveries.
+            let is_counted = matches!(&client, ReportedClient::Group(group) if !self.shared.contains(group));
+            if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
+                && committed <= first
+            {
+                let last = last.min(read_to - 1);
+                let count = records.min((last - first + 1) as u64);
+                let again = Reread {
+                    partition: partition.clone(),
+                    first,
+                    last,
+                    previous_reader: before,
+                    previous_read_at: before_at,
+                    reader: node,
+                    at,
+                    is_owner,
+                    fact,
+                };
+                if last - first >= self.largest_reread.as_ref().map_or(0, |worst| worst.last - worst.first + 1) {
+                    self.largest_reread = Some(again.clone());
+                }
+                for client in [client.clone(), ReportedClient::Consumer(before), ReportedClient::Consumer(node)] {
+                    self.tallies.clients.entry(client).or_default().last_reread = Some(again.clone());
+                }
+                for client in [client.clone(), ReportedClient::Consumer(node)] {
+                    self.tallies.clients.entry(client).or_default().read_twice += count;
+                }
+                self.tallies.partition(partition).read_twice += count;
+                self.tallies.findings.add(Finding::ReadTwice, count, None);
+            }
+            let unread = read_to.max(first);
+            let latest = self.order.entry(client.clone()).or_default();
+            let has_room = latest.len() < MAX_KEYS_PER_READER;
+            let mut late = 0;
+            for keyed in of
+                .keyed
+                .iter()
+                .filter(|keyed| keyed.offset >= unread && ranges.iter().any(|range| (range.from..range.to).contains(&keyed.offset)))
+            {
+                let key = (keyed.record.producer, partition.topic.clone(), keyed.key.clone());
+                match latest.get_mut(&key) {
+                    Some((number, read_in)) if keyed.record.number < *number => {
+                        late += 1;
+                        let (case, client) =
+                            (WorstCase::of_record(partition, keyed.offset, Some(FactAt { at, fact }), at), Some(client.clone()));
+                        // The audit of the log finds the reordering within one partition.
+                        let is_new = *read_in != partition.partition && (is_group || !is_member);
+                        self.tallies.findings.add(Finding::OutOfOrder, u64::from(is_new), Some(WorstCase { client, ..case }));
+                    }
+                    Some(known) => *known = (keyed.record.number, partition.partition),
+                    None if has_room => _ = latest.insert(key, (keyed.record.number, partition.partition)),
+                    None => {}
+                }
+            }
+            self.tallies.clients.entry(client).or_default().out_of_order += late;
+        }
+        let read = of.readers.values().map(|reader| reader.next.unwrap_or(0)).min().unwrap_or(0);
+        of.keyed.retain(|keyed| keyed.offset >= read);
+        self.update_reader_waits(at, partition);
+    }
+
+    /// Moves a consumer's position to the offset `to`. The position can move backwards only if `reset` is set.
+    pub(super) fn move_position(&mut self, at: Micros, node: NodeId, partition: &TopicPartition, (from, to): (i64, i64), reset: bool) {
+        let readers: Vec<ReportedClient> = self.readers_of(node, partition, from).collect();
+        // An external consumer without a group chooses when to read a partition, so its wait begins anew.
+        let starts_anew = reset && self.is_unassigned_external(&ReportedClient::Consumer(node));
+        let of = self.partitions.entry(partition.clone()).or_default();
+        for client in readers {
+            let reader = of.readers.entry(client).or_insert_with(|| ReaderProgress::new(at));
+            if starts_anew && reader.was_caught_up {
+                (reader.since, reader.waits_since) = (at, None);
+            }
+            reader.next = if reset { Some(to) } else { reader.next.max(Some(to)) };
+        }
+        self.update_reader_waits(at, partition);
+    }
+
+    pub(super) fn on_assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+        self.join(node, Some(group));
+        let is_shared = self.shared.contains(group);
+        for partition in partitions {
+            if !is_shared {
+                self.audit.on_assigned(node, self.outside.contains(&node), group, partition);
+            }
+            let group = ReportedClient::Group(group.clone());
+            let reader =
+                self.partitions.entry(partition.clone()).or_default().readers.entry(group).or_insert_with(|| ReaderProgress::new(at));
+            if std::mem::take(&mut reader.is_done) {
+                reader.since = at;
+            }
+            let next = reader.next;
+            if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
+                self.release(at, former, |other| other == partition);
+            }
+            let own = self
+                .partitions
+                .entry(partition.clone())
+                .or_default()
+                .readers
+                .entry(ReportedClient::Consumer(node))
+                .or_insert_with(|| ReaderProgress::new(at));
+            own.next = own.next.or(next);
+            self.update_reader_waits(at, partition);
+        }
+    }
+
+    /// Stops tracking the consumer on the partitions that `which` selects. The consumer's group is still tracked on those partitions.
+    pub(super) fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
+        let client = ReportedClient::Consumer(node);
+        let (is_independent, may_have_finished) = (is_independent(&self.groups, &client), self.is_unassigned_external(&client));
+        for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
+            let reader = of.readers.remove(&client).filter(|reader| !(may_have_finished && reader.was_caught_up));
+            if let Some(ReaderProgress { waits_since: Some(since), next, .. }) = reader {
+                self.tallies.add_unread(&client, is_independent, next.unwrap_or(0), ClientWait::new(Some(partition), since, at));
+            }
+        }
+    }
+
+    /// Whether a reader is an external consumer without a group. Once it has read a partition to its end, the cluster cannot tell whether
+    /// it wants more. The restore consumer of Kafka Streams does not.
+    pub(super) fn is_unassigned_external(&self, client: &ReportedClient) -> bool {
+        matches!(client, ReportedClient::Consumer(node) if self.outside.contains(node) && !self.groups.contains_key(node))
+    }
+}
+
+/// Whether a reader is a group or a consumer without a group, as opposed to a group member.
+pub(super) fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &ReportedClient) -> bool {
+    !matches!(client, ReportedClient::Consumer(node) if groups.contains_key(node))
+}
+
+impl Tallies {
+    /// Adds an interval in which a reader read nothing although records were available. `offset` is its position. A group member's wait
+    /// counts only for the member, because the group has its own.
+    pub(super) fn add_unread(&mut self, client: &ReportedClient, is_independent: bool, offset: i64, wait: ClientWait) {
+        wait.keep_if_longest(&mut self.clients.entry(client.clone()).or_default().unread);
+        if let Some(partition) = wait.partition.clone().filter(|_| is_independent) {
+            wait.keep_if_longest(&mut self.partition(&partition).unread);
+            let case = WorstCase { partition, offset, client: Some(client.clone()), from: wait.from, to: wait.to, fact: None };
+            self.findings.add_wait(Finding::ReadDelay, case);
+            self.reads.record_stall(wait);
+        }
+    }
+}

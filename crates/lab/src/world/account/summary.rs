@@ -1,0 +1,156 @@
+//! Builds the report from the state of the accounting and the world.
+
+use super::finding::{Finding, WorstCase};
+use super::reads::is_independent;
+use super::report::{ClientErrorCount, ClientImpactReport, ClientReport, ClientWait, Coverage, Note, ReportedClient};
+use super::{ClientAccounting, Tallies};
+use crate::kafka::clients::library::Library;
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::record::TopicPartition;
+use crate::sim::{Micros, NodeId};
+use crate::world::World;
+use crate::world::fate::{Losses, OffsetAndEpoch};
+
+/// A client that sends the same request this many times in a row is probably stuck.
+const MIN_REPORTED_REPEATS: u64 = 1_000;
+
+/// A report that is being built.
+pub(super) struct Summary<'a> {
+    account: &'a ClientAccounting,
+    pub(super) world: &'a World,
+    pub(super) now: Micros,
+    pub(super) tallies: Tallies,
+    pub(super) coverage: Coverage,
+    lost: Vec<(TopicPartition, OffsetAndEpoch)>,
+}
+
+impl ClientAccounting {
+    /// The report up to the world's current time.
+    pub fn report(&self, world: &World) -> ClientImpactReport {
+        self.report_until(world, world.now)
+    }
+
+    /// The report up to `now`, assuming that nothing else happens before then. Ongoing waits are counted until `now`.
+    pub(crate) fn report_until(&self, world: &World, now: Micros) -> ClientImpactReport {
+        let mut tallies = self.tallies.clone();
+        self.add_ongoing_ack_waits(world, now, &mut tallies);
+        self.add_ongoing_read_waits(world, now, &mut tallies);
+        self.holes.cases(world).for_each(|hole| tallies.findings.add(Finding::Gap, 1, Some(hole)));
+        let coverage = Coverage {
+            partitions: self.leaders.report(now, &mut tallies.findings),
+            has_external_clients: !self.outside.is_empty(),
+            has_external_writes: self.has_external_writes,
+            ..Coverage::default()
+        };
+        let offline: Vec<TopicPartition> = self.leaders.outages(now).map(|outage| outage.partition).collect();
+        for partition in &offline {
+            let at_risk = world.ledger.unreplicated(world, partition);
+            let case = at_risk.lowest().map(|first| WorstCase::of_record(partition, first.offset, None, now));
+            tallies.findings.add(Finding::Unreplicated, at_risk.len(), case);
+        }
+
+        let mut summary = Summary { account: self, world, now, tallies, coverage, lost: Vec::new() };
+        self.audit.summarize(&mut summary);
+        // A partition can lose records from before the accounting began without any client using it since.
+        for (partition, losses) in world.ledger.all_losses(world) {
+            if !self.audit.covers(partition) {
+                summary.add_losses(partition, &losses);
+            }
+        }
+        let Summary { tallies: Tallies { clients, partitions, findings, acks, reads }, coverage, lost, .. } = summary;
+        let clients = clients.into_iter().map(|(client, tally)| {
+            let name = match &client {
+                ReportedClient::Group(group) => group.clone(),
+                ReportedClient::Producer(node) | ReportedClient::Consumer(node) => world.name(*node),
+            };
+            ClientReport { is_member: !is_independent(&self.groups, &client), client, name, tally }
+        });
+        ClientImpactReport {
+            since: self.since,
+            until: now,
+            clients: clients.collect(),
+            partitions: partitions.into_iter().collect(),
+            offline,
+            expired: self.expired.clone(),
+            has_silent_failure: self.has_silent_failure,
+            findings,
+            coverage,
+            lost,
+            largest_reread: self.largest_reread.clone(),
+            faults: self.faults.clone(),
+            notes: self.notes(world),
+            errors: self.error_counts(world),
+            acks,
+            reads,
+        }
+    }
+
+    fn add_ongoing_read_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        for (partition, of) in &self.partitions {
+            for (client, reader) in &of.readers {
+                let has_finished = || match client {
+                    ReportedClient::Consumer(node) => world.outside_client(*node).is_some_and(|node| node.has_finished(partition)),
+                    _ => false,
+                };
+                let Some(since) = reader.waits_since.filter(|_| !(self.is_unassigned_external(client) && has_finished())) else { continue };
+                let (offset, is_independent) = (reader.next.unwrap_or(reader.committed), is_independent(&self.groups, client));
+                tallies.add_unread(client, is_independent, offset, ClientWait::new(Some(partition), since, now).ongoing());
+                if let Some(stored) = of.history.stored_at(offset).filter(|_| is_independent) {
+                    let (partition, client, from) = (partition.clone(), Some(client.clone()), stored.at.max(reader.since));
+                    tallies.findings.add_wait(Finding::ReadDelay, WorstCase { partition, offset, client, from, to: now, fact: None });
+                }
+            }
+        }
+    }
+
+    fn error_counts(&self, world: &World) -> Vec<ClientErrorCount> {
+        let seen = |((error, client), count): (&(&'static str, NodeId), &u64)| {
+            let library = world.outside_client(*client).and_then(|outside| outside.library.as_ref());
+            // A broken connection has no error code, so use the name that the client library gives it.
+            let own = library.filter(|_| *error == ErrorCode::NetworkException.name()).and_then(Library::disconnect_error_name);
+            ClientErrorCount { error: own.unwrap_or(error), client: world.name(*client), count: *count }
+        };
+        let mut errors: Vec<ClientErrorCount> = self.errors.iter().map(seen).collect();
+        errors.sort_by(|one, other| (one.error, &one.client).cmp(&(other.error, &other.client)));
+        errors
+    }
+
+    fn notes(&self, world: &World) -> Vec<Note> {
+        let mut notes: Vec<Note> = self.killed_outside.iter().map(|node| Note::OnlyDisconnected(world.name(*node))).collect();
+        for (_, client) in world.outside_clients() {
+            let repeats = client.repeats.iter().filter(|repeat| repeat.max_count >= MIN_REPORTED_REPEATS);
+            notes.extend(repeats.map(|of| Note::RepeatedRequest { client: client.name.clone(), api: of.api, count: of.max_count }));
+        }
+        let mut moving = Vec::new();
+        for (topic, of) in world.metadata().into_iter().flat_map(|image| &image.topics) {
+            let partitions = (0..).zip(&of.partitions).filter(|(_, of)| !of.adding_replicas.is_empty() || !of.removing_replicas.is_empty());
+            moving.extend(partitions.map(|(index, _)| TopicPartition::new(topic, index)));
+        }
+        notes.extend((!moving.is_empty()).then_some(Note::Reassigning(moving)));
+        notes
+    }
+}
+
+impl Summary<'_> {
+    /// Counts the records that a partition has lost since the accounting began.
+    pub(super) fn add_losses(&mut self, partition: &TopicPartition, losses: &Losses) {
+        let (world, now, account) = (self.world, self.now, self.account);
+        let before = account.lost_before.get(partition).cloned().unwrap_or_default();
+        let (lost, lost_after_read) = (losses.acknowledged.without(&before.acknowledged), losses.read.without(&before.read));
+        for (finding, records) in [(Finding::Lost, &lost), (Finding::LostAfterRead, &lost_after_read)] {
+            let lost_at = |first| account.partitions.get(partition).and_then(|of| of.history.lost_at(first));
+            let case = records.lowest().map(|first| WorstCase::of_record(partition, first.offset, lost_at(first), now));
+            self.tallies.findings.add(finding, records.len(), case);
+        }
+        for position in lost.iter() {
+            self.tallies
+                .count(partition, world.ledger.producer_of(partition, position).map(ReportedClient::Producer), |tally| tally.lost += 1);
+            self.lost.push((partition.clone(), position));
+        }
+    }
+
+    /// The time at which the leader stored the record at this offset, if it is known.
+    pub(super) fn stored_at(&self, partition: &TopicPartition, offset: i64) -> Option<Micros> {
+        Some(self.account.partitions.get(partition)?.history.stored_at(offset)?.at)
+    }
+}

@@ -1,0 +1,194 @@
+//! Measures how long producers go without an acknowledgement.
+
+use super::finding::{Finding, WorstCase};
+use super::history::FactAt;
+use super::report::{ClientStats, ClientWait, ReportedClient};
+use super::{ClientAccounting, Tallies};
+use crate::kafka::errors::{ErrorCode, Exception};
+use crate::kafka::fact::Fact;
+use crate::kafka::protocol::Api;
+use crate::kafka::record::{TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId};
+use crate::world::World;
+use crate::world::trace::TraceEntry;
+use std::rc::Rc;
+
+/// A sent record that has been neither acknowledged nor failed.
+#[derive(Clone, Debug)]
+pub(super) struct UnackedRecord {
+    pub(super) partition: TopicPartition,
+    pub(super) key: Option<Rc<str>>,
+    pub(super) since: Micros,
+    /// Whether a leader has appended the record.
+    pub(super) is_stored: bool,
+}
+
+/// The writes of an external client to one partition. Only its requests are visible, not the records buffered in the client.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ExternalWrites {
+    /// The number of batches without a response.
+    pub(super) open: u32,
+    /// The time at which the client started waiting for an ack, or `None` if it is not waiting.
+    pub(super) waits_since: Option<Micros>,
+    /// The time at which the client's connection to the leader broke. The client's next send resets this to `None`.
+    pub(super) cut_off_at: Option<Micros>,
+}
+
+impl ClientAccounting {
+    /// Processes a fact about a producer. `first_sent` is the time at which an external client first sent the records of an ack.
+    pub(super) fn on_write_fact(&mut self, when: FactAt, TraceEntry { node, fact, .. }: &TraceEntry, first_sent: Option<Micros>) {
+        let (at, node) = (when.at, *node);
+        let producer = || Some(ReportedClient::Producer(node));
+        match fact {
+            Fact::RecordSent { record, partition, key, .. } if !is_internal(&partition.topic) => {
+                self.tallies.producer(node);
+                self.unacked.insert(*record, UnackedRecord { partition: partition.clone(), key: key.clone(), since: at, is_stored: false });
+            }
+            Fact::RecordAcknowledged { record, partition, offset, sent_at, .. } => {
+                self.unacked.remove(record);
+                match offset {
+                    Some(_) => self.on_ack(node, partition, *sent_at, when, 1),
+                    // With acks=0 the producer does not wait for an ack.
+                    None => self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += 1),
+                }
+            }
+            Fact::BatchSent { partition, records, acks: 0, .. } => {
+                self.has_external_writes = true;
+                self.tallies.count(partition, producer(), |tally| tally.sent_without_ack += *records as u64);
+            }
+            Fact::BatchSent { partition, .. } => {
+                self.has_external_writes = true;
+                self.tallies.producer(node);
+                let writes = self.writes.entry((node, partition.clone())).or_default();
+                writes.open += 1;
+                let since = writes.cut_off_at.take().unwrap_or(at);
+                writes.waits_since.get_or_insert(since);
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
+                let writes = self.writes.entry((node, partition.clone())).or_default();
+                writes.open = writes.open.saturating_sub(1);
+                let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
+                self.on_ack(node, partition, since.min(first_sent.unwrap_or(at)), when, (last_offset - base_offset + 1) as u64);
+            }
+            Fact::RequestFailed { request: Api::Produce, partition: Some(partition), error } => {
+                let writes = self.writes.entry((node, partition.clone())).or_default();
+                writes.open = writes.open.saturating_sub(1);
+                let since = writes.waits_since.unwrap_or(at);
+                // After a retriable error the client retries the batch, so its wait continues.
+                if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {
+                    writes.waits_since = None;
+                }
+                self.on_failure(node, Some(partition), since, when);
+            }
+            Fact::ConnectionLost { to, .. } if self.outside.contains(&node) => {
+                self.count_error(node, ErrorCode::NetworkException.name());
+                let ClientAccounting { writes, partitions, .. } = self;
+                for ((_, partition), writes) in writes.iter_mut().filter(|((client, _), _)| *client == node) {
+                    if partitions.get(partition).is_some_and(|of| of.leader == Some(*to)) {
+                        writes.cut_off_at.get_or_insert(at);
+                    }
+                }
+            }
+            Fact::RecordFailed { record, partition, error, sent_at } => {
+                self.unacked.remove(record);
+                self.count_error(node, error.name());
+                let give_up = |tally: &mut ClientStats| {
+                    tally.given_up += 1;
+                    ClientStats::add(&mut tally.errors, error.name(), 1);
+                };
+                match partition {
+                    Some(partition) => self.tallies.count(partition, producer(), give_up),
+                    None => give_up(self.tallies.producer(node)),
+                }
+                // The application itself withdrew the records of a transaction that it aborted.
+                if *error != Exception::TransactionAborted {
+                    let case =
+                        partition.as_ref().map(|of| WorstCase { client: producer(), ..WorstCase::of_record(of, -1, Some(when), at) });
+                    self.tallies.findings.add(Finding::WriteFailed, 1, case);
+                    self.on_failure(node, partition.as_ref(), *sent_at, when);
+                }
+            }
+            Fact::BatchRetried { partition, records, error } => {
+                self.tallies.count(partition, producer(), |tally| ClientStats::add(&mut tally.retried, error.name(), *records as u64));
+                if !self.outside.contains(&node) {
+                    self.count_error(node, error.name());
+                }
+            }
+            Fact::Killed | Fact::Stopped | Fact::Disconnected => {
+                for (_, wait) in self.ack_waits(at).into_iter().filter(|(waiting, _)| *waiting == node) {
+                    self.tallies.add_ack_wait(node, wait, Some(when.fact));
+                }
+                self.unacked.retain(|record, _| record.producer != node.0);
+                self.writes.retain(|(client, _), _| *client != node);
+            }
+            _ => {}
+        }
+    }
+
+    /// Handles the acknowledgement of `count` records. It ends the producer's series of failures in this partition.
+    fn on_ack(&mut self, node: NodeId, partition: &TopicPartition, sent_at: Micros, when: FactAt, count: u64) {
+        let mut from = sent_at;
+        if !self.failing.is_empty() {
+            let ended = [Some(partition.clone()), None].map(|of| self.failing.remove(&(node, of)));
+            from =
+                ended.into_iter().flatten().filter(|failures| sent_at <= failures.to).fold(from, |from, failures| from.min(failures.from));
+        }
+        self.tallies.acks.record_event(when.at);
+        self.tallies.count(partition, Some(ReportedClient::Producer(node)), |tally| tally.acknowledged += count);
+        self.tallies.add_ack_wait(node, ClientWait::new(Some(partition), from.max(self.since), when.at), Some(when.fact));
+    }
+
+    /// Handles a failed write. The time without an ack goes on from the first failed write of the series.
+    fn on_failure(&mut self, node: NodeId, partition: Option<&TopicPartition>, sent_at: Micros, when: FactAt) {
+        let own = ClientWait::new(partition, sent_at.max(self.since), when.at);
+        let failures = self.failing.entry((node, partition.cloned())).or_insert_with(|| own.clone());
+        (failures.from, failures.to) = (failures.from.min(own.from), own.to);
+        self.tallies.add_ack_wait(node, failures.clone(), Some(when.fact));
+    }
+
+    /// The wait of each record or external batch that has no outcome, measured until `now`.
+    fn ack_waits(&self, now: Micros) -> Vec<(NodeId, ClientWait)> {
+        let simulated = self.unacked.iter().map(|(record, open)| (NodeId(record.producer), &open.partition, open.since));
+        let open = self.writes.iter().filter(|(_, writes)| writes.open > 0);
+        let external = open.map(|((node, partition), writes)| (*node, partition, writes.waits_since.unwrap_or(now)));
+        let wait = |(node, partition, since): (NodeId, &TopicPartition, Micros)| {
+            let failures = self.failing.get(&(node, Some(partition.clone()))).filter(|failures| since <= failures.to);
+            (node, ClientWait::new(Some(partition), failures.map_or(since, |failures| failures.from.min(since)), now))
+        };
+        simulated.chain(external).map(wait).collect()
+    }
+
+    /// Adds the waits of the producers that have no ack at `now`.
+    pub(super) fn add_ongoing_ack_waits(&self, world: &World, now: Micros, tallies: &mut Tallies) {
+        let failing =
+            self.failing.iter().filter(|((node, _), _)| world.is_up(*node)).map(|((node, _), failures)| (*node, failures.clone()));
+        let running = world.producers().filter(|(node, _)| world.is_up(**node));
+        let blocked =
+            running.filter_map(|(node, of)| Some((*node, ClientWait::new(None, of.client.blocked_since()?.max(self.since), now))));
+        for (node, wait) in self.ack_waits(now).into_iter().chain(failing).chain(blocked) {
+            tallies.add_ack_wait(node, wait.ongoing(), None);
+        }
+        for (record, open) in &self.unacked {
+            tallies.count(&open.partition, Some(ReportedClient::Producer(NodeId(record.producer))), |tally| tally.unacked += 1);
+        }
+        for ((node, partition), writes) in self.writes.iter().filter(|(_, writes)| writes.open > 0) {
+            tallies.count(partition, Some(ReportedClient::Producer(*node)), |tally| tally.unacked += u64::from(writes.open));
+        }
+    }
+}
+
+impl Tallies {
+    fn add_ack_wait(&mut self, node: NodeId, wait: ClientWait, fact: Option<u64>) {
+        wait.keep_if_longest(&mut self.producer(node).longest_ack_wait);
+        if let Some(partition) = &wait.partition {
+            wait.keep_if_longest(&mut self.partition(partition).longest_ack_wait);
+        }
+        if wait.duration() > self.findings.longest(Finding::WriteDelay) {
+            // A producer that has no metadata has not chosen a partition.
+            let partition = wait.partition.clone().unwrap_or_else(|| TopicPartition::new(&"".into(), -1));
+            let client = Some(ReportedClient::Producer(node));
+            self.findings.add_wait(Finding::WriteDelay, WorstCase { partition, offset: -1, client, from: wait.from, to: wait.to, fact });
+        }
+        self.acks.record_stall(wait);
+    }
+}

@@ -1,0 +1,191 @@
+//! The report on a run: its verdicts, the cause of the harm, what the verdicts rest on, and what the cluster can't see.
+
+use super::account::significant_wait;
+use super::errors::describe_line_error;
+use super::promise::{describe_evidence, describe_promise};
+use super::say::say;
+use super::why::describe_cause_step;
+use super::{Arg, Lang, Rich, Word, format_clock, format_duration_us, format_list};
+use crate::lab::review::RunReview;
+use crate::lab::why::CauseStep;
+use crate::sim::EPOCH;
+use crate::world::World;
+use crate::world::account::{ClientImpactReport, ClientWait, Note, ReportedClient};
+use crate::world::error::LineError;
+use crate::world::promise::{Outcome, PromiseVerdict};
+use std::fmt::Display;
+
+/// How many clients or partitions a line of the report names.
+const MAX_LISTED_NAMES: usize = 3;
+
+/// The result of a run in a few words.
+pub fn report_headline(lang: Lang, review: &RunReview) -> String {
+    let [broken, untested, kept] = [Outcome::Broken, Outcome::NotTested, Outcome::Kept].map(|outcome| review.count(outcome));
+    let (en, ko) = match (broken, untested, kept) {
+        (1.., ..) => ("%0 of %2 promise|s broken", "조건 %2개 중 %0개 위반"),
+        _ if !review.unapplied.is_empty() => ("Not tested: %3 fault|s never struck", "시험하지 못함: 장애 %3개가 일어나지 않음"),
+        (0, _, 0) if review.verdicts.iter().all(|verdict| verdict.finding.is_none()) => ("Nothing was tested", "시험한 조건 없음"),
+        (0, 1.., _) => ("%1 of %2 promise|s not tested", "조건 %2개 중 %1개 시험하지 못함"),
+        _ if !review.other_harm.is_empty() => ("The promises were kept, but there was other harm", "조건은 충족했지만 다른 피해가 있음"),
+        _ => ("All promises kept", "모든 조건 충족"),
+    };
+    let args = [Arg::Text(&broken), Arg::Text(&untested), Arg::Text(&review.verdicts.len()), Arg::Text(&review.unapplied.len())];
+    say(lang, en, ko, &args).text()
+}
+
+/// The word for an outcome.
+pub fn outcome_word(outcome: Outcome) -> Word {
+    match outcome {
+        Outcome::Broken => Word::Broken,
+        Outcome::NotTested => Word::NotTested,
+        Outcome::Kept => Word::Holds,
+    }
+}
+
+/// Formats the whole report as text. `causes` explains the first broken promise. `test_failure` says how the user's test command failed, if
+/// it did. Repeating a test changes only the times in its report.
+pub fn format_report(lang: Lang, review: &RunReview, world: &World, causes: &[CauseStep], test_failure: Option<&str>) -> String {
+    let mut lines = Vec::from_iter(test_failure.map(|failure| format!("{failure}.")));
+    if test_failure.is_some() && review.has_passed() && review.other_harm.is_empty() {
+        lines.push(
+            lang.pick("The cluster saw no broken promise that explains it.", "클러스터는 그 원인이 될 조건 위반을 보지 못했습니다.").into(),
+        );
+    } else {
+        lines.push(report_headline(lang, review) + ".");
+    }
+    let mut section = |title: Word, items: Vec<String>| {
+        lines.extend((!items.is_empty()).then(|| format!("{}:", title.of(lang))));
+        lines.extend(items.iter().map(|item| format!("  {item}")));
+    };
+    let evidence = |verdict| describe_evidence(lang, verdict, |node| world.name(node)).text();
+    let verdicts: Vec<String> = review.verdicts.iter().flat_map(|verdict| verdict_lines(lang, verdict, world)).collect();
+    section(
+        Word::NeverStruck,
+        review.unapplied.iter().map(|(line, error)| describe_unapplied(lang, line, error.as_ref()).text()).collect(),
+    );
+    section(Word::OtherHarmSeen, review.other_harm.iter().map(evidence).collect());
+    section(Word::EventsBefore, causes.iter().map(|step| format_cause_step(lang, world, step)).collect());
+    section(Word::ErrorsSeen, describe_client_errors(lang, &review.report).iter().map(Rich::text).collect());
+    let after_headline = 1 + usize::from(test_failure.is_some());
+    lines.splice(after_headline..after_headline, verdicts);
+    lines.extend([true, false].into_iter().filter_map(|is_ack| Some(longest(lang, review, is_ack)?.text())));
+    lines.extend(describe_background(lang, &review.report).iter().map(Rich::text));
+    lines.join("\n") + "\n"
+}
+
+/// Formats a verdict as one indented line if the promise was kept, and otherwise with the evidence below it.
+pub fn verdict_lines(lang: Lang, verdict: &PromiseVerdict, world: &World) -> Vec<String> {
+    let (promised, proof) =
+        (describe_promise(lang, &verdict.promise).text(), describe_evidence(lang, verdict, |node| world.name(node)).text());
+    let word = outcome_word(verdict.outcome).of(lang);
+    if verdict.outcome == Outcome::Kept {
+        return vec![format!("  {word:10}  {promised}. {proof}").trim_end().to_owned()];
+    }
+    let at = verdict.worst_case_time().filter(|_| verdict.outcome == Outcome::Broken);
+    let at = at.map(|at| format!(" ({})", format_clock(at - EPOCH))).unwrap_or_default();
+    let first = format!("  {:10}  {promised}{at}", word.to_uppercase());
+    std::iter::once(first).chain(proof.lines().map(|line| format!("{:14}{line}", ""))).collect()
+}
+
+/// Formats a step of a cause chain as a line with its time.
+pub fn format_cause_step(lang: Lang, world: &World, step: &CauseStep) -> String {
+    let told = describe_cause_step(lang, world, step);
+    format!("{}  {} {}", format_clock(step.at - EPOCH), told.who, told.said.text())
+}
+
+/// A line that injected no fault, with the reason if it was refused.
+pub fn describe_unapplied(lang: Lang, line: &str, error: Option<&LineError>) -> Rich {
+    match error {
+        Some(error) => {
+            say(lang, "%0 was refused. ", "%0 명령이 거부됐습니다. ", &[Arg::Code(&line)]).append(describe_line_error(lang, error))
+        }
+        None => say(lang, "%0 was never triggered.", "%0 명령이 한 번도 발동하지 않았습니다.", &[Arg::Code(&line)]),
+    }
+}
+
+/// What the verdicts rest on, the notes, and what the cluster can't see.
+pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
+    let (acknowledged, read) = (report.total(|tally| tally.acknowledged), report.total(|tally| tally.read));
+    let args =
+        [Arg::Text(&acknowledged), Arg::Text(&read), Arg::Text(&report.coverage.written_partitions), Arg::Text(&report.fault_count())];
+    let mut sentences: Vec<Rich> = report.notes.iter().map(|note| describe_note(lang, note)).collect();
+    sentences.push(say(
+        lang,
+        "Based on %0 record|s acknowledged and %1 read, %2 partition|s written, and %3 fault|s.",
+        "근거: ack를 받은 레코드 %0개, 읽은 레코드 %1개, 쓰기가 있었던 파티션 %2개, 일어난 장애 %3개.",
+        &args,
+    ));
+    if report.coverage.has_external_clients {
+        sentences.push(say(
+            lang,
+            "The cluster sees only requests: not the records that a client never sent, nor what it did with those that it fetched.",
+            "클러스터는 요청만 봅니다. 클라이언트가 끝내 보내지 않은 레코드나, 가져간 레코드를 어떻게 처리했는지는 알 수 없습니다.",
+            &[],
+        ));
+    }
+    sentences
+}
+
+fn describe_note(lang: Lang, note: &Note) -> Rich {
+    match note {
+        Note::OnlyDisconnected(client) => say(
+            lang,
+            "`kill` only closed the connections of %0. Its process kept running.",
+            "`kill`은 %0의 연결만 닫았습니다. 프로세스는 계속 실행됐습니다.",
+            &[Arg::Name(client)],
+        ),
+        Note::RepeatedRequest { client, api, count } => say(
+            lang,
+            "%0 sent the same %1 request %2 times in a row.",
+            "%0|이 같은 %1 요청을 %2번 연달아 보냈습니다.",
+            &[Arg::Name(client), Arg::Code(api), Arg::Text(count)],
+        ),
+        Note::Reassigning(partitions) => {
+            say(lang, "The reassignment of %0 had not finished.", "%0의 재할당이 끝나지 않았습니다.", &[Arg::Code(&first_few(partitions))])
+        }
+    }
+}
+
+/// Lists the first few items, and the number of the others.
+fn first_few(items: &[impl Display]) -> String {
+    let more = items.len().checked_sub(MAX_LISTED_NAMES).filter(|more| *more > 0).map(|more| format!(" +{more}"));
+    format_list(items.iter().take(MAX_LISTED_NAMES)) + &more.unwrap_or_default()
+}
+
+/// One line for each error: how often it occurred, and which clients got it.
+pub fn describe_client_errors(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
+    let by_error = report.errors.chunk_by(|one, other| one.error == other.error).map(|seen| {
+        let (count, clients) = (seen.iter().map(|of| of.count).sum::<u64>(), Vec::from_iter(seen.iter().map(|of| &of.client)));
+        say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&count), Arg::Code(&seen[0].error), Arg::Name(&first_few(&clients))])
+    });
+    by_error.collect()
+}
+
+/// Describes a client's wait. If `is_ack`, the client got no ack. Otherwise it read nothing although records were available.
+pub fn describe_stall(lang: Lang, wait: &ClientWait, is_ack: bool) -> String {
+    let args = [Arg::Text(&format_duration_us(lang, wait.duration()))];
+    let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
+    say(lang, en, ko, &args).text()
+}
+
+/// Describes the longest wait of any client, or returns `None` if it is too short to report. `is_ack` selects waits for an ack instead of
+/// waits to read available records.
+fn longest(lang: Lang, review: &RunReview, is_ack: bool) -> Option<Rich> {
+    let waits = review.report.top_level_clients().filter_map(|client| {
+        let is_producer = matches!(client.client, ReportedClient::Producer(_));
+        let wait = significant_wait(if is_ack { client.tally.longest_ack_wait.as_ref() } else { client.tally.unread.as_ref() });
+        wait.filter(|_| is_producer == is_ack).map(|wait| (client, wait))
+    });
+    let (client, wait) = waits.max_by_key(|(_, wait)| wait.duration())?;
+    let place = wait.partition.as_ref().map(|partition| format!(", {partition}")).unwrap_or_default();
+    let args = [Arg::Text(&format_duration_us(lang, wait.duration())), Arg::Name(&client.name), Arg::Text(&place)];
+    Some(match is_ack {
+        true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
+        false => say(
+            lang,
+            "Longest time without a read while records were available: %0 (%1%2)",
+            "읽을 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
+            &args,
+        ),
+    })
+}

@@ -1,0 +1,306 @@
+//! Tests the verdicts on runs that once got a false all-clear or a false alarm. People ship on these sentences.
+
+use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to};
+use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
+use kafka_playground::lab::Lab;
+use kafka_playground::lab::change::Change;
+use kafka_playground::lab::player::Player;
+use kafka_playground::lab::twin::Twin;
+use kafka_playground::sim::{MILLISECOND, SECOND};
+use kafka_playground::text::report::format_report;
+use kafka_playground::text::{Lang, twin};
+use kafka_playground::world::account::Finding;
+use kafka_playground::world::promise::Outcome::{self, Broken, Kept, NotTested};
+
+const A: &str = "cluster brokers=3 · topic orders replicas=1,2,3 min.insync.replicas=2 · producer p1 · wait 8s";
+const GROUP: &str = "cluster brokers=3 · topic orders replicas=1,2,3 · producer p1 · consumer c1 topics=orders group=g · wait 6s";
+const PIPELINE: &str = "cluster brokers=3 · topic in replicas=1,2,3 · topic out replicas=2,3,1 · producer seed · producer tx transactional.id=t \
+    · consumer c1 topics=in group=g enable.auto.commit=false auto.offset.reset=earliest isolation.level=read_committed \
+    · consumer check topics=out group=check auto.offset.reset=earliest isolation.level=read_committed · wait 8s \
+    · produce seed in value=a · wait 1s · begin tx · produce tx out value=A";
+
+/// Runs a scenario whose lines are separated by ` · `.
+fn run(scenario: &str) -> Lab {
+    Player::open(&scenario.replace(" · ", "\n")).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
+}
+
+fn report(lab: &Lab) -> String {
+    let review = lab.review();
+    format_report(Lang::En, &review, lab.world(), &review.causes(lab), None)
+}
+
+#[track_caller]
+fn assert_verdict(scenario: &str, promise: &str, expected: (Outcome, Option<Finding>)) -> u64 {
+    let lab = run(&format!("{scenario} · promise {promise}"));
+    let review = lab.review();
+    let verdict = &review.verdicts[0];
+    assert_eq!((verdict.outcome, verdict.finding), expected, "{}", report(&lab));
+    assert_eq!(review.has_passed(), verdict.outcome == Kept);
+    verdict.records
+}
+
+#[track_caller]
+fn assert_says(lab: &Lab, parts: &[&str]) {
+    let report = report(lab);
+    parts.iter().for_each(|part| assert!(report.contains(part), "{part:?} is not in:\n{report}"));
+}
+
+#[test]
+fn a_promise_with_nothing_to_check_is_not_tested() {
+    // Why: an idle cluster keeps every promise, which says nothing about the application.
+    let promises = "nothing-lost,nothing-read-lost,stored-once,key-order,read-all,read-once,no-aborted-read,effect-once,read-within 1s,write-within 1s";
+    promises.split(',').for_each(|promise| _ = assert_verdict(A, promise, (NotTested, None)));
+    assert_verdict("cluster brokers=1", "online-within 1s", (NotTested, None));
+    assert!(!run(A).review().has_passed());
+    assert_says(&run(A), &["Nothing was tested.", "Based on 0 records acknowledged and 0 read, 0 partitions written, and 0 faults."]);
+}
+
+#[test]
+fn records_that_acks_0_loses_are_reported() {
+    // Why: without acks nothing counts as acknowledged, so "no acknowledged record is lost" would always hold.
+    let scenario =
+        A.replace("producer p1", "producer p1 acks=0") + " · produce p1 orders value=a · cut p1 1 · send p1 orders value=b · wait 5s";
+    assert_verdict(&scenario, "nothing-lost", (NotTested, None));
+    assert_says(&run(&scenario), &["1 record sent with acks=0 went missing."]);
+}
+
+#[test]
+fn a_fault_that_does_not_strike_fails_the_run() {
+    // Why: a test with a misspelt or late fault would pass without proving anything.
+    let with = |fault: &str| run(&format!("{A} · {fault} · produce p1 orders value=a · wait 2s"));
+    for (fault, reason) in [
+        ("on Produce orders kill 9", "was refused."),
+        ("on Produce orders kill ap", "was refused."),
+        ("after 1s kill 9", "was refused."),
+        ("after 10s kill 1", "was never triggered."),
+        ("on Produce orders after 10s kill 1", "was never triggered."),
+    ] {
+        assert!(!with(fault).review().has_passed(), "{fault}");
+        assert_says(&with(fault), &["Not tested: 1 fault never struck.", &format!("{fault} {reason}")]);
+    }
+    assert!(with("after 1s kill 3 · after 10s start 3").review().has_passed(), "a restart need not happen");
+}
+
+#[test]
+fn a_group_that_skips_records_breaks_a_promise() {
+    // Why: records that a group never reads are what most people call loss, although Kafka still had them or deleted them on purpose.
+    let gone = format!(
+        "{GROUP} · produce p1 orders value=a · close c1 · produce p1 orders value=b count=3 · delete-records orders-0 2 \
+         · consumer c2 topics=orders group=g auto.offset.reset=latest · wait 1m"
+    );
+    assert_eq!(assert_verdict(&gone, "read-all", (Broken, Some(Finding::Skipped))), 3);
+    assert_verdict(&gone, "read-within 30s", (Broken, Some(Finding::Skipped)));
+    assert_says(&run(&gone), &["3 records never read. Group g missed orders-0@1 first.", "delete-records"]);
+    let lab = run(&gone);
+    let cure = Change::parse("auto.offset.reset=earliest", lab.commands()).expect("a change");
+    let comparison = Twin::simulate_to_playhead(&lab, cure).expect("a twin").compare(&lab);
+    assert_eq!(comparison.metrics.map(|metrics| metrics.skipped), [3, 1]);
+    assert!(twin::summarize_comparison(Lang::En, &comparison).contains("never read by a group 1"));
+
+    let sought = format!("{GROUP} · poll c1 off · produce p1 orders value=a count=3 · seek c1 orders-0 2 · poll c1 on · wait 2s");
+    assert_eq!(assert_verdict(&sought, "read-all", (Broken, Some(Finding::Skipped))), 2);
+    let added = GROUP.replace("group=g", "group=g auto.offset.reset=latest metadata.max.age.ms=20000")
+        + " · partitions orders 2 · producer p2 · produce p2 orders partition=1 value=a · wait 1m";
+    assert_eq!(assert_verdict(&added, "read-all", (Broken, Some(Finding::Skipped))), 1);
+}
+
+#[test]
+fn a_group_need_not_read_what_came_before_it() {
+    // Why: starting at the end is Kafka's default, and must not raise an alarm. But a group that is behind has not shown that it reads all.
+    let late = format!(
+        "{A} · produce p1 orders value=a · consumer c1 topics=orders group=g auto.offset.reset=latest · wait 6s · produce p1 orders value=b · wait 1s"
+    );
+    assert_eq!(assert_verdict(&late, "read-all", (Kept, None)), 1);
+    let behind = format!("{late} · close c1 · produce p1 orders value=c");
+    assert_verdict(&behind, "read-all", (NotTested, Some(Finding::Unread)));
+    assert!(run(&behind).review().has_passed());
+}
+
+#[test]
+fn a_group_is_not_blamed_for_its_coordinator_or_a_truncation() {
+    // Why: an expired member still reads for its group, and records from before the group's start stay irrelevant when they are lost.
+    let expired = GROUP.replace("topics=orders group=g", "topics=orders group=g session.timeout.ms=6000")
+        + " · produce p1 orders value=a · wait 1s · cut c1 3 · wait 10s · produce p1 orders value=b · heal · wait 30s · produce p1 orders value=c · wait 1s";
+    assert_eq!(assert_verdict(&expired, "read-all", (Kept, None)), 3);
+    let truncated = "cluster brokers=1 · topic t replicas=1 · producer p · produce p t value=old count=2 · consumer c topics=t group=g · wait 8s \
+        · power-loss 1 · start 1 · wait 60s · produce p t value=a count=3 · wait 10s";
+    assert_eq!(assert_verdict(truncated, "read-all", (Kept, None)), 3);
+}
+
+#[test]
+fn a_key_in_several_partitions_has_no_order() {
+    // Why: adding partitions moves keys, and each partition's log still looks in order.
+    let moved = "cluster brokers=1 · topic t replicas=1/1 · producer p · produce p t partition=0 key=a value=1 · produce p t partition=1 key=a value=2";
+    assert_verdict(moved, "key-order", (NotTested, Some(Finding::KeyInSeveralPartitions)));
+}
+
+#[test]
+fn an_owner_that_never_fetches_is_late() {
+    // Why: a member can hold its partitions with heartbeats alone.
+    let scenario = format!("{A} · produce p1 orders value=a count=5 · consumer c1 topics=orders group=g auto.offset.reset=none · wait 12s");
+    assert_verdict(&scenario, "read-within 2s", (Broken, Some(Finding::ReadDelay)));
+}
+
+#[test]
+fn a_leader_that_clients_cannot_reach_is_no_leader() {
+    // Why: without a controller, the metadata names a dead leader for ever.
+    for fault in ["kill 1", "pause 1", "cut p1 1"] {
+        assert_verdict(&format!("{A} · kill 3001 · {fault} · wait 10m"), "online-within 30s", (Broken, Some(Finding::Offline)));
+    }
+    assert_verdict(&format!("{A} · kill 1 · wait 2s"), "online-within 30s", (NotTested, Some(Finding::StillOffline)));
+    assert_verdict(&format!("{A} · kill 1 · wait 20s"), "online-within 30s", (Kept, None));
+}
+
+#[test]
+fn the_time_without_an_ack_goes_on_when_records_are_given_up() {
+    // Why: otherwise no outage would seem longer than `delivery.timeout.ms`.
+    let outage =
+        A.replace("producer p1", "producer p1 delivery.timeout.ms=35000") + " · rate p1 orders 1/s · wait 5s · stop 1 · stop 2 · wait 90s";
+    let wait = |scenario: &str| run(scenario).review().report.clients[0].tally.longest_ack_wait.clone().expect("a wait");
+    let ended = format!("{outage} · start 1 · start 2 · wait 30s");
+    assert!((90..100).contains(&(wait(&ended).duration() / SECOND)) && !wait(&ended).is_ongoing, "{:?}", wait(&ended));
+    assert!(wait(&outage).duration() >= 88 * SECOND && wait(&outage).is_ongoing, "{:?}", wait(&outage));
+    assert_verdict(&ended, "write-within 60s", (Broken, Some(Finding::WriteDelay)));
+    assert_verdict(&ended, "write-within 5m", (Broken, Some(Finding::WriteFailed)));
+    assert_verdict(&format!("{A} · rate p1 orders 1/s · wait 5s · kill 1 · wait 30s"), "write-within 15s", (Kept, None));
+}
+
+#[test]
+fn a_loss_counts_without_an_election_and_after_a_deletion() {
+    // Why: a test may end before the controller notices, and may delete its topics or records at the end.
+    let lost = "cluster brokers=2 · topic t replicas=1 · topic u replicas=2 · producer p1 · produce p1 u value=a · produce p1 t value=a · lose-disk 1";
+    for end in [
+        "wait 1s",
+        "wait 30s",
+        "start 1 · wait 10s · delete t",
+        "start 1 · wait 10s · produce p1 t value=b count=3 · delete-records t-0 2 · stop 1 · start 1 · wait 5s",
+    ] {
+        assert_eq!(assert_verdict(&format!("{lost} · {end}"), "nothing-lost", (Broken, Some(Finding::Lost))), 1, "{end}");
+    }
+    assert_says(&run(&format!("{lost} · wait 30s")), &["lose-disk 1"]);
+    assert_says(&run(&format!("{lost} · wait 30s · promise online-within 5m")), &["Not promised, but observed:\n  1 record lost"]);
+    let undecided = A.replace("producer p1", "producer p1 acks=1") + " · cut 1 2 · cut 1 3 · produce p1 orders value=a · kill 1";
+    assert_verdict(&undecided, "nothing-lost", (NotTested, Some(Finding::Unreplicated)));
+}
+
+#[test]
+fn an_ack_counts_if_the_log_changes_while_it_is_in_flight() {
+    // Why: the application believes the ack whatever has happened to the broker since it was sent.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    ["cut 1 2", "cut 1 3", "slow app 1 latency=1s", "after 1500ms lose-disk 1"].into_iter().for_each(|line| server.apply_line(line));
+    server.request(1, 1, produce(1, &["a"]));
+    server.run(30 * SECOND);
+    assert_eq!(server.take_reply_summary().split(' ').next(), Some("1:1"));
+    assert_eq!(server.open_recording().review().report.lost_count(), 1);
+}
+
+#[test]
+fn the_cause_of_a_loss_names_the_power_losses() {
+    // Why: with `acks=all` the same records are lost, so blaming the acks would lead to a useless remedy.
+    let lab = run(&format!(
+        "{A} · produce p1 orders value=a · power-loss 1 · power-loss 2 · power-loss 3 · start 1 · start 2 · start 3 · wait 1m"
+    ));
+    assert_says(&lab, &["1 record lost", "power-loss 1", "power-loss 2", "power-loss 3"]);
+}
+
+#[test]
+fn a_pipeline_must_read_or_send_again_after_an_abort() {
+    // Why: a consumer does not go back by itself when a transaction is aborted, so the next commit passes over its input (KAFKA-17582).
+    let next = "produce seed in value=b · wait 1s · produce tx out value=B · offsets tx c1 · commit tx · wait 2s";
+    let forgets = format!("{PIPELINE} · abort tx · begin tx · {next}");
+    assert_verdict(&forgets, "effect-once", (Broken, Some(Finding::NoEffect)));
+    for cure in ["seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A2", "begin tx · produce tx out value=A"] {
+        let mended = format!("{PIPELINE} · abort tx · {cure} · {next}");
+        assert_eq!(assert_verdict(&mended, "effect-once", (Kept, None)), 2);
+        assert_eq!(assert_verdict(&mended, "no-aborted-read", (Kept, None)), 1);
+        assert_eq!(assert_verdict(&mended, "nothing-lost", (Kept, None)), 4, "the aborted record does not count");
+        assert!(run(&mended).review().has_passed(), "{}", report(&run(&mended)));
+    }
+    let repeats =
+        format!("{PIPELINE} · offsets tx c1 · commit tx · wait 1s · seek c1 in-0 0 · wait 1s · begin tx · produce tx out value=A · {next}");
+    assert_verdict(&repeats, "effect-once", (Broken, Some(Finding::EffectTwice)));
+}
+
+#[test]
+fn a_stock_clients_records_are_identified_by_their_content() {
+    // Why: a client may split and merge its batches when it retries, so neither checksums nor timestamps identify a record. The records
+    // are too large for the recording to keep.
+    let large = |number: usize| format!("key={number}{}", "x".repeat(600));
+    let run = |batches: &[&[usize]]| {
+        let mut server = TestServer::new();
+        server.connect(1, "app", 1);
+        server.apply_line("on Produce orders nth=2 error NOT_ENOUGH_REPLICAS");
+        for (call, numbers) in (0..).zip(batches) {
+            let records: Vec<String> = numbers.iter().copied().map(large).collect();
+            let mut request = produce_to("orders", -1, batch(&records.iter().map(String::as_str).collect::<Vec<_>>()));
+            if let Request::Produce { batches, .. } = &mut request {
+                batches[0].1.add_digests();
+            }
+            server.request(1, call, request);
+            server.run(50 * MILLISECOND);
+        }
+        server.open_recording()
+    };
+    let reordered = run(&[&[0], &[1], &[2], &[1, 3]]);
+    assert_says(
+        &reordered,
+        &["1 record arrived out of order; the first is orders-0@2.", "NOT_ENOUGH_REPLICAS", "The cluster sees only requests"],
+    );
+    assert_eq!(reordered.review().other_harm, []);
+    assert!(run(&[&[0], &[1], &[1, 2], &[3]]).review().has_passed());
+}
+
+#[test]
+fn records_without_recorded_contents_leave_duplicates_open() {
+    // Why: plain serving does not look into large batches.
+    let mut server = TestServer::new();
+    server.apply_line("promise stored-once");
+    server.connect(1, "app", 1);
+    server.request(1, 1, produce(-1, &[&"x".repeat(600)]));
+    server.run(SECOND);
+    let verdict = server.open_recording().review().verdicts.remove(0);
+    assert_eq!((verdict.outcome, verdict.finding), (NotTested, Some(Finding::UnknownContents)));
+}
+
+#[test]
+fn a_stock_consumer_does_not_read_aborted_records() {
+    // Why: the response contains them, and the client drops them.
+    let mut server = TestServer::new();
+    for line in [
+        "producer tx transactional.id=t",
+        "begin tx",
+        "send tx orders partition=0 value=a",
+        "abort tx",
+        "begin tx",
+        "send tx orders partition=0 value=b",
+        "commit tx",
+    ] {
+        server.apply_line(line);
+        server.run(3 * SECOND);
+    }
+    server.connect(1, "app", 1);
+    let Request::Fetch(request) = fetch(&server, 0) else { panic!("not a fetch") };
+    server.request(1, 1, Request::Fetch(FetchRequest { isolation: Isolation::LastStable, ..request }));
+    server.run(SECOND);
+    assert_says(&server.open_recording(), &["1 aborted record stayed hidden.", "Based on 1 record acknowledged and 1 read"]);
+}
+
+#[test]
+fn a_report_mentions_what_is_stuck_and_what_kill_did() {
+    // Why: none of these breaks a promise, but each explains a test that hangs or proves less than it seems to.
+    let mut server = TestServer::with("cluster brokers=4");
+    ["kill 4", "reassign orders-0 1,2,4"].into_iter().for_each(|line| server.apply_line(line));
+    server.connect(1, "app", 1);
+    for call in 0..1_000 {
+        server.request(1, call, crate::stock_clients::API_VERSIONS_REQUEST);
+        server.run(10 * MILLISECOND);
+    }
+    server.apply_line("kill app");
+    let notes = [
+        "kill only closed the connections of app.",
+        "app sent the same ApiVersions request 1000 times",
+        "The reassignment of orders-0 had not",
+    ];
+    assert_says(&server.open_recording(), &notes);
+}
