@@ -1,6 +1,6 @@
 //! Tests the verdicts on runs that once got a false all-clear or a false alarm. People ship on these sentences.
 
-use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to};
+use crate::stock_clients::{TestServer, batch, fetch, produce, produce_to, seal};
 use kafka_playground::kafka::protocol::{FetchRequest, Isolation, Request};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::change::Change;
@@ -184,6 +184,18 @@ fn a_loss_counts_without_an_election_and_after_a_deletion() {
 }
 
 #[test]
+fn only_a_promised_record_without_another_copy_is_lost() {
+    // Why: an application relies neither on an uncommitted transaction nor on the offset at which a retry put its record.
+    let open =
+        "cluster brokers=2 · topic t replicas=1 · producer x transactional.id=x · begin x · produce x t value=a · lose-disk 1 · wait 5s";
+    assert_verdict(open, "nothing-lost", (NotTested, None));
+    let retried = "cluster brokers=1 · topic t replicas=1 · producer p enable.idempotence=false · on Produce t lose response \
+        · produce p t value=a · power-loss 1 keep=t-0:1 · start 1 · wait 30s";
+    assert_eq!(assert_verdict(retried, "nothing-lost", (Kept, None)), 1);
+    assert_eq!(run(retried).world().lost_records(), []);
+}
+
+#[test]
 fn an_ack_counts_if_the_log_changes_while_it_is_in_flight() {
     // Why: the application believes the ack whatever has happened to the broker since it was sent.
     let mut server = TestServer::new();
@@ -249,6 +261,25 @@ fn a_stock_clients_records_are_identified_by_their_content() {
     );
     assert_eq!(reordered.review().other_harm, []);
     assert!(run(&[&[0], &[1], &[1, 2], &[3]]).review().has_passed());
+}
+
+#[test]
+fn a_record_that_reuses_a_sequence_number_is_lost() {
+    // Why: KafkaJS reuses the sequence number of a record that it has given up. The leader acknowledges the new record and drops it.
+    let mut server = TestServer::new();
+    server.connect(1, "app", 1);
+    for (call, value) in (0..).zip(["a", "b"]) {
+        let mut idempotent = batch(&[value]);
+        // The producer id, its epoch and the first sequence number.
+        idempotent[43..57].fill(0);
+        seal(&mut idempotent);
+        server.request(1, call, produce_to("orders", -1, idempotent));
+        server.run(SECOND);
+    }
+    assert_says(
+        &server.open_recording(),
+        &["1 record acknowledged and never stored. The producer reused the sequence number of orders-0@0"],
+    );
 }
 
 #[test]

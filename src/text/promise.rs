@@ -82,9 +82,13 @@ type Template = (&'static str, &'static str);
 fn finding_template(finding: Finding, has_case: bool, has_fact: bool) -> Template {
     match finding {
         Finding::Lost => ("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
+        Finding::Discarded => (
+            "%0 record|s acknowledged and never stored. The producer reused the sequence number of %1, so the leader saw a duplicate.",
+            "레코드 %0개가 ack를 받았지만 저장되지 않았습니다. 프로듀서가 %1의 시퀀스 번호를 다시 써서 리더가 중복으로 판단했습니다.",
+        ),
         Finding::LostAfterRead => ("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1)."),
         Finding::MissingWithoutAck => ("%0 record|s sent with `acks=0` went missing.", "`acks=0`으로 보낸 레코드 %0개가 사라졌습니다."),
-        Finding::StoredTwice => ("%0 record|s duplicated; the first is %1.", "레코드 %0개가 중복 저장됐습니다. 첫 레코드는 %1입니다."),
+        Finding::StoredTwice => ("%0 duplicate|s stored; the first is %1.", "중복 레코드 %0개가 저장됐습니다. 첫 레코드는 %1입니다."),
         Finding::Gap => (
             "%0 record|s failed and went missing, while later ones were acknowledged. The first gap is before %1.",
             "나중 레코드는 ack를 받았는데, 그 앞의 레코드 %0개는 전송에 실패해 빠져 있습니다. 처음 누락된 위치는 %1 앞입니다.",

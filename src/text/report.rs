@@ -105,7 +105,7 @@ pub fn describe_unapplied(lang: Lang, line: &str, error: Option<&LineError>) -> 
 
 /// What the verdicts rest on, the notes, and what the cluster can't see.
 pub fn describe_background(lang: Lang, report: &ClientImpactReport) -> Vec<Rich> {
-    let (acknowledged, read) = (report.total(|tally| tally.acknowledged), report.total(|tally| tally.read));
+    let (acknowledged, read) = (report.coverage.acknowledged, report.coverage.read);
     let args =
         [Arg::Text(&acknowledged), Arg::Text(&read), Arg::Text(&report.coverage.written_partitions), Arg::Text(&report.fault_count())];
     let mut sentences: Vec<Rich> = report.notes.iter().map(|note| describe_note(lang, note)).collect();

@@ -86,7 +86,7 @@ on Produce orders-0 nth=2 lose response\n";
     };
     assert_eq!(timeless(&first.said), timeless(&second.said));
     assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN      No record is stored twice (0:"), "{}", first.said);
-    assert!(first.said.contains("1 record duplicated; the first is orders-0@2."), "{}", first.said);
+    assert!(first.said.contains("1 duplicate stored; the first is orders-0@2."), "{}", first.said);
     // The schema that Jenkins validates against allows no other attributes.
     for part in
         [r#"<testsuites name="playground" tests="3" failures="1" errors="0">"#, r#"<failure message="Broken: No record is stored twice""#]

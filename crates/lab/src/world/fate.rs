@@ -137,6 +137,8 @@ struct PartitionLedger {
     committed: RecordSet,
     read: RecordSet,
     duplicated: RecordSet,
+    /// The pairs of copies in `duplicated`.
+    twins: Vec<[OffsetAndEpoch; 2]>,
     aborted: RecordSet,
     /// Which producer each record is from.
     producers: SortedMap<i32, RecordSet>,
@@ -166,7 +168,8 @@ struct OpenTransaction {
 pub(super) struct Losses {
     /// All records and transaction markers that are gone.
     pub(super) gone: RecordSet,
-    /// The lost records that had been acknowledged, and those that had been read. Aborted records do not count.
+    /// The lost records that had been acknowledged, and those that had been read. Records of transactions that have not committed do not
+    /// count, and neither do records of which another copy is left.
     pub(super) acknowledged: RecordSet,
     pub(super) read: RecordSet,
 }
@@ -244,6 +247,7 @@ impl RecordLedger {
                     if let Some(before) = before {
                         of.duplicated.add(before);
                         of.duplicated.add(position);
+                        of.twins.push([before, position]);
                     }
                 }
             }
@@ -297,6 +301,9 @@ impl RecordLedger {
                 }
             }
             Fact::TransactionBegun { id } => {
+                // An earlier transaction without a decision was forgotten by its coordinator.
+                let earlier = self.transactions.iter().filter(|((producer, _), _)| *producer == node).flat_map(|(_, of)| &of.acknowledged);
+                earlier.for_each(|(partition, records)| records_of(&mut self.partitions, partition).abort(*records));
                 self.transactions.retain(|(producer, _), _| *producer != node);
                 self.transactions.insert((node, id.clone()), OpenTransaction::default());
             }
@@ -364,7 +371,14 @@ impl RecordLedger {
             let logs = cluster.brokers.values().filter_map(|broker| broker.log(partition));
             gone.add_all(&logs.fold(of.written.clone(), |missing, log| missing.missing_in(log)));
         }
-        let lost = gone.without(&of.aborted);
+        let mut lost = gone.without(&of.aborted);
+        if !lost.is_empty() {
+            // Nothing has been promised for the records of a transaction until it commits.
+            let open = self.transactions.values().flat_map(|transaction| &transaction.acknowledged);
+            open.filter(|(of, _)| of == partition).for_each(|(_, records)| lost.remove(*records));
+            let surviving = of.twins.iter().filter(|copies| copies.iter().any(|copy| !gone.has(*copy)));
+            surviving.flatten().for_each(|copy| lost.remove((*copy).into()));
+        }
         Losses { acknowledged: lost.intersection(&of.acknowledged), read: lost.intersection(&of.read), gone }
     }
 

@@ -93,7 +93,7 @@ impl Promise {
     fn findings(&self) -> (&'static [Finding], &'static [Finding]) {
         use Finding as F;
         match self {
-            Promise::NothingLost => (&[F::Lost], &[F::Unreplicated]),
+            Promise::NothingLost => (&[F::Lost, F::Discarded], &[F::Unreplicated]),
             Promise::NothingReadLost => (&[F::LostAfterRead], &[F::Unreplicated]),
             Promise::StoredOnce => (&[F::StoredTwice], &[F::EqualContents, F::UnknownContents]),
             Promise::KeyOrder => (&[F::Gap, F::OutOfOrder], &[F::UncertainOrder, F::KeyInSeveralPartitions]),
@@ -122,7 +122,7 @@ impl Promise {
     fn checked_count(&self, report: &ClientImpactReport) -> u64 {
         let coverage = &report.coverage;
         match self {
-            Promise::NothingLost => report.total(|tally| tally.acknowledged),
+            Promise::NothingLost => coverage.acknowledged,
             Promise::WriteWithin(_) => report.total(|tally| tally.acknowledged),
             Promise::StoredOnce | Promise::KeyOrder => coverage.stored,
             Promise::NothingReadLost => coverage.read,

@@ -10,7 +10,7 @@ mod transactions;
 use super::history::FactAt;
 use crate::kafka::fact::{Fact, FactKind};
 use crate::kafka::protocol::{Api, Isolation};
-use crate::kafka::record::{OffsetRange, Topic, TopicPartition, is_internal};
+use crate::kafka::record::{OffsetRange, RecordDigest, Topic, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use crate::world::World;
 use crate::world::record_set::{OffsetAndEpoch, RecordSet};
@@ -25,6 +25,8 @@ struct PartitionAudit {
     appended: RecordSet,
     acknowledged: RecordSet,
     read: RecordSet,
+    /// The acknowledgements of records that were never appended, each with the position of the other record that the ack names.
+    mistaken_acks: Vec<(RecordDigest, OffsetAndEpoch, FactAt)>,
     /// The records of external clients that have no digest.
     unidentified: RecordSet,
     transactions: Transactions,
@@ -137,8 +139,18 @@ impl Audit {
             }
             Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, digests, .. } => {
                 self.partition(partition).acknowledged.add(OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 });
-                let records = &mut self.topic(partition).records;
-                return digests.as_ref()?.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
+                let (TopicAudit { records, partitions, .. }, digests) = (self.topic(partition), digests.as_ref()?);
+                let of = partitions.get_mut(&partition.partition)?;
+                // A leader recognizes a duplicate by its sequence number alone (`ProducerStateEntry.findDuplicateBatch`).
+                for (offset, digest) in
+                    (*base_offset..).zip(digests.iter()).filter(|(_, digest)| records.copies(**digest).is_some_and(<[_]>::is_empty))
+                {
+                    let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
+                    if of.appended.has(position) && !of.unidentified.has(position) {
+                        of.mistaken_acks.push((*digest, position, when));
+                    }
+                }
+                return digests.iter().filter_map(|digest| records.on_acknowledged(*digest, when.at)).min();
             }
             Fact::RequestFailed { request, partition, .. } => {
                 self.last_trouble = when.fact;

@@ -11,6 +11,8 @@ pub enum Finding {
     // ---- harm
     /// Acknowledged records were lost.
     Lost,
+    /// Records were acknowledged and never stored, because they had the sequence numbers of other records.
+    Discarded,
     /// Records were lost after a consumer had read them.
     LostAfterRead,
     /// Records that were sent with acks=0 are not stored.

@@ -148,7 +148,8 @@ pub struct ClientImpactReport {
 pub struct Coverage {
     /// The stored records, without lost and aborted ones.
     pub stored: u64,
-    /// The distinct records that were read, without aborted ones.
+    /// The distinct records that were acknowledged, and those that were read. Records of transactions count once they are committed.
+    pub acknowledged: u64,
     pub read: u64,
     /// The partitions that records were appended to.
     pub written_partitions: u64,
@@ -203,7 +204,7 @@ impl ClientImpactReport {
 
     /// The number of acknowledged records that were lost.
     pub fn lost_count(&self) -> u64 {
-        self.lost.len() as u64
+        self.lost.len() as u64 + self.findings.count(Finding::Discarded)
     }
 
     /// The longest time in which clients could not reach a leader of some partition.

@@ -159,6 +159,17 @@ impl Records {
         })
     }
 
+    /// The copies of an external client's record, or `None` if it was sent before the audit began.
+    pub(super) fn copies(&self, digest: RecordDigest) -> Option<&[StoredCopy]> {
+        Some(&self.records.get(&Identity::Content(digest.content))?.copies)
+    }
+
+    /// The copies of each record that has several.
+    pub(super) fn copies_of_repeated(&self) -> impl Iterator<Item = &[StoredCopy]> {
+        let is_one_record = |identity: &&Identity| matches!(identity, Identity::Simulated(_)) || !self.has_equal_records;
+        self.repeated.iter().filter(is_one_record).map(|identity| &self.records[identity].copies[..])
+    }
+
     /// The records whose first copy follows the first copy of a later record with the same key.
     pub(super) fn reorderings(&self, counts: &impl Fn(&StoredCopy) -> bool) -> Vec<Reordering> {
         let mut found = Vec::new();

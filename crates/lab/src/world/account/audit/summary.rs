@@ -28,6 +28,9 @@ struct Fates<'a> {
     open: RecordSet,
     /// The records that are neither lost nor aborted.
     stored: RecordSet,
+    /// The records that were acknowledged, and those that were read, outside of transactions that have not committed.
+    acknowledged: RecordSet,
+    read: RecordSet,
     is_deleted: bool,
 }
 
@@ -38,7 +41,8 @@ impl Audit {
         let (mut inputs, mut outputs, mut losses) = (Vec::new(), Vec::new(), Vec::new());
         for (name, deleted_at, topic) in self.deleted.iter().map(|(name, at, topic)| (name, Some(*at), topic)).chain(existing) {
             let fates = topic.partitions.iter().map(|(index, audit)| (*index, Fates::new(summary, name, *index, audit, deleted_at)));
-            let fates: SortedMap<i32, Fates> = fates.collect();
+            let mut fates: SortedMap<i32, Fates> = fates.collect();
+            topic.records.copies_of_repeated().for_each(|copies| count_once(copies, &mut fates));
             topic.summarize_records(name, &fates, summary);
             for (_, fates) in fates {
                 fates.summarize(summary);
@@ -64,6 +68,20 @@ impl Audit {
     }
 }
 
+/// Makes the copies of one record count as one acknowledged or read record, which is lost only if all of them are.
+fn count_once(copies: &[StoredCopy], fates: &mut SortedMap<i32, Fates>) {
+    let is_stored = copies.iter().any(|copy| fates.get(&copy.partition).is_some_and(|of| of.stored.has(copy.position)));
+    let mut is_counted = [false, false, is_stored, is_stored];
+    for copy in copies {
+        let Some(Fates { acknowledged, read, losses, .. }) = fates.get_mut(&copy.partition) else { continue };
+        for (records, is_counted) in [acknowledged, read, &mut losses.acknowledged, &mut losses.read].into_iter().zip(&mut is_counted) {
+            if records.has(copy.position) && std::mem::replace(is_counted, true) {
+                records.remove(copy.position.into());
+            }
+        }
+    }
+}
+
 impl TopicAudit {
     /// Finds duplicates, reordering, and records without an acknowledgement.
     fn summarize_records(&self, topic: &Topic, fates: &SortedMap<i32, Fates>, summary: &mut Summary) {
@@ -86,6 +104,18 @@ impl TopicAudit {
                 summary.tallies.findings.add(Finding::OutOfOrder, 1, Some(case));
             } else if self.has_failed_writes {
                 summary.tallies.findings.add(Finding::UncertainOrder, 1, Some(case));
+            }
+        }
+        for Fates { partition, audit, acknowledged, .. } in fates.values() {
+            let is_missing = |digest| !self.records.copies(digest).unwrap_or_default().iter().any(counts);
+            for (_, position, when) in audit.mistaken_acks.iter().filter(|(digest, at, _)| acknowledged.has(*at) && is_missing(*digest)) {
+                let case = WorstCase::of_record(partition, position.offset, Some(*when), now);
+                for (group, _) in audit.groups.iter().filter(|(_, of)| of.was_assigned && of.start <= Some(position.offset)) {
+                    let client = Some(ReportedClient::Group(group.clone()));
+                    summary.tallies.findings.add(Finding::Skipped, 1, Some(WorstCase { client, ..case.clone() }));
+                }
+                summary.tallies.count(partition, None, |tally| tally.lost += 1);
+                summary.tallies.findings.add(Finding::Discarded, 1, Some(case));
             }
         }
         let (moved, count) = self.records.keys_in_several_partitions(&counts);
@@ -131,14 +161,16 @@ impl<'a> Fates<'a> {
         losses.acknowledged = losses.acknowledged.without(&aborted);
         losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
         let stored = audit.appended.without(&losses.gone).without(&aborted).without(&undone);
-        Fates { partition, audit, losses, aborted, open, stored, is_deleted: deleted_at.is_some() }
+        let [acknowledged, read] = [&audit.acknowledged, &audit.read].map(|records| records.without(&aborted).without(&open));
+        Fates { partition, audit, losses, aborted, open, stored, acknowledged, read, is_deleted: deleted_at.is_some() }
     }
 
     fn summarize(&self, summary: &mut Summary) {
         let Fates { partition, audit, .. } = self;
         summary.add_losses(partition, &self.losses);
         summary.coverage.stored += self.stored.len();
-        summary.coverage.read += audit.read.without(&self.aborted).len();
+        summary.coverage.read += self.read.len();
+        summary.coverage.acknowledged += self.acknowledged.len();
         summary.coverage.written_partitions += u64::from(!audit.appended.is_empty());
         summary.coverage.aborted_before_readers += self.aborted.without(&self.losses.gone).within(0..audit.committed_reads_end).len();
 
