@@ -160,6 +160,8 @@ impl<'a> Fates<'a> {
         }
         losses.acknowledged = losses.acknowledged.without(&aborted);
         losses.acknowledged.add_all(&undone.intersection(&audit.acknowledged));
+        losses.read = losses.read.without(&aborted);
+        losses.read.add_all(&undone.intersection(&audit.read));
         let stored = audit.appended.without(&losses.gone).without(&aborted).without(&undone);
         let [acknowledged, read] = [&audit.acknowledged, &audit.read].map(|records| records.without(&aborted).without(&open));
         Fates { partition, audit, losses, aborted, open, stored, acknowledged, read, is_deleted: deleted_at.is_some() }
