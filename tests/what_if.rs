@@ -73,7 +73,7 @@ fn a_row_predicts_the_real_outcome() {
         }
         let row = rng.below(table.rows.len() as u64) as usize;
         while table.advance([row], 10_000) {}
-        let (brokers, outcome) = (table.rows[row].brokers.clone(), table.rows[row].outcome.clone().expect("an outcome"));
+        let (brokers, outcome) = (table.rows[row].nodes(), table.rows[row].outcome.clone().expect("an outcome"));
         let began = lab.fact_count_at_playhead();
         let report = apply_failure(&mut lab, failure, &brokers, outcome.report.until);
         assert_eq!(report, outcome.report, "seed {seed}, {failure:?} of {brokers:?}\n{}", storm.script);

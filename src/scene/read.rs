@@ -17,7 +17,7 @@ use crate::kafka::record::{BatchKind, Topic, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{NodeId, SECOND, SortedMap};
 use crate::world::fate::{Fate, LedgerSend, OffsetAndEpoch, SendStatus};
-use crate::world::{ConsumerNode, World};
+use crate::world::{ADMIN, ConsumerNode, World};
 use std::rc::Rc;
 
 /// How long truncated records stay visible, in cluster time.
@@ -541,7 +541,7 @@ fn links(world: &World, view: &ClusterView) -> Vec<LinkView> {
             }
         }
     }
-    for ((a, b), _) in world.network.changed_links() {
+    for ((a, b), _) in world.network.changed_links().filter(|((a, b), _)| *a != ADMIN && *b != ADMIN) {
         pairs.insert(in_order(world, *a, *b), true);
     }
     let way = |from, to| {

@@ -110,6 +110,9 @@ fn expected(lang: Lang, expected: &ExpectedSyntax) -> Rich {
         ExpectedSyntax::Kept => {
             ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수")
         }
+        ExpectedSyntax::Combined => {
+            ("different brokers of this cluster, at most one for each controller", "이 클러스터의 서로 다른 브로커(컨트롤러 수 이하)")
+        }
         ExpectedSyntax::Broker => ("a broker id from 0 to 3000", "0부터 3000까지의 브로커 번호"),
         ExpectedSyntax::Brokers => ("broker ids, such as `1,2,3`", "`1,2,3` 같은 브로커 번호"),
         ExpectedSyntax::Ids(count) => {

@@ -105,13 +105,21 @@ fn command_description(lang: Lang, command: &Command) -> &'static str {
             "Cuts a machine's power: unflushed data is lost, and its connections are not closed. With keep=, only the process dies, and these partitions keep that many records.",
             "머신의 전원을 끕니다. 플러시되지 않은 레코드는 사라지고, 연결은 닫히지 않습니다. keep=이 있으면 프로세스만 종료되고, 지정한 파티션에 그만큼의 레코드만 남습니다.",
         ),
-        Command::LoseDisk { .. } => ("Kills a broker and empties its disk.", "브로커를 강제 종료하고 디스크를 비웁니다."),
+        Command::LoseDisk { .. } => {
+            ("Kills a broker or a controller and empties its disk.", "브로커나 컨트롤러를 강제 종료하고 디스크를 비웁니다.")
+        }
         Command::LoseDir { .. } => ("Fails one log directory of a running broker.", "실행 중인 브로커의 로그 디렉터리 하나를 고장 냅니다."),
         Command::Cut { .. } => (
             "Cuts the link between two nodes; with ->, in one direction only.",
             "두 노드 사이의 링크를 끊습니다. ->를 쓰면 한 방향만 끊습니다.",
         ),
-        Command::Heal { .. } => ("Heals a link, or all of them.", "링크 하나 또는 전부를 다시 잇습니다."),
+        Command::Isolate { .. } => (
+            "Cuts a node off from all others, also from later ones. Several nodes still reach each other.",
+            "노드를 다른 모든 노드에서 격리합니다. 나중에 생기는 노드도 포함합니다. 함께 격리된 노드끼리는 계속 통신합니다.",
+        ),
+        Command::Heal { .. } | Command::HealNodes { .. } => {
+            ("Heals a link, all links of a node, or all links.", "링크 하나, 한 노드의 모든 링크, 또는 전체 링크를 다시 잇습니다.")
+        }
         Command::Slow { .. } => ("Makes a link slow or lossy.", "링크를 느리게 하거나 패킷이 유실되게 합니다."),
         Command::Fail { .. } => (
             "Makes a follower stop fetching a partition until its leader changes.",

@@ -71,7 +71,10 @@ pub fn describe_command(lang: Lang, world: &World, command: &Command, acks: Opti
         Command::Cut { from, to, one_way: true } => {
             (node(from), say("can no longer reach %0", "%0|로 가는 연결이 끊김", &[Name(&node(to))]))
         }
-        Command::Heal { .. } => ("".into(), say("The links work again", "연결 복구", &[])),
+        Command::Isolate { nodes } if nodes.len() == 1 => {
+            (node(&nodes[0]), say("is cut off from all others", "다른 모든 노드와 연결이 끊김", &[]))
+        }
+        Command::Heal { .. } | Command::HealNodes { .. } => ("".into(), say("The links work again", "연결 복구", &[])),
         Command::Partitions { topic, count } => (topic.clone(), say("grows to %0 partitions", "파티션을 %0개로 늘림", &[Text(count)])),
         Command::Fault { fault: RequestFault::Lose(_), .. } => ("".into(), say("A message is lost", "메시지 유실", &[])),
         Command::Fault { fault: RequestFault::Delay(_, by), .. } => {

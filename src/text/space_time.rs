@@ -56,6 +56,7 @@ fn command_label(lang: Lang, command: &Command) -> Option<Rich> {
         Command::Start { .. } => ("starts", "시작"),
         Command::Pause { .. } => ("is paused", "멈춤"),
         Command::Cut { .. } => ("link is cut", "링크 끊김"),
+        Command::Isolate { .. } => ("is isolated", "격리됨"),
         Command::Fault { .. } => ("fault injected", "장애 주입"),
         _ => return None,
     };

@@ -202,6 +202,11 @@ impl Controller {
         self.batch.clear();
     }
 
+    /// Replaces the disk of a stopped controller with a newly formatted one. The voter forgets its log, its epoch and its vote.
+    pub fn replace_disk(&mut self) {
+        *self = Controller::new(self.id, self.quorum.voters.clone(), self.settings.clone());
+    }
+
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         if !self.on_quorum_request(now, incoming.ticket, &incoming.request, out) {
             self.on_controller_request(now, incoming, out);

@@ -34,19 +34,19 @@ impl Routine {
         [Command::Stop { node: node.clone() }, Command::Start { node, configs: configs.clone() }].into()
     }
 
-    /// Restarts all running brokers one by one, waiting before each restart until every replica is back in its ISR. Controllers are
-    /// restarted only if `configs` is not empty.
+    /// Restarts all running brokers one by one, waiting before each restart until every replica is back in its ISR. Dedicated
+    /// controllers are restarted only if `configs` is not empty.
     pub fn rolling_restart(world: &World, configs: &Configs) -> Routine {
-        let controllers = world.controllers.keys().filter(|_| !configs.is_empty());
-        let running = controllers.chain(world.brokers.keys()).filter(|id| world.is_up(NodeId(**id)));
-        let steps = running.flat_map(|id| [RoutineStep::AwaitInSync].into_iter().chain(Routine::restart(*id, configs).steps)).collect();
+        let controllers = world.dedicated_controllers().map(|node| node.0).filter(|_| !configs.is_empty());
+        let running = controllers.chain(world.brokers.keys().copied()).filter(|id| world.is_up(NodeId(*id)));
+        let steps = running.flat_map(|id| [RoutineStep::AwaitInSync].into_iter().chain(Routine::restart(id, configs).steps)).collect();
         Routine { steps, waited: 0 }
     }
 
-    /// Kills every broker of a rack, and starts them again later.
+    /// Kills the brokers and controllers of a rack, and starts them again later.
     pub fn rack_outage(world: &World, rack: &str, duration: Micros) -> Routine {
-        let in_rack = world.brokers.iter().filter(|(id, broker)| broker.rack.as_deref() == Some(rack) && world.is_up(NodeId(**id)));
-        let nodes: Vec<NodeName> = in_rack.map(|(id, _)| NodeName::Node(*id)).collect();
+        let running = world.rack_nodes(rack).into_iter().filter(|node| world.is_up(*node));
+        let nodes: Vec<NodeName> = running.map(|node| world.node_name(node)).collect();
         let kills = nodes.iter().map(|node| Command::Kill { node: node.clone() });
         let starts = nodes.iter().map(|node| Command::Start { node: node.clone(), configs: Vec::new() });
         let returns = starts.map(|start| Command::After { delay: duration, command: Rc::new(start) });

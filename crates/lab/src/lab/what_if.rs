@@ -1,7 +1,7 @@
 //! Answers "What if?": how would a broker failure affect each client? The failure is injected into a fork of the run, and the fork is
 //! simulated until the cluster has recovered. [`ClientAccounting`] measures the impact.
 
-use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::{ClientAccounting, ClientImpactReport};
 use crate::world::command::{Command, NodeName};
@@ -46,37 +46,43 @@ impl Default for BrokerFailure {
 }
 
 impl BrokerFailure {
-    /// Whether the failure can affect a broker. A broker that is down can only lose its disk.
-    fn can_affect(self, world: &World, broker: i32) -> bool {
-        self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
+    /// Whether the failure can affect a node. A node that is down can only lose its disk.
+    fn can_affect(self, world: &World, node: i32) -> bool {
+        self.mode == FailureMode::DiskLoss || world.is_up(NodeId(node))
     }
 
-    /// Returns the commands that inject this failure into `brokers` now. When the failure ends, all of these brokers are started, including
-    /// any that were already down.
-    pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
-        let node = |broker: i32| NodeName::Node(broker);
-        let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_affect(world, *broker)).collect();
-        let links = || {
-            let outside = world.nodes().into_iter().filter(|other| !matches!(other, NodeName::Node(id) if hit.contains(id)));
-            let outside: Vec<NodeName> = outside.collect();
-            hit.iter().flat_map(|broker| outside.iter().map(|other| (node(*broker), other.clone())).collect::<Vec<_>>()).collect::<Vec<_>>()
-        };
+    /// Returns the commands that inject this failure into `nodes` now. These are brokers and dedicated controllers. When the failure ends,
+    /// they are started again, and so are the brokers that were already down.
+    pub fn commands(self, world: &World, nodes: &[i32]) -> Vec<Command> {
+        let hit: Vec<i32> = nodes.iter().copied().filter(|id| self.can_affect(world, *id)).collect();
+        let names = || hit.iter().map(|id| NodeName::Node(*id));
+        let is_cut = self.mode == FailureMode::CutOff && !hit.is_empty();
         let mut commands: Vec<Command> = match self.mode {
-            FailureMode::Crash => hit.iter().map(|id| Command::Kill { node: node(*id) }).collect(),
-            FailureMode::PowerLoss => hit.iter().map(|id| Command::PowerLoss { node: node(*id), keep: None }).collect(),
-            FailureMode::DiskLoss => hit.iter().map(|id| Command::LoseDisk { node: node(*id) }).collect(),
-            FailureMode::CutOff => links().into_iter().map(|(from, to)| Command::Cut { from, to, one_way: false }).collect(),
+            FailureMode::Crash => names().map(|node| Command::Kill { node }).collect(),
+            FailureMode::PowerLoss => names().map(|node| Command::PowerLoss { node, keep: None }).collect(),
+            FailureMode::DiskLoss => names().map(|node| Command::LoseDisk { node }).collect(),
+            FailureMode::CutOff => is_cut.then(|| Command::Isolate { nodes: names().collect() }).into_iter().collect(),
         };
         let Some(delay) = self.duration else { return commands };
-        let mut ends: Vec<Command> = Vec::new();
-        if self.mode == FailureMode::CutOff {
-            ends.extend(links().into_iter().map(|between| Command::Heal { between: Some(between) }));
-        }
-        let stopped = |id: &i32| !world.is_up(NodeId(*id)) || (hit.contains(id) && self.mode != FailureMode::CutOff);
-        ends.extend(world.member_brokers().filter(stopped).map(|id| Command::Start { node: node(id), configs: Vec::new() }));
-        commands.extend(ends.into_iter().map(|command| Command::After { delay, command: Rc::new(command) }));
+        let heal = is_cut.then(|| Command::HealNodes { nodes: names().collect() });
+        let controllers = hit.iter().copied().filter(|id| world.controllers.contains_key(id));
+        let is_stopped = |id: &i32| !world.is_up(NodeId(*id)) || (hit.contains(id) && !is_cut);
+        let stopped = controllers.chain(world.member_brokers()).filter(is_stopped);
+        let starts = stopped.map(|id| Command::Start { node: NodeName::Node(id), configs: Vec::new() });
+        commands.extend(heal.into_iter().chain(starts).map(|command| Command::After { delay, command: Rc::new(command) }));
         commands
     }
+}
+
+/// What a failure does to the controllers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum QuorumImpact {
+    /// The failure does not take the majority away.
+    Kept,
+    /// No majority of the voters is left outside the failure.
+    MajorityLost,
+    /// A rack fails, and it is not known where all controllers are. They are assumed to be elsewhere.
+    AssumedElsewhere,
 }
 
 /// The impact of a failure, measured in a fork.
@@ -87,18 +93,40 @@ pub struct FailureImpact {
     pub healed: bool,
 }
 
-/// A row of the "What if" table: a set of brokers that fail together.
+/// A row of the "What if" table: a set of nodes that fail together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WhatIfRow {
     /// The rack, if the brokers are a whole rack.
     pub rack: Option<Rc<str>>,
     /// The ids of the failing brokers, in ascending order.
     pub brokers: Vec<i32>,
+    /// The ids of the dedicated controllers that fail with the rack.
+    pub controllers: Vec<i32>,
+    pub quorum: QuorumImpact,
     /// The impact of the failure, or `None` until it has been simulated.
     pub outcome: Option<Rc<FailureImpact>>,
 }
 
 impl WhatIfRow {
+    fn new(world: &World, rack: Option<Rc<str>>, nodes: Vec<i32>) -> WhatIfRow {
+        let fails = |id: &i32| nodes.contains(&world.process_of(NodeId(*id)).0);
+        let left = world.controllers.keys().filter(|id| !fails(id) && world.is_running(**id)).count();
+        let quorum = if world.controllers.keys().any(fails) && left * 2 <= world.controllers.len() {
+            QuorumImpact::MajorityLost
+        } else if rack.is_some() && world.has_controllers_without_rack() {
+            QuorumImpact::AssumedElsewhere
+        } else {
+            QuorumImpact::Kept
+        };
+        let (brokers, controllers) = nodes.iter().partition(|id| world.brokers.contains_key(id));
+        WhatIfRow { rack, brokers, controllers, quorum, outcome: None }
+    }
+
+    /// The failing brokers and dedicated controllers.
+    pub fn nodes(&self) -> Vec<i32> {
+        [&self.brokers[..], &self.controllers].concat()
+    }
+
     /// Whether the row is a pair of brokers, as opposed to a single broker or a whole rack.
     pub fn is_pair(&self) -> bool {
         self.rack.is_none() && self.brokers.len() > 1
@@ -109,7 +137,7 @@ impl WhatIfRow {
 #[derive(Clone, Debug)]
 pub struct WhatIfTable {
     pub(crate) failure: BrokerFailure,
-    /// The rows, in this order: single brokers, racks with several brokers, pairs of brokers.
+    /// The rows, in this order: single brokers, racks that are more than one broker, pairs of brokers.
     pub rows: Vec<WhatIfRow>,
     base: Rc<World>,
     /// The fork being simulated, with the index of its row.
@@ -125,6 +153,8 @@ pub struct Fork {
     back_at: Option<Micros>,
     ends_at: Micros,
     checked_at: Micros,
+    /// How many dedicated controllers were down before the failure, and are not started when it ends.
+    controllers_left_down: usize,
 }
 
 /// Drains the world's new facts and passes them to `account`.
@@ -134,16 +164,18 @@ fn drain_facts_into(account: &mut ClientAccounting, world: &mut World) {
 }
 
 impl Fork {
-    pub fn new(base: &World, failure: BrokerFailure, brokers: &[i32]) -> Fork {
+    pub fn new(base: &World, failure: BrokerFailure, nodes: &[i32]) -> Fork {
         let (mut world, mut account) = (base.clone(), ClientAccounting::begin(base));
-        for command in failure.commands(base, brokers) {
+        for command in failure.commands(base, nodes) {
             let given = world.apply(&command);
             debug_assert!(given.is_ok(), "{command}: {given:?}");
         }
         drain_facts_into(&mut account, &mut world);
         let back_at = failure.duration.map(|lasts| base.now + lasts);
         let ends_at = back_at.map_or(base.now + PERMANENT_FAILURE_DURATION, |at| at + RECOVERY_TIMEOUT);
-        Fork { world, account, back_at, ends_at, checked_at: base.now }
+        let controllers_left_down =
+            base.dedicated_controllers().filter(|node| !base.is_running(node.0) && !nodes.contains(&node.0)).count();
+        Fork { world, account, back_at, ends_at, checked_at: base.now, controllers_left_down }
     }
 
     /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
@@ -166,9 +198,8 @@ impl Fork {
     /// Whether all brokers are back, every replica is in sync, and no client has had to wait recently.
     fn is_settled(&self) -> bool {
         let world = &self.world;
-        // Only broker failures are injected, so any controller that is down was already down before the fork.
         self.back_at.is_some_and(|at| at < world.now)
-            && world.has_healed(world.unavailable_controller_count())
+            && world.has_healed(self.controllers_left_down)
             && !self.account.has_waited_since(world.now - QUIET_DURATION)
     }
 }
@@ -178,20 +209,17 @@ impl WhatIfTable {
     pub fn new(base: Rc<World>, failure: BrokerFailure) -> WhatIfTable {
         let mut rows = Vec::new();
         if let Some(image) = base.metadata() {
-            let mut add = |rack: Option<Rc<str>>, brokers: Vec<i32>| rows.push(WhatIfRow { rack, brokers, outcome: None });
+            let mut add = |rack: Option<Rc<str>>, nodes: Vec<i32>| rows.push(WhatIfRow::new(&base, rack, nodes));
             let ids: Vec<i32> = base.member_brokers().filter(|id| failure.can_affect(&base, *id)).collect();
             for id in &ids {
                 add(None, vec![*id]);
             }
-            let mut racks: SortedMap<Rc<str>, Vec<i32>> = SortedMap::new();
-            for id in &ids {
-                if let Some(rack) = base.brokers.get(id).and_then(|broker| broker.rack.as_ref()) {
-                    racks.entry(rack.clone()).or_default().push(*id);
-                }
-            }
-            for (rack, brokers) in racks {
-                if brokers.len() > 1 {
-                    add(Some(rack), brokers);
+            for rack in base.racks() {
+                let is_controller = |id: &i32| base.controllers.contains_key(id);
+                let is_hit = |id: &i32| ids.contains(id) || (is_controller(id) && failure.can_affect(&base, *id));
+                let nodes: Vec<i32> = base.rack_nodes(&rack).into_iter().map(|node| node.0).filter(is_hit).collect();
+                if nodes.len() > 1 || nodes.iter().any(is_controller) {
+                    add(Some(rack), nodes);
                 }
             }
             let few = ids.len() < LARGE_CLUSTER_BROKERS;
@@ -220,7 +248,7 @@ impl WhatIfTable {
         let Some(at) = wanted.into_iter().find(is_open) else { return false };
         // Start a new fork if a different row now has priority.
         if self.fork.as_ref().is_none_or(|(of, _)| *of != at) {
-            self.fork = Some((at, Fork::new(&self.base, self.failure, &self.rows[at].brokers)));
+            self.fork = Some((at, Fork::new(&self.base, self.failure, &self.rows[at].nodes())));
         }
         if let Some((_, fork)) = &mut self.fork
             && let Some(outcome) = fork.advance(steps)
@@ -233,6 +261,6 @@ impl WhatIfTable {
 
     /// The commands that inject the failure of a row.
     pub fn commands(&self, row: usize) -> Vec<Command> {
-        self.rows.get(row).map(|row| self.failure.commands(&self.base, &row.brokers)).unwrap_or_default()
+        self.rows.get(row).map(|row| self.failure.commands(&self.base, &row.nodes())).unwrap_or_default()
     }
 }

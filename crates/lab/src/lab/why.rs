@@ -88,6 +88,7 @@ impl CauseStep {
                 | Command::Disk { node, .. }
                 | Command::Cut { from: node, .. }
                 | Command::Slow { from: node, .. } => named(node),
+                Command::Isolate { nodes } => named(nodes.first()?),
                 Command::Freeze { client } | Command::Thaw { client } | Command::Close { client } => world.client(client),
                 Command::Fault { call: Some(call), .. } => named(&call.client),
                 command => world.client(sender(command)?),

@@ -1,5 +1,6 @@
 //! The commands that a world accepts. Each command prints as one canonical line of text, which the `grammar` module can parse.
 
+use super::FIRST_CONTROLLER;
 use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS_KEYWORD, ELECTIONS, ON_OFF, REQUEST_BASE64};
 use super::print::{
     DisplayDuration, FaultText, Positional, QuoteIfNeeded, joined, keyword_for, partition_arg, write_configs, write_option,
@@ -9,6 +10,7 @@ use base64::Engine;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
+use std::ops::Range;
 use std::rc::Rc;
 
 pub use crate::kafka::broker::truncation::TruncationProtocol;
@@ -135,6 +137,11 @@ pub struct NewCluster {
     pub(crate) ids: Vec<i32>,
     /// The number of controllers. Their ids begin at 3001. Ignored in ZooKeeper profiles.
     pub controllers: i32,
+    /// The brokers that are also controllers (`process.roles=broker,controller`). The first runs controller 3001, the second 3002, and so
+    /// on. The remaining controllers are dedicated: each has a process of its own.
+    pub(crate) combined: Vec<i32>,
+    /// The rack of each dedicated controller, in order. The list repeats like `racks`.
+    pub(crate) controller_racks: Vec<Rc<str>>,
     /// The rack of each broker, in order. The list repeats if there are more brokers than entries. An empty name means no rack.
     pub(crate) racks: Vec<Rc<str>>,
     pub profile: Profile,
@@ -163,8 +170,32 @@ impl NewCluster {
 
     /// The rack of the broker at an index of [`NewCluster::broker_ids`].
     pub fn rack(&self, at: usize) -> Option<Rc<str>> {
-        self.racks.get(at.checked_rem(self.racks.len())?).filter(|rack| !rack.is_empty()).cloned()
+        rack_at(&self.racks, at)
     }
+
+    /// The ids of the controllers, combined or dedicated.
+    pub fn controller_ids(&self) -> Range<i32> {
+        FIRST_CONTROLLER..FIRST_CONTROLLER + if self.profile.is_zookeeper() { 0 } else { self.controllers }
+    }
+
+    /// The broker in whose process a controller runs, or `None` if `controller` is not the controller of a combined node.
+    pub fn combined_broker(&self, controller: i32) -> Option<i32> {
+        self.controller_ids().zip(&self.combined).find(|(id, _)| *id == controller).map(|(_, broker)| *broker)
+    }
+
+    /// The controller that runs in the process of a broker, or `None` if `broker` is not a combined node.
+    pub fn combined_controller(&self, broker: i32) -> Option<i32> {
+        self.controller_ids().zip(&self.combined).find(|(_, id)| **id == broker).map(|(controller, _)| controller)
+    }
+
+    /// The rack of a dedicated controller.
+    pub fn controller_rack(&self, controller: i32) -> Option<Rc<str>> {
+        rack_at(&self.controller_racks, self.controller_ids().skip(self.combined.len()).position(|id| id == controller)?)
+    }
+}
+
+fn rack_at(racks: &[Rc<str>], at: usize) -> Option<Rc<str>> {
+    racks.get(at.checked_rem(racks.len())?).filter(|rack| !rack.is_empty()).cloned()
 }
 
 /// The records that a `send`, `produce` or `rate` command sends.
@@ -408,12 +439,16 @@ pub enum Command {
     /// Kills a node and discards all its unflushed data. If `keep` is set, only the listed partitions lose records: each log is cut to the
     /// given number of records.
     PowerLoss { node: NodeName, keep: Option<Vec<(TopicPartition, i64)>> },
-    /// Kills a broker and empties its disk.
+    /// Kills a broker or a controller and empties its disk.
     LoseDisk { node: NodeName },
     /// Fails one log directory of a running broker.
     LoseDir { node: NodeName, dir: Rc<str> },
     /// Drops all packets between two nodes. If `one_way` is set, only packets sent by `from` are dropped.
     Cut { from: NodeName, to: NodeName, one_way: bool },
+    /// Drops all packets between these nodes and all others, including those that are added later.
+    Isolate { nodes: Vec<NodeName> },
+    /// Heals all links of these nodes, except those to other isolated nodes. This ends [`Command::Isolate`].
+    HealNodes { nodes: Vec<NodeName> },
     /// Heals the link between two nodes, or all links.
     Heal { between: Option<(NodeName, NodeName)> },
     /// Sets the latency, jitter and packet loss of the network link between two nodes, in both directions.
@@ -580,6 +615,8 @@ impl fmt::Display for Command {
             Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
             Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Positional(dir)),
             Command::Cut { from, to, one_way } => write!(f, "cut {from} {}{to}", if *one_way { "-> " } else { "" }),
+            Command::Isolate { nodes } => write!(f, "isolate {}", joined(nodes, ",")),
+            Command::HealNodes { nodes } => write!(f, "heal {}", joined(nodes, ",")),
             Command::Heal { between: None } => f.write_str("heal"),
             Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
             Command::Slow { from, to, latency, jitter, loss } => {

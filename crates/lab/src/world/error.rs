@@ -118,6 +118,7 @@ impl fmt::Display for ExpectedSyntax {
             }
             ExpectedSyntax::Given(option) => &format!("the option {}", Code(option)),
             ExpectedSyntax::Without(option) => &format!("an option that goes with {}", Code(option)),
+            ExpectedSyntax::Combined => "different brokers of this cluster, at most one for each controller",
             ExpectedSyntax::Ids(count) => &format!("{count} different broker ids from 0 to 3000"),
             ExpectedSyntax::ForEach(count) => {
                 let plural = if *count == 1 { "" } else { "s" };

@@ -3,6 +3,7 @@
 //! A line is a list of words. A word of the form `name=value` is an option or a configuration. `#` begins a comment. A word or value that
 //! contains whitespace, `#` or a newline must be written as a JSON string.
 
+mod cluster;
 mod on;
 mod outside;
 mod promise;
@@ -13,19 +14,28 @@ use crate::kafka::protocol::Api;
 use std::rc::Rc;
 
 use super::command::{
-    Acknowledgement, Command, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NewCluster, NodeName, Profile, Rate,
-    SendSpec, SubscriptionSpec, TopicPartition, TruncationProtocol, When,
+    Acknowledgement, Command, ConfigResource, Configs, DescribeTarget, ElectionType, Fraction, Micros, NodeName, Profile, Rate, SendSpec,
+    SubscriptionSpec, TopicPartition, TruncationProtocol, When,
 };
 use crate::kafka::config::nearest::nearest_word;
 use crate::kafka::config::{self, Scope};
 use crate::sim::{EPOCH, SECOND};
+use cluster::CLUSTER_OPTIONS;
 pub use on::trigger_names;
 pub(super) use on::{ALWAYS_KEYWORD, CALL_PARTS, starts_action};
 pub(super) use outside::{REQUEST_BASE64, client_name};
 
 /// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[
-    ("cluster", &["brokers=3 controllers=3", "brokers=6 racks=a,b,c min.insync.replicas=2", "brokers=3 profile=3.9-zk"]),
+    (
+        "cluster",
+        &[
+            "brokers=3 controllers=3",
+            "brokers=3 combined=1,2,3",
+            "brokers=6 controllers=3 racks=a,b,c controller-racks=a,b,c min.insync.replicas=2",
+            "brokers=3 profile=3.9-zk",
+        ],
+    ),
     ("world", &["DATA"]),
     ("broker", &["4", "4 rack=a"]),
     ("unregister", &["broker-1"]),
@@ -68,10 +78,11 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ("pause", &["broker-1"]),
     ("resume", &["broker-1"]),
     ("power-loss", &["broker-1", "broker-1 keep=orders-0:3"]),
-    ("lose-disk", &["broker-1"]),
+    ("lose-disk", &["broker-1", "controller-3001"]),
     ("lose-dir", &["broker-1 b"]),
     ("cut", &["broker-1 broker-2", "broker-1 -> p1"]),
-    ("heal", &["broker-1 broker-2", ""]),
+    ("isolate", &["broker-1", "broker-1,controller-3001"]),
+    ("heal", &["broker-1 broker-2", "broker-1", ""]),
     ("slow", &["broker-1 broker-2 latency=200ms", "broker-1 p1 latency=50ms jitter=10ms loss=1/10"]),
     ("fail", &["broker-2 orders-0"]),
     ("disk", &["broker-1 latency=50ms"]),
@@ -113,8 +124,6 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ("outside", &["1 connect checkout broker-1", "1 request 1 ApiVersions AQA", "1 close"]),
 ];
 
-const CLUSTER_OPTIONS: &[&str] =
-    &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
 /// The Kafka versions that a cluster can simulate, by name.
 pub(crate) const PROFILES: &[(&str, Profile)] = &[
     ("4.4", Profile::Kafka44),
@@ -147,6 +156,8 @@ const MAX_DURATION: Micros = 100 * 365 * 24 * 3_600_000_000;
 pub(crate) const MAX_BROKER_ID: i32 = 3_000;
 // These two limits keep a single command from freezing the browser.
 pub(crate) const MAX_BROKERS: i64 = 100;
+/// The maximum size of the quorum.
+pub(crate) const MAX_CONTROLLERS: i32 = 9;
 const MAX_RECORDS_PER_COMMAND: i64 = 10_000;
 
 /// The input that the parser expected at the position of a [`ParseError`].
@@ -197,6 +208,8 @@ pub enum ExpectedSyntax {
     Brokers,
     /// A list of distinct broker ids. Holds the required number of ids.
     Ids(i32),
+    /// Distinct ids of brokers of this cluster, at most one for each controller.
+    Combined,
     /// One list of replica ids per partition, with each leader in its ISR. Holds the number of partitions.
     ForEach(usize),
     /// A duration, such as `250ms`.
@@ -532,6 +545,12 @@ impl LineParser {
         self.next(ExpectedSyntax::Node)?.node()
     }
 
+    /// One or more nodes, separated by commas.
+    fn nodes(&mut self) -> Parsed<Vec<NodeName>> {
+        let word = self.next(ExpectedSyntax::Node)?;
+        word.text.split(',').map(|text| Word { text: text.to_owned(), ..word.clone() }.node()).collect()
+    }
+
     fn partition(&mut self) -> Parsed<TopicPartition> {
         self.next(ExpectedSyntax::Partition)?.partition()
     }
@@ -645,7 +664,7 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
         return Err(unknown());
     }
     let command = match word.text.as_str() {
-        "cluster" => cluster(line)?,
+        "cluster" => cluster::parse_cluster(line)?,
         "world" => Command::World(line.next(ExpectedSyntax::World)?.value()),
         "broker" => {
             let broker = line.next(ExpectedSyntax::Broker)?.broker()?;
@@ -746,10 +765,12 @@ fn command(word: &Word, line: &mut LineParser) -> Parsed<Command> {
             let one_way = line.next_if(|word| word.text == "->").is_some();
             Command::Cut { from, to: line.node()?, one_way }
         }
-        "heal" => {
-            let is_all = line.words.as_slice().is_empty();
-            Command::Heal { between: if is_all { None } else { Some((line.node()?, line.node()?)) } }
-        }
+        "isolate" => Command::Isolate { nodes: line.nodes()? },
+        "heal" => match line.words.len() {
+            0 => Command::Heal { between: None },
+            1 => Command::HealNodes { nodes: line.nodes()? },
+            _ => Command::Heal { between: Some((line.node()?, line.node()?)) },
+        },
         "slow" => {
             let (from, to) = (line.node()?, line.node()?);
             let mut options = line.options(&["latency", "jitter", "loss"], None)?;
@@ -806,32 +827,6 @@ fn deferred_command(line: &mut LineParser) -> Parsed<Rc<Command>> {
         }
     }
     Err(word.error(ExpectedSyntax::Delayed))
-}
-
-fn cluster(line: &mut LineParser) -> Parsed<Command> {
-    let mut options = line.options(CLUSTER_OPTIONS, Some(Scope::Broker))?;
-    let brokers = options.read("brokers", |word| word.number(1, MAX_BROKERS))?;
-    let brokers = brokers.ok_or_else(|| options.missing(ExpectedSyntax::Given("brokers")))? as i32;
-    let ids = options.read("ids", |word| {
-        let given = word.brokers()?;
-        let are_good =
-            (1..given.len()).all(|at| !given[..at].contains(&given[at])) && given.iter().all(|id| (0..=MAX_BROKER_ID).contains(id));
-        if are_good && given.len() as i32 == brokers { Ok(given) } else { Err(word.error(ExpectedSyntax::Ids(brokers))) }
-    })?;
-    Ok(Command::Cluster(NewCluster {
-        brokers,
-        ids: ids.unwrap_or_default(),
-        controllers: options.read("controllers", |word| word.number(1, 9))?.unwrap_or(1) as i32,
-        racks: options.take("racks").map(|racks| racks.names()).unwrap_or_default(),
-        profile: options.read("profile", |word| word.choice(PROFILES))?.unwrap_or_default(),
-        seed: options.read("seed", |word| word.number(0, i64::MAX))?.map(|seed| seed as u64),
-        elr: options.read("elr", |word| word.choice(ON_OFF))?,
-        truncate: options.read("truncate", |word| word.choice(TRUNCATIONS))?.unwrap_or_default(),
-        start_ms: options.read("start", |word| word.number(0, MAX_DURATION / 1_000))?,
-        latency: options.read("latency", Word::duration)?,
-        uneven: options.read("uneven", |word| word.choice(ON_OFF))?.unwrap_or_default(),
-        configs: options.configs,
-    }))
 }
 
 fn describe(line: &mut LineParser) -> Parsed<DescribeTarget> {

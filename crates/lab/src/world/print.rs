@@ -124,11 +124,17 @@ impl fmt::Display for NewCluster {
         if !self.ids.is_empty() {
             write!(f, " ids={}", joined(&self.ids, ","))?;
         }
-        if self.controllers != 1 {
+        if self.controllers != self.combined.len().max(1) as i32 {
             write!(f, " controllers={}", self.controllers)?;
+        }
+        if !self.combined.is_empty() {
+            write!(f, " combined={}", joined(&self.combined, ","))?;
         }
         if !self.racks.is_empty() {
             write!(f, " racks={}", QuoteIfNeeded(&joined(&self.racks, ",")))?;
+        }
+        if !self.controller_racks.is_empty() {
+            write!(f, " controller-racks={}", QuoteIfNeeded(&joined(&self.controller_racks, ",")))?;
         }
         if self.profile != Profile::default() {
             write!(f, " profile={}", self.profile)?;

@@ -1,9 +1,7 @@
 //! Applies commands to the cluster, and returns the condition on which each one completes.
 
-use super::node::Node;
-use super::{
-    ADMIN, ClientNode, Cluster, ConsumerNode, Event, FIRST_CONTROLLER, Process, ProducerNode, RateStream, ShareNode, settings, uneven,
-};
+use super::process::BROKER_START_TIMEOUT;
+use super::{ADMIN, ClientNode, Cluster, ConsumerNode, Event, FIRST_CONTROLLER, ProducerNode, RateStream, ShareNode, settings, uneven};
 use crate::kafka::broker::Broker;
 use crate::kafka::clients::consumer::{self, Consumer, ConsumerConfig};
 use crate::kafka::clients::producer::{Producer, TransactionCall};
@@ -18,7 +16,6 @@ use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{AdminRequest, AlterConfigOp, CreatableTopic};
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::zookeeper::{ZOOKEEPER, ZooKeeper};
-use crate::sim::network::NetworkLink;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, Origin, SECOND};
 use crate::world::answers::PendingCommand;
@@ -28,14 +25,8 @@ use crate::world::trace::TraceCause;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-// How long the `start` command waits. The first limit is for a broker to be unfenced, and the second for a controller to start.
-const BROKER_START_TIMEOUT: Micros = 20 * SECOND;
-const CONTROLLER_START_DELAY: Micros = 5 * SECOND;
 /// The delay between a command's result and the next command. It models the reaction time of a user of a real cluster.
 const REACTION_DELAY: Micros = 20 * MILLISECOND;
-/// How long a restarted broker loads before it registers with ZooKeeper. Five seconds after an election, the controller moves leadership
-/// back to preferred replicas. This delay keeps a quickly restarted broker from registering before that move.
-const ZK_BROKER_LOAD_DELAY: Micros = 3 * SECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
 const ZK_REGISTRATION_INTERVAL: Micros = 20 * MILLISECOND;
 
@@ -269,44 +260,15 @@ impl Cluster {
                 Ok(Some(PendingCommand::Stop { node }))
             }
             Command::Kill { node } => {
-                let node = self.node(node)?;
+                let node = self.process(node)?;
                 self.require_up(node)?;
                 self.kill(node);
                 Ok(None)
             }
-            Command::Stop { node } => {
-                let node = self.node(node)?;
-                self.require_up(node)?;
-                self.require_unpaused(node)?;
-                self.with_node(node, |node, now, out| node.stop(now, out));
-                Ok(Some(PendingCommand::Stop { node }))
-            }
-            Command::Start { node, configs } => {
-                let node = self.node(node)?;
-                if self.is_up(node) {
-                    return Err(self.requirement_refusal(node, Requirement::Stopped));
-                }
-                self.reconfigure(node, configs)?;
-                let starts_at = self.now + self.boot_time();
-                if starts_at > self.now {
-                    self.queue.push(starts_at, Event::Start { node, origin: self.origin });
-                } else {
-                    self.start(node);
-                }
-                Ok(Some(if self.brokers.contains_key(&node.0) {
-                    PendingCommand::Active { brokers: vec![node.0], since: self.now, deadline: Some(starts_at + BROKER_START_TIMEOUT) }
-                } else {
-                    PendingCommand::Wait { until: starts_at + CONTROLLER_START_DELAY }
-                }))
-            }
-            Command::Pause { node } => {
-                let node = self.node(node)?;
-                self.set_paused(node, true)
-            }
-            Command::Resume { node } => {
-                let node = self.node(node)?;
-                self.set_paused(node, false)
-            }
+            Command::Stop { node } => self.stop_process(self.process(node)?).map(Some),
+            Command::Start { node, configs } => self.restart_process(self.process(node)?, configs).map(Some),
+            Command::Pause { node } => self.set_paused(self.process(node)?, true),
+            Command::Resume { node } => self.set_paused(self.process(node)?, false),
             Command::Freeze { client } => {
                 let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.set_paused(node, true)
@@ -315,35 +277,11 @@ impl Cluster {
                 let node = self.client(client).ok_or_else(|| self.unknown_name_refusal(client))?;
                 self.set_paused(node, false)
             }
-            Command::Cut { from, to, one_way } => {
-                let (a, b) = self.link_ends(from, to)?;
-                self.change_link(a, b, *one_way, |link| link.cut = true);
-                self.add_fact(a, Fact::LinkCut { from: a, to: b, both_ways: !one_way });
-                Ok(None)
-            }
-            Command::Heal { between } => {
-                let links: Vec<_> = match between {
-                    Some((from, to)) => {
-                        let (a, b) = self.link_ends(from, to)?;
-                        vec![(a, b), (b, a)]
-                    }
-                    None => self.network.changed_links().map(|(ends, _)| *ends).collect(),
-                };
-                for (a, b) in links {
-                    if self.network.link(a, b).cut {
-                        self.change_link(a, b, true, |link| link.cut = false);
-                        self.add_fact(a, Fact::LinkHealed { from: a, to: b });
-                    }
-                }
-                Ok(None)
-            }
-            Command::Slow { from, to, latency, jitter, loss } => {
-                let (a, b) = self.link_ends(from, to)?;
-                let loss = loss.map_or((0, 1), |l| (l.part, l.of));
-                self.change_link(a, b, false, |link| *link = NetworkLink { latency: *latency, jitter: *jitter, loss, cut: link.cut });
-                self.add_fact(a, Fact::LinkSlowed { from: a, to: b, latency: *latency });
-                Ok(None)
-            }
+            Command::Cut { from, to, one_way } => self.cut(from, to, *one_way).map(|()| None),
+            Command::Isolate { nodes } => self.isolate(nodes).map(|()| None),
+            Command::Heal { between } => self.heal(between.as_ref()).map(|()| None),
+            Command::HealNodes { nodes } => self.heal_nodes(nodes).map(|()| None),
+            Command::Slow { from, to, latency, jitter, loss } => self.slow_link(from, to, *latency, *jitter, *loss).map(|()| None),
             Command::Outside(input) => {
                 match self.with_kept_records(input) {
                     Some(input) => self.on_outside(&input),
@@ -436,27 +374,6 @@ impl Cluster {
         }
     }
 
-    /// The nodes at the ends of a link. Brokers and controllers must exist; a client may be declared later.
-    fn link_ends(&mut self, one: &NodeName, other: &NodeName) -> Result<(NodeId, NodeId), Refusal> {
-        for name in [one, other] {
-            if !matches!(name, NodeName::Client(_)) {
-                self.node(name)?;
-            }
-        }
-        if one == other {
-            return Err(Refusal::Unexpected { found: one.to_string(), expected: Requirement::TwoNodes });
-        }
-        Ok((self.link_end(one), self.link_end(other)))
-    }
-
-    fn link_end(&mut self, name: &NodeName) -> NodeId {
-        match name {
-            NodeName::Node(id) => NodeId(*id),
-            NodeName::Client(name) => self.client_node(&name.clone()),
-            NodeName::Zk => ZOOKEEPER,
-        }
-    }
-
     pub(super) fn client_node(&mut self, name: &Rc<str>) -> NodeId {
         if let Some(node) = self.names.get(name) {
             return *node;
@@ -464,80 +381,12 @@ impl Cluster {
         let node = NodeId(self.next_client);
         self.next_client += 1;
         self.names.insert(name.clone(), node);
+        self.cut_from_isolated(node);
         node
     }
 
     pub(super) fn require_up(&self, node: NodeId) -> Result<(), Refusal> {
         if self.is_up(node) { Ok(()) } else { Err(self.requirement_refusal(node, Requirement::Running)) }
-    }
-
-    // ---- processes
-
-    fn new_process(&mut self, node: NodeId) {
-        self.next_process += 1;
-        let number = self.next_process;
-        let rng = Rng::stream(self.seed ^ (number << 32), "process");
-        self.processes.insert(node, Process { up: true, number, rng, deferred: Vec::new() });
-        self.paused.remove(&node);
-        self.network.mark_running(self.now, node);
-    }
-
-    pub(super) fn start(&mut self, node: NodeId) {
-        self.new_process(node);
-        if let Some(zk) = self.brokers.get_mut(&node.0).and_then(|b| b.zk.as_mut()).filter(|zk| zk.first_start_delay == 0) {
-            zk.first_start_delay = ZK_BROKER_LOAD_DELAY;
-        }
-        self.with_node(node, |node, now, out| node.start(now, out));
-    }
-
-    pub(super) fn take_down(&mut self, node: NodeId) {
-        if let Some(process) = self.processes.get_mut(&node) {
-            process.up = false;
-            process.deferred.clear();
-        }
-        self.paused.remove(&node);
-        self.close_outside(node);
-        self.network.mark_stopped(self.now, &mut self.network_rng, node);
-        if let Some(node) = self.node_mut(node) {
-            node.crash();
-        }
-    }
-
-    pub(super) fn kill(&mut self, node: NodeId) {
-        self.add_fact(node, Fact::Killed);
-        self.take_down(node);
-    }
-
-    /// Handles a process that exited on its own.
-    pub(super) fn process_ended(&mut self, node: NodeId) {
-        self.add_fact(node, Fact::Stopped);
-        self.take_down(node);
-    }
-
-    fn set_paused(&mut self, node: NodeId, paused: bool) -> Result<Option<PendingCommand>, Refusal> {
-        self.require_up(node)?;
-        if self.is_paused(node) == paused {
-            return Err(self.requirement_refusal(node, if paused { Requirement::Unpaused } else { Requirement::Paused }));
-        }
-        if paused {
-            self.paused.insert(node);
-            self.network.pause(node);
-            self.add_fact(node, Fact::Paused);
-        } else {
-            self.paused.remove(&node);
-            self.network.resume(node);
-            self.add_fact(node, Fact::Resumed);
-            self.handle_deferred_inputs(node);
-        }
-        Ok(None)
-    }
-
-    fn change_link(&mut self, a: NodeId, b: NodeId, one_way: bool, change: impl Fn(&mut NetworkLink)) {
-        for (from, to) in [(a, b), (b, a)].into_iter().take(if one_way { 1 } else { 2 }) {
-            let mut link = self.network.link(from, to);
-            change(&mut link);
-            self.network.set_link(self.now, from, to, link);
-        }
     }
 
     // ---- the cluster
@@ -578,7 +427,7 @@ impl Cluster {
             self.zookeeper = Some(ZooKeeper::default());
             self.admin.route_to_controller();
         } else {
-            let voters: Vec<i32> = (FIRST_CONTROLLER..FIRST_CONTROLLER + cluster.controllers).collect();
+            let voters: Vec<i32> = cluster.controller_ids().collect();
             nodes = voters.iter().map(|id| NodeId(*id)).collect();
             for id in &voters {
                 let controller = Controller::new(*id, voters.clone(), settings::controller_settings(&self.config, cluster));
@@ -610,6 +459,7 @@ impl Cluster {
         }
         self.brokers.insert(id, broker);
         self.network.set_local(NodeId(id));
+        self.cut_from_isolated(NodeId(id));
         self.start(NodeId(id));
     }
 
@@ -657,30 +507,6 @@ impl Cluster {
     pub(super) fn send_admin_request(&mut self, request: AdminRequest) -> PendingCommand {
         let id = self.act(ADMIN, |cluster, now, out| cluster.admin.submit(now, request, out));
         PendingCommand::Admin { id }
-    }
-
-    /// Edits the `server.properties` of a stopped node.
-    fn reconfigure(&mut self, node: NodeId, configs: &[(Rc<str>, Rc<str>)]) -> Result<(), Refusal> {
-        if configs.is_empty() {
-            return Ok(());
-        }
-        let mut config = self.node_configs.get(&node).unwrap_or(&self.config).clone();
-        for (name, value) in configs {
-            config.set(name, value).map_err(Refusal::Config)?;
-        }
-        let cluster = self.created.clone().unwrap_or_default();
-        match self.node_mut(node) {
-            Some(Node::Broker(broker)) => {
-                broker.reconfigure(settings::broker_settings(&config, &cluster));
-                if config.is_set("broker.rack") {
-                    broker.rack = Some(config.text("broker.rack").into()).filter(|rack: &Rc<str>| !rack.is_empty());
-                }
-            }
-            Some(Node::Controller(controller)) => controller.settings = settings::controller_settings(&config, &cluster),
-            _ => {}
-        }
-        self.node_configs.insert(node, config);
-        Ok(())
     }
 
     // ---- clients

@@ -15,7 +15,7 @@ type ApplyResult = Result<Option<PendingCommand>, Refusal>;
 impl Cluster {
     /// Finds a node that has a disk: a broker or a controller.
     fn host(&self, name: &NodeName) -> Result<NodeId, Refusal> {
-        let node = self.node(name)?;
+        let node = self.process(name)?;
         if matches!(NodeKind::from_id(node), NodeKind::Broker | NodeKind::Controller) {
             return Ok(node);
         }
@@ -38,13 +38,15 @@ impl Cluster {
                 return Err(Refusal::Unexpected { found: partition.to_string(), expected: Requirement::Replica(self.name(node)) });
             }
         }
-        self.add_fact(node, Fact::PowerLost);
-        // `keep` is used by recordings of real clusters. Those emulated a power loss by killing the process, so the host stayed on the
-        // network.
-        if keep.is_none() {
-            self.network.lose_power(node);
+        for role in self.roles(node) {
+            self.add_fact(role, Fact::PowerLost);
+            // `keep` is used by recordings of real clusters. Those emulated a power loss by killing the process, so the host stayed on the
+            // network.
+            if keep.is_none() {
+                self.network.lose_power(role);
+            }
+            self.take_down(role);
         }
-        self.take_down(node);
         // A controller loses no data, because it flushes each metadata record before the record counts towards a commit.
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.lose_power(keep)).unwrap_or_default();
         self.emit_data_lost(node, lost);
@@ -60,10 +62,13 @@ impl Cluster {
     }
 
     pub(super) fn lose_disk(&mut self, name: &NodeName) -> ApplyResult {
-        let node = self.broker_host(name)?;
-        self.add_fact(node, Fact::DiskLost);
-        if self.is_up(node) {
-            self.take_down(node);
+        let node = self.host(name)?;
+        for role in self.roles(node) {
+            self.add_fact(role, Fact::DiskLost);
+            self.take_down(role);
+            if let Some(controller) = self.controllers.get_mut(&role.0) {
+                controller.replace_disk();
+            }
         }
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.replace(node.0)).unwrap_or_default();
         self.emit_data_lost(node, lost);

@@ -28,7 +28,7 @@ impl Cluster {
     }
 
     /// Counts the controllers that are down or paused.
-    pub(crate) fn unavailable_controller_count(&self) -> usize {
+    fn unavailable_controller_count(&self) -> usize {
         self.controllers.keys().filter(|id| !self.is_running(**id)).count()
     }
 
@@ -39,7 +39,8 @@ impl Cluster {
         self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))
     }
 
-    fn is_running(&self, id: i32) -> bool {
+    /// Whether a broker or a controller is up and not paused.
+    pub(crate) fn is_running(&self, id: i32) -> bool {
         self.is_up(NodeId(id)) && !self.is_paused(NodeId(id))
     }
 }

@@ -7,8 +7,10 @@ mod client;
 mod disk;
 mod fault;
 mod health;
+mod links;
 mod node;
 mod outside;
+mod process;
 mod settings;
 mod state;
 mod step;
@@ -237,13 +239,6 @@ impl Cluster {
             NodeKind::Broker | NodeKind::Controller => NodeName::Node(node.0),
             NodeKind::Admin | NodeKind::Client => NodeName::Client(self.name(node)),
         }
-    }
-
-    /// Every broker and controller, ZooKeeper if there is one, and every running client.
-    pub(crate) fn nodes(&self) -> Vec<NodeName> {
-        let servers = self.brokers.keys().chain(self.controllers.keys()).map(|id| NodeName::Node(*id));
-        let clients = self.names.iter().filter(|(_, node)| self.is_up(**node)).map(|(name, _)| NodeName::Client(name.clone()));
-        servers.chain(self.zookeeper.is_some().then_some(NodeName::Zk)).chain(clients).collect()
     }
 
     /// The active controller. If two consider themselves active, the one with the higher epoch.

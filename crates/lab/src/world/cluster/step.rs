@@ -33,7 +33,7 @@ impl Cluster {
             Event::Start { node, origin } => {
                 (self.cause, self.origin) = (TraceCause::Command, origin);
                 if !self.is_up(node) {
-                    self.start(node);
+                    self.start_process(node);
                 }
             }
             Event::Alarm { .. } => {}
