@@ -18,7 +18,7 @@ pub enum CallPart {
 /// A fault to inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum RequestFault {
-    /// The server responds with this error without processing the request.
+    /// The server responds with this error. It does not process the request, unless the error is one of [`ERRORS_AFTER_APPEND`].
     Error(ErrorCode),
     /// The request or the response is delayed by this duration.
     Delay(CallPart, Micros),
@@ -26,8 +26,10 @@ pub enum RequestFault {
     Lose(CallPart),
 }
 
-/// The errors that can be injected into a request of this API, as listed in Kafka's response classes. The list omits errors that occur
-/// after the request has taken effect, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND.
+/// The errors that a leader returns for a batch that it has appended (`DelayedProduce`). A producer that retries may store the batch twice.
+pub const ERRORS_AFTER_APPEND: [ErrorCode; 2] = [ErrorCode::RequestTimedOut, ErrorCode::NotEnoughReplicasAfterAppend];
+
+/// The errors that can be injected into a request of this API, as listed in Kafka's response classes.
 pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     use ErrorCode as E;
     let coordinator = [E::CoordinatorLoadInProgress, E::CoordinatorNotAvailable, E::NotCoordinator];
@@ -48,6 +50,8 @@ pub fn injectable_errors(api: Api) -> Vec<ErrorCode> {
     let mut errors = match api {
         Api::Produce => partition(&[
             E::NotEnoughReplicas,
+            E::NotEnoughReplicasAfterAppend,
+            E::RequestTimedOut,
             E::CorruptMessage,
             E::MessageTooLarge,
             E::RecordListTooLarge,

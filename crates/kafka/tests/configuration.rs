@@ -180,6 +180,9 @@ fn a_topic_inherits_broker_defaults() {
 #[test]
 fn settings_that_are_not_simulated_are_marked() {
     assert!(lookup(Scope::Topic, "min.insync.replicas").is_some_and(|key| key.simulated));
+    for name in ["offsets.retention.minutes", "offsets.retention.check.interval.ms", "offset.metadata.max.bytes"] {
+        assert!(lookup(Scope::Broker, name).is_some_and(|key| key.simulated), "{name}");
+    }
     assert!(lookup(Scope::Producer, "ssl.key.password").is_some_and(|key| !key.simulated && key.kind == ConfigType::Password));
     assert!(lookup(Scope::Broker, "log.initial.task.delay.ms").is_some_and(|key| key.internal));
     assert_eq!(lookup(Scope::Broker, "min.insync.replicas").map(|key| key.update), Some(UpdateMode::ClusterWide));

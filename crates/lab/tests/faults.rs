@@ -48,6 +48,20 @@ fn a_command_is_applied_exactly_when_a_request_arrives() {
     assert_eq!(count(&outcome, "Killed"), 1);
 }
 
+// Why: these two errors cause duplicates on real clusters, because the batch is in the log although the producer is told to retry.
+#[test]
+fn errors_after_an_append_leave_the_batch_in_the_log() {
+    for error in ["REQUEST_TIMED_OUT", "NOT_ENOUGH_REPLICAS_AFTER_APPEND"] {
+        for (idempotence, offset) in [(false, 1), (true, 0)] {
+            let (outcome, answers) = run_after_scene(&format!(
+                "producer p2 enable.idempotence={idempotence}\non Produce orders error {error}\nproduce p2 orders partition=0 value=a"
+            ));
+            assert_eq!(answers, format!("orders-0@{offset}"), "{error}");
+            assert_eq!((count(&outcome, "BatchRetried"), count(&outcome, "Appended")), (1, offset + 1), "{error}");
+        }
+    }
+}
+
 #[test]
 fn event_triggers_match_on_their_subject() {
     let (outcome, _) = run_after_scene(

@@ -22,6 +22,7 @@ pub mod truncation;
 pub mod zk;
 
 use crate::effect::{CallId, Effects};
+use crate::errors::ErrorCode;
 use crate::fetch_session::FetchSession;
 use crate::group::coordinator::GroupCoordinator;
 use crate::log::Log;
@@ -103,6 +104,8 @@ pub struct Broker {
     fetch_sessions: SortedMap<u64, FetchSession>,
     requests_due: Alarm,
     produces: SortedMap<Ticket, DelayedProduce>,
+    /// The injected errors that replace the acknowledgements of these produce requests.
+    errors_after_append: SortedMap<Ticket, ErrorCode>,
     deletes: Vec<cleanup::DelayedDelete>,
     alter_in_flight: bool,
     /// Whether the timer that sends the next AlterPartition request is set.
@@ -165,6 +168,7 @@ impl Broker {
             fetch_sessions: SortedMap::new(),
             requests_due: Alarm::default(),
             produces: SortedMap::new(),
+            errors_after_append: SortedMap::new(),
             deletes: Vec::new(),
             alter_in_flight: false,
             alter_timer_set: false,

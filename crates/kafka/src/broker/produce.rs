@@ -253,7 +253,11 @@ impl Broker {
             return out.respond(ticket, Response::Transaction(TransactionResponse::WriteMarkers(written)));
         }
         let mut answer = Vec::with_capacity(delayed.statuses.len());
-        for status in delayed.statuses {
+        let injected = self.errors_after_append.remove(&ticket);
+        for mut status in delayed.statuses {
+            if let Some(error) = injected.filter(|_| status.error.is_none()) {
+                (status.error, status.base_offset) = (error, -1);
+            }
             let current_leader = (status.error == ErrorCode::NotLeaderOrFollower)
                 .then(|| {
                     self.image.partition(&status.partition).map(|r| LeaderIdAndEpoch { leader_id: r.leader, leader_epoch: r.leader_epoch })

@@ -4,17 +4,26 @@ use super::Broker;
 use super::fetch::partition_error;
 use crate::effect::{Effects, Incoming};
 use crate::errors::ErrorCode;
-use crate::fault::partition_matches_name;
+use crate::fault::{ERRORS_AFTER_APPEND, partition_matches_name};
 use crate::group::coordinator::group_error_response;
 use crate::protocol::transaction::{TransactionRequest, TransactionResponse};
 use crate::protocol::{FetchRequest, ListedOffset, ProducedPartition, Request, Response, TopicMetadata};
 use crate::record::TopicId;
+use crate::sim::Micros;
 use crate::sim::network::Ticket;
 
 impl Broker {
-    /// Responds to a request with `error` without processing it.
-    pub fn refuse(&mut self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
+    /// Responds to a request with `error`. The request is processed only if Kafka returns that error after an append.
+    pub fn refuse(&mut self, now: Micros, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         let ticket = incoming.ticket;
+        if let Request::Produce { acks, .. } = &*incoming.request
+            && ERRORS_AFTER_APPEND.contains(&error)
+        {
+            if *acks != 0 {
+                self.errors_after_append.insert(ticket, error);
+            }
+            return self.on_request(now, incoming.clone(), out);
+        }
         out.respond(
             ticket,
             match &*incoming.request {

@@ -109,7 +109,7 @@ impl Cluster {
         if self.is_paused(to) {
             self.defer(to, DeferredInput::Refusal(self.origin, incoming, error));
         } else {
-            self.with_node(to, |node, _, out| node.refuse(&incoming, error, out));
+            self.with_node(to, |node, now, out| node.refuse(now, &incoming, error, out));
         }
     }
 

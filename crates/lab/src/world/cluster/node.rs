@@ -113,9 +113,9 @@ impl Node<'_> {
     }
 
     /// Responds to a request with an injected error.
-    pub(super) fn refuse(self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
+    pub(super) fn refuse(self, now: Micros, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         match self {
-            Node::Broker(broker) => broker.refuse(incoming, error, out),
+            Node::Broker(broker) => broker.refuse(now, incoming, error, out),
             _ => out.respond(incoming.ticket, Response::Error(error)),
         }
     }

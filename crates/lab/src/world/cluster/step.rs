@@ -137,7 +137,7 @@ impl Cluster {
                 }
                 DeferredInput::Refusal(origin, incoming, error) => {
                     (self.cause, self.origin) = (TraceCause::Message, origin);
-                    self.with_node(node, |node, _, out| node.refuse(&incoming, error, out));
+                    self.with_node(node, |node, now, out| node.refuse(now, &incoming, error, out));
                 }
             }
         }
