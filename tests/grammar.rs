@@ -285,7 +285,7 @@ fn errors_are_fully_translated_to_korean() {
         "produce c1 orders",
         "read p1",
         "lose-disk p1",
-        "lose-disk 3001",
+        "disk 3001 latency=1ms",
         "lose-dir 1 x",
         "cut 1 1",
         "fail 1 x-0",

@@ -285,6 +285,44 @@ fn a_quorum_is_understood_as_the_documentation_prints_it() {
 }
 
 #[test]
+fn controllers_are_where_the_pasted_text_puts_them() {
+    // Why: a site that has the majority of the voters takes the whole cluster down. With the controllers elsewhere, it would look safe.
+    let topic = "Topic: t Partition: 0 Leader: 1 Replicas: 1,2,3 Isr: 1,2,3 Elr: LastKnownElr:\n";
+    let configs = |id: i32, name: &str, value: &str| {
+        format!("All configs for broker {id} are:\n  {name}={value} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{name}={value}}}\n")
+    };
+    let racks = [(1, "a"), (2, "a"), (3, "b")].map(|(id, rack)| configs(id, "broker.rack", rack)).concat();
+    let cases = [
+        ("CurrentVoters: [1,2,3]\nCurrentObservers: []\n".to_owned(), "combined=1,2,3 racks=a,a,b"),
+        (
+            "NodeId LogEndOffset Status\n1 9 Leader\n3 9 Follower\n9 9 Follower\n2 9 Observer\n".to_owned(),
+            "controllers=3 combined=1,3 racks=a,a,b",
+        ),
+        (configs(1, "controller.quorum.voters", "1@x:9093,2@y:9093,3@z:9093"), "combined=1,2,3 racks=a,a,b"),
+        (configs(2, "process.roles", "broker,controller"), "combined=2 racks=a,a,b"),
+        (configs(9, "process.roles", "controller") + &configs(9, "broker.rack", "b"), "racks=a,a,b controller-racks=b"),
+        (
+            "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@x:9093,3@y:9093,7@z:9093\n\
+             process.roles=controller\nnode.id=7\nbroker.rack=c\n"
+                .to_owned(),
+            "controllers=3 combined=1,3 racks=a,a,b controller-racks=c",
+        ),
+        (String::new(), "racks=a,a,b"),
+    ];
+    for (quorum, options) in cases {
+        let text = assert_builds(&read_without_errors(&format!("{topic}{racks}{quorum}")));
+        assert_eq!(text.lines().next(), Some(&*format!("cluster brokers=3 {options}")), "{quorum}");
+    }
+    // Combined nodes that are down, even if they are the majority.
+    for isr in ["1,2", "2,3", "1,3", "1"] {
+        let leader = &isr[..1];
+        assert_builds(&read_without_errors(&format!(
+            "CurrentVoters: [1,2,3]\nTopic: t Partition: 0 Leader: {leader} Replicas: 1,2,3 Isr: {isr}\n"
+        )));
+    }
+}
+
+#[test]
 fn remarks_agree_with_the_pasted_lines() {
     // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = read_without_errors("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");

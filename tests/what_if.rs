@@ -5,10 +5,11 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::storm::Storm;
-use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, WhatIfTable};
+use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, Fork, QuorumImpact, WhatIfTable};
 use kafka_playground::scene::summary::{ImpactTracker, latest_outage_start};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
+use kafka_playground::text::{Lang, what_if_caption};
 use kafka_playground::world::account::{ClientImpactReport, ClientStats, ClientWait, ReportedClient};
 use kafka_playground::world::command::Command;
 use std::collections::{BTreeMap, BTreeSet};
@@ -185,6 +186,33 @@ fn racks_and_pairs_are_included() {
     let pairs = [[1, 2], [1, 3], [1, 4], [2, 3], [2, 4], [3, 4]].map(|p| p.to_vec());
     let expected = [vec![1], vec![2], vec![3], vec![4], vec![1, 2], vec![3, 4]].into_iter().chain(pairs).collect::<Vec<_>>();
     assert_eq!(rows, expected);
+}
+
+#[test]
+fn a_site_fails_with_its_controllers() {
+    // Why: with two data centres, one of them has the majority of the voters. Without its controllers, its failure took only 9.6 s.
+    let rack_row = |quorum: &str, rack: &str, mode: FailureMode| {
+        let lab = run_scenario(&format!(
+            "cluster brokers=4 racks=a,a,b,b {quorum}\ntopic t replicas=1,3,2,4/3,1,4,2 min.insync.replicas=2\nproducer p1\nwait 8s\n\
+             rate p1 t 2/s key=a,b,c,d\nwait 2s\n"
+        ));
+        let failure = BrokerFailure { mode, duration: Some(60 * SECOND) };
+        let mut table = WhatIfTable::new(Rc::new(lab.world().clone()), failure);
+        let at = table.rows.iter().position(|row| row.rack.as_deref() == Some(rack)).expect("a row for the rack");
+        while table.advance([at], 100_000) {}
+        let (row, outcome) = (&table.rows[at], table.rows[at].outcome.as_ref().expect("an outcome"));
+        assert!(outcome.healed, "{quorum}, {rack}, {mode:?}");
+        let (_, because) = what_if_caption(Lang::En, failure, row).expect("a caption");
+        (seconds(&tally_of(&outcome.report, "p1").longest_ack_wait) >= 59, row.quorum, because.text().contains("assumed to be elsewhere"))
+    };
+    for mode in [FailureMode::Crash, FailureMode::CutOff] {
+        for quorum in ["combined=1,2,3", "controllers=3 controller-racks=a,a,b"] {
+            assert_eq!(rack_row(quorum, "a", mode), (true, QuorumImpact::MajorityLost, false), "{quorum}, {mode:?}");
+            assert_eq!(rack_row(quorum, "b", mode), (false, QuorumImpact::Kept, false), "{quorum}, {mode:?}");
+        }
+        assert_eq!(rack_row("controllers=3 combined=1,3 controller-racks=c", "a", mode), (false, QuorumImpact::Kept, false));
+        assert_eq!(rack_row("controllers=3", "a", mode), (false, QuorumImpact::AssumedElsewhere, true));
+    }
 }
 
 #[test]

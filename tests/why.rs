@@ -141,7 +141,7 @@ kinds! { Fact, FACTS, fact_name:
     PollingStopped PollingResumed PollOverdue ConsumerFailed MemberJoined MemberLeft MemberAway RebalanceOverdue TargetAssigned ProtocolChanged RebalanceStarted GroupStable GroupEmpty OffsetsCommitted RecordsShared Appended DuplicateFound ProduceRefused
     Replicated FetchIgnored HighWatermarkAdvanced HighWatermarkLearned BecameLeader BecameFollower RecordsRemoved LogCompacted Truncated ReplicaFailed IsrProposed
     TransactionBegun TransactionFailed TransactionExtended TransactionDecided TransactionCompleted MarkerAppended
-    BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated BrokerRegistered RegistrationRefused
+    BrokerRunning RegistrationTimedOut QuorumElectionStarted ControllerActivated ControllerRenounced MetadataTruncated MetadataLost MetadataDiverged BrokerRegistered RegistrationRefused
     BrokerFenced DirectoriesOffline BrokerUnfenced ShutdownStarted SessionEnded BrokerNodeExists ControllerElected ControllerResigned
     BrokerUnregistered LeaderElected IsrChanged TopicCreated TopicDeleted PartitionsAdded ConfigChanged ConfigNotSimulated AdminRefused Started
     Killed Stopped Connected Disconnected PowerLost DiskLost DataLost DirectoryFailed DiskSlowed Paused Resumed LinkCut LinkSlowed LinkHealed ConnectionLost FaultInjected
@@ -361,6 +361,11 @@ const SCENES: &[&str] = &[
      kill 1
      start 1
      wait 70s",
+    // The only controller loses its disk.
+    "cluster brokers=1 seed=1
+     topic t replicas=1
+     lose-disk 3001
+     start 3001",
     // Consumers that don't know a partition yet.
     "cluster brokers=1 seed=1
      topic t partitions=1

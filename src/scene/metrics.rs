@@ -232,6 +232,7 @@ impl Metrics {
                 }
             }
             Fact::TopicDeleted { topic } => self.partitions.retain(|p, _| p.topic != *topic),
+            Fact::MetadataLost { topics } => self.partitions.retain(|p, _| !topics.contains(&p.topic)),
             Fact::BrokerFenced { broker, .. } => set_membership(&mut self.fenced, *broker, true),
             Fact::BrokerUnfenced { broker } | Fact::BrokerUnregistered { broker } => set_membership(&mut self.fenced, *broker, false),
             Fact::Started => {

@@ -131,6 +131,8 @@ fn controllers(world: &World) -> Vec<ControllerView> {
         metadata_offset: c.log().end_offset() - 1,
         high_watermark: c.quorum.high_watermark,
         zookeeper: None,
+        rack: world.rack_of(NodeId(c.id)),
+        combined_with: Some(world.process_of(NodeId(c.id)).0).filter(|broker| *broker != c.id),
     };
     if let Some(zookeeper) = &world.zookeeper {
         return vec![ControllerView {
@@ -145,6 +147,8 @@ fn controllers(world: &World) -> Vec<ControllerView> {
             metadata_offset: zookeeper.image.end_offset,
             high_watermark: zookeeper.image.end_offset,
             zookeeper: Some(zookeeper.controller.map_or(NO_LEADER, |(broker, _)| broker)),
+            rack: None,
+            combined_with: None,
         }];
     }
     world.controllers.values().map(of).collect()
@@ -178,6 +182,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicColumnsView], options: 
         state,
         fenced,
         controller: broker.is_zk_controller(),
+        combined_with: world.combined_controller(node).map(|controller| controller.0),
         rack: broker.rack.clone(),
         leads,
         session,

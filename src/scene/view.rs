@@ -32,6 +32,9 @@ pub struct ControllerView {
     pub high_watermark: i64,
     /// The id of the broker that ZooKeeper lists as the controller, or -1 if there is none. `None` for a KRaft controller.
     pub zookeeper: Option<i32>,
+    pub rack: Option<Rc<str>>,
+    /// The broker in whose process this controller runs, if it is part of a combined node.
+    pub combined_with: Option<i32>,
 }
 
 impl ControllerView {
@@ -68,6 +71,8 @@ pub struct BrokerView {
     pub fenced: bool,
     /// Whether this broker is the controller of a ZooKeeper cluster.
     pub controller: bool,
+    /// The controller that runs in this broker's process, if it is a combined node.
+    pub combined_with: Option<i32>,
     pub rack: Option<Rc<str>>,
     /// The partitions that this broker leads, excluding those of internal topics.
     pub leads: Vec<TopicPartition>,

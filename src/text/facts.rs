@@ -304,9 +304,22 @@ pub fn describe_fact(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn
             controller("resigns as active controller, quorum epoch %0", "활성 컨트롤러에서 물러남 (쿼럼 에포크 %0 종료)", &[Text(epoch)])
         }
         Fact::MetadataTruncated { from, to } => controller(
-            "truncates metadata records that were never committed: %0 → %1",
-            "커밋되지 않은 메타데이터 레코드를 잘라 냄: %0 → %1",
+            "truncates metadata records that the leader does not have: %0 → %1",
+            "리더에게 없는 메타데이터 레코드를 잘라 냄: %0 → %1",
             &[Text(from), Text(to)],
+        ),
+        Fact::MetadataLost { topics } if topics.is_empty() => {
+            controller("lacks committed metadata: the latest changes are lost", "커밋된 메타데이터가 없음: 최근 변경 유실", &[])
+        }
+        Fact::MetadataLost { topics } => controller(
+            "lacks committed metadata: the cluster has lost %0",
+            "커밋된 메타데이터가 없음: 클러스터에서 %0 유실",
+            &[Code(&topics.join(", "))],
+        ),
+        Fact::MetadataDiverged => leader(
+            "finds that the quorum has lost committed metadata, and exits",
+            "쿼럼에서 커밋된 메타데이터가 사라진 것을 발견하고 종료",
+            &[],
         ),
         Fact::BrokerRegistered { broker, epoch } => {
             controller("registers %0, broker epoch %1", "%0 등록 (브로커 에포크 %1)", &[Broker(*broker), Text(epoch)])

@@ -43,9 +43,10 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
 
 fn command_description(lang: Lang, command: &Command) -> &'static str {
     let (en, ko) = match command {
-        Command::Cluster(_) => {
-            ("Creates a cluster. On the page, this starts a new run.", "클러스터를 만듭니다. 페이지에서는 새 실행으로 시작합니다.")
-        }
+        Command::Cluster(_) => (
+            "Creates a cluster. The brokers in combined= are also controllers. On the page, this starts a new run.",
+            "클러스터를 만듭니다. combined=의 브로커는 컨트롤러를 겸합니다. 페이지에서는 새 실행으로 시작합니다.",
+        ),
         Command::World(_) => (
             "Continues from a cluster that a server has stored. Used instead of `cluster`.",
             "`cluster` 대신 서버가 저장한 클러스터 상태에서 이어 갑니다.",

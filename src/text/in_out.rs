@@ -174,9 +174,18 @@ pub fn describe_import_note(lang: Lang, remark: &ImportNote) -> Rich {
         ImportNote::NoPartitions { topic } => {
             say(lang, "%0 is left out, because none of its partitions is described", "%0: 파티션 행이 없어 제외", &[Arg::Code(topic)])
         }
-        ImportNote::Voters { ids } => {
-            say(lang, "Voters %0 are renumbered from 3001", "투표자 %0|은 여기서 3001번부터 번호를 새로 받음", &[Arg::Ids(ids)])
-        }
+        ImportNote::Voters { ids } => say(
+            lang,
+            "Voters %0 are renumbered: controller ids begin at 3001 here",
+            "투표자 %0|은 번호를 새로 받음(여기서는 컨트롤러가 3001번부터)",
+            &[Arg::Ids(ids)],
+        ),
+        ImportNote::Combined { brokers } => say(
+            lang,
+            "Broker and controller in one process: %0. Both roles fail together",
+            "한 프로세스가 브로커와 컨트롤러를 겸함: %0. 두 역할이 함께 중단됨",
+            &[Arg::Ids(brokers)],
+        ),
     }
 }
 

@@ -4,7 +4,7 @@ use super::account::{PartitionImpact, partition_line, significant_wait};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, broker_names, fill_template, format_clock, format_duration_us, format_list};
 use crate::kafka::record::TopicPartition;
-use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
+use crate::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientImpactReport, ClientReport, ClientStats, ClientWait};
 
@@ -67,6 +67,16 @@ pub fn describe_assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich 
     )
 }
 
+/// Says that the failure of a rack was measured without the controllers whose rack is unknown.
+pub fn describe_controllers_elsewhere(lang: Lang) -> Rich {
+    say(
+        lang,
+        "The racks of the controllers are not known, so they were assumed to be elsewhere. If most of them fail with a rack, no leader is elected.",
+        "컨트롤러의 랙을 알 수 없어 다른 곳에 있다고 가정했습니다. 컨트롤러의 과반수가 랙과 함께 중단되면 리더가 선출되지 않습니다.",
+        &[],
+    )
+}
+
 /// The impact that the failure would have on a partition.
 pub fn partition_impact(lang: Lang, report: &ClientImpactReport, partition: &TopicPartition) -> PartitionImpact {
     let nothing = ClientStats::default();
@@ -110,6 +120,16 @@ pub fn what_if_caption(lang: Lang, failure: BrokerFailure, row: &WhatIfRow) -> O
     let args = [Arg::Name(&who), Arg::Name(&names[first]), Arg::Text(&lasts[first]), Arg::Text(&lost), Arg::Text(&at)];
     let headline = fill_template(&format!("{fails}{then}"), &args);
     let mut because = Vec::new();
+    match row.quorum {
+        QuorumImpact::Kept => {}
+        QuorumImpact::AssumedElsewhere => because.push(describe_controllers_elsewhere(lang)),
+        QuorumImpact::MajorityLost => because.push(say(
+            lang,
+            "The remaining controllers would have no majority, so they could not elect leaders.",
+            "남은 컨트롤러가 과반수에 못 미쳐 리더를 선출할 수 없습니다.",
+            &[],
+        )),
+    }
     if lost > 0 && write.is_some() {
         let args = [Arg::Name(&names[0]), Arg::Text(&lasts[0])];
         because.push(match write.is_some_and(|(_, wait)| wait.is_ongoing) {

@@ -229,8 +229,12 @@ pub enum Fact {
     ControllerActivated { epoch: i32 },
     /// A controller is no longer the active one.
     ControllerRenounced { epoch: i32 },
-    /// A voter removed metadata records that were never committed.
+    /// A voter removed metadata records that the leader lacks. They were never committed, unless controllers have lost their disks.
     MetadataTruncated { from: i64, to: i64 },
+    /// Committed metadata is gone, because controllers have lost their disks. `topics` are the topics that no longer exist.
+    MetadataLost { topics: Vec<Topic> },
+    /// A broker or a voter found that the quorum leader lacks metadata that was committed, and exits.
+    MetadataDiverged,
     // ---- controllers
     /// A broker registered.
     BrokerRegistered { broker: i32, epoch: i64 },
@@ -480,6 +484,7 @@ impl Fact {
             Fact::Killed | Fact::PowerLost | Fact::DiskLost | Fact::DiskSlowed { .. } | Fact::Paused | Fact::FaultInjected { .. } => {
                 (None, FactKind::Fault)
             }
+            Fact::MetadataLost { .. } | Fact::MetadataDiverged => (None, FactKind::Fault),
             Fact::QuorumElectionStarted { .. } | Fact::ControllerActivated { .. } | Fact::ControllerRenounced { .. } => {
                 (None, FactKind::Decision)
             }

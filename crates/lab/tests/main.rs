@@ -14,5 +14,6 @@ mod rules;
 mod scenarios;
 mod script;
 mod shell_scripts;
+mod sites;
 mod stock_clients;
 mod stored;

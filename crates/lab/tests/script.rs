@@ -97,7 +97,16 @@ fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
     let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
     let drafts = [
         ClusterDraft::default(),
-        ClusterDraft { brokers: 1, racks: 9, controllers: 0, topics: vec![topic("orders"), topic("")], producers: 3, consumers: 1 },
+        ClusterDraft {
+            brokers: 1,
+            racks: 9,
+            controllers: 0,
+            is_combined: true,
+            topics: vec![topic("orders"), topic("")],
+            producers: 3,
+            consumers: 1,
+        },
+        ClusterDraft { brokers: 2, is_combined: true, ..ClusterDraft::default() },
         ClusterDraft { topics: Vec::new(), ..ClusterDraft::default() },
     ];
     for draft in drafts {

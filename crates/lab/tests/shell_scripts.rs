@@ -82,6 +82,18 @@ fn commands_without_a_script_say_so() {
     assert!(blocks(&["wait 5s", "producer p1", "await p1", "read c1"]).is_empty());
 }
 
+// Why: a real cluster has no node 3001 if its controllers are combined, so a script that names it would do nothing.
+#[test]
+fn a_combined_node_is_exported_under_the_id_of_its_broker() {
+    let cluster = "cluster brokers=2 controllers=3 combined=2,1 racks=a,b controller-racks=c";
+    let (text, note) = last_block(&[cluster]);
+    assert!(text.contains("process.roles=broker,controller node.id=2 broker.rack=b") && text.contains("in rack c"), "{text}");
+    assert_eq!(note, ExportNote::ScriptOnHost("3003, 1, 2".to_owned()));
+    assert_eq!(last_block(&[cluster, "kill 3001"]).1, ExportNote::OnHost("2".to_owned()));
+    let isolated = last_block(&[cluster, "isolate 3001"]).0;
+    assert_eq!(last_block(&[cluster, "isolate 3001", "heal 2"]).0, isolated.replace("-A", "-D"));
+}
+
 // When you add a command to the scenario language, add an example of the command to the `tried` list below.
 #[test]
 fn every_command_has_a_block() {
@@ -121,6 +133,7 @@ fn every_command_has_a_block() {
         "lose-disk 1",
         "lose-dir 1 b",
         "cut 1 2",
+        "isolate 1,2",
         "heal",
         "slow 1 2 latency=200ms jitter=10ms loss=1/10",
         "fail 1 t-0",

@@ -1,7 +1,7 @@
 //! The form for creating a cluster, with a preview of the generated scenario.
 
 use crate::app::act::{Act, RunAct};
-use crate::app::ui::{FormFields, Ui, icon, number_field, text_field};
+use crate::app::ui::{FormFields, Ui, choice_field, icon, number_field, text_field};
 use kafka_playground::lab::draft::{ClusterDraft, DraftTopic, MAX_BROKERS};
 use kafka_playground::text::Word;
 use web_sys::HtmlFormElement;
@@ -39,6 +39,8 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
     };
     let default = ClusterDraft::default();
     let count = |name: &'static str, word: Word, value: i32, min: i32, max: i32| number_field(name, ui.translate(word), value, min, max);
+    let roles = [("dedicated", Word::InOwnProcesses), ("combined", Word::InBrokerProcesses)];
+    let roles = roles.map(|(value, word)| (value.into(), ui.translate(word).into()));
     html! {
         <section class="panel forms">
             { ui.panel_header(Word::NewCluster, Html::default()) }
@@ -46,6 +48,7 @@ pub(crate) fn NewCluster(NewClusterProps { ui }: &NewClusterProps) -> Html {
                 { count("brokers", Word::Brokers, default.brokers, 1, MAX_BROKERS) }
                 { count("racks", Word::Racks, default.racks, 1, 9) }
                 { count("controllers", Word::Controllers, default.controllers, 1, 9) }
+                <div class="new-cluster-roles">{ choice_field("roles", ui.translate(Word::ControllersRun), roles.into_iter()) }</div>
                 for ([name, partitions, replication], at) in TOPIC_FIELDS.into_iter().zip(0..*topics) {
                     <fieldset key={at}>
                         { text_field(name, ui.translate(Word::Topic), if at == 0 { "orders" } else { "" }, false) }
@@ -75,6 +78,7 @@ fn read(fields: &FormFields) -> ClusterDraft {
         brokers: number("brokers"),
         racks: number("racks"),
         controllers: number("controllers"),
+        is_combined: fields.non_empty("roles").as_deref() == Some("combined"),
         topics: TOPIC_FIELDS.into_iter().filter_map(topic).collect(),
         producers: fields.number("producers").unwrap_or(0),
         consumers: fields.number("consumers").unwrap_or(0),

@@ -39,7 +39,7 @@ impl BrokerGrid<'_> {
         let duty = describe(&list);
         let mut label =
             format!("broker-{}, {}, {}", broker.id, ui.translate(broker_state_label(broker.state)), spoken.as_ref().unwrap_or(&duty));
-        if broker.controller {
+        if broker.controller || broker.combined_with.is_some() {
             label = format!("{label}, {}", ui.translate(Word::Controller));
         }
         if let Some(rack) = &broker.rack {
@@ -181,6 +181,8 @@ impl BrokerGrid<'_> {
                 { self.state(at, broker) }
                 if broker.controller {
                     { hexagon(at.x + 104.0, at.y + anatomy.state - 4.0, 1.0, "controller-sign") }
+                } else if broker.combined_with.is_some() && broker.state != BrokerStatus::Down {
+                    { hexagon(at.x + 104.0, at.y + anatomy.state - 4.0, 0.8, "controller-sign is-follower") }
                 }
                 <text {class} x={x.clone()} y={svg_number(last)}>{ words }</text>
                 if let Some(passed) = broker.session.filter(|passed| *passed > 0) {

@@ -5,6 +5,7 @@ use super::pieces::{cross, hexagon, rect};
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria_bool};
 use kafka_playground::scene::layout::{Layout, LayoutMode, Rect, Zoom};
+use kafka_playground::scene::measure::{FontFace, estimate_text_width};
 use kafka_playground::scene::path::{Point, svg_number};
 use kafka_playground::scene::view::{BrokerStatus, ClusterView, ControllerView};
 use kafka_playground::text::{Word, controller_state_label, controller_status_label, zookeeper_status_label};
@@ -29,7 +30,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
                     aria-pressed={aria_bool(*selected == Some(Selected::Controller(controller.id)))}
                     data-hit={HitTarget::Controller(controller.id).to_string()}
                 >
-                    <title>{ controller.name() }{ ", " }{ status(ui, controller, voters) }</title>
+                    <title>{ controller.name() }{ ", " }{ status(ui, controller, voters) }{ place(ui, controller) }</title>
                     { rect("hit-area", *at, "8") }
                     { sign(controller, *at, number == 0, voters) }
                     { match (layout.mode, number) {
@@ -53,6 +54,24 @@ fn status(ui: &Ui, controller: &ControllerView, voters: usize) -> String {
             format!("{} · {} {}", controller_state_label(ui.lang, controller), ui.translate(Word::Epoch), controller.epoch)
         }
         _ => controller_state_label(ui.lang, controller).to_owned(),
+    }
+}
+
+/// Where a controller runs, to follow its status in a tooltip: ", broker-1, rack a".
+fn place(ui: &Ui, controller: &ControllerView) -> String {
+    let broker = controller.combined_with.map(|id| format!(", broker-{id}"));
+    let rack = controller.rack.as_ref().map(|rack| format!(", {} {rack}", ui.translate(Word::Rack)));
+    broker.into_iter().chain(rack).collect()
+}
+
+/// Renders a controller's rack at the end of a line of the card, if it fits after `before`.
+fn rack(controller: &ControllerView, at: Rect, y: f64, before: &str) -> Html {
+    let room = at.w - 52.0 - estimate_text_width(before, FontFace::Sans, 12.0);
+    let rack = controller.rack.as_deref().filter(|rack| estimate_text_width(rack, FontFace::Sans, 11.0) <= room);
+    html! {
+        if let Some(rack) = rack {
+            <text class="text-11 dim" text-anchor="end" x={svg_number(at.right() - 8.0)} y={svg_number(y)}>{ rack }</text>
+        }
     }
 }
 
@@ -84,17 +103,22 @@ fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> 
         <>
             <text class="text-13 strong" x={svg_number(at.x + 38.0)} y={svg_number(at.y + 19.0)}>{ controller.name() }</text>
             <text {class} x={svg_number(at.x + 38.0)} y={svg_number(at.y + 35.0)}>{ state }<tspan class="detail">{ number }</tspan></text>
+            { rack(controller, at, at.y + 19.0, &controller.name()) }
         </>
     }
 }
 
 fn voter(ui: &Ui, controller: &ControllerView, at: Rect) -> Html {
     let class = if controller.up { "dim" } else { "fault-text" };
+    let state = controller_state_label(ui.lang, controller);
     html! {
-        <text class="text-12" x={svg_number(at.x + 38.0)} y={svg_number(at.middle_y() + 4.0)}>
-            <tspan>{ controller.id }</tspan>
-            <tspan {class}>{ " " }{ controller_state_label(ui.lang, controller) }</tspan>
-        </text>
+        <>
+            <text class="text-12" x={svg_number(at.x + 38.0)} y={svg_number(at.middle_y() + 4.0)}>
+                <tspan>{ controller.id }</tspan>
+                <tspan {class}>{ " " }{ state }</tspan>
+            </text>
+            { rack(controller, at, at.middle_y() + 4.0, &format!("{} {state}", controller.id)) }
+        </>
     }
 }
 

@@ -37,8 +37,11 @@ pub(crate) struct RealCluster<'a> {
     folder: PathBuf,
     pub(crate) network: NamespaceNetwork,
     pub(crate) zk: bool,
+    /// The voters, by their real ids: a combined node has the id of its broker.
     pub(crate) controllers: Vec<String>,
-    configs: Configs,
+    asked: command::NewCluster,
+    /// Whether a voter has lost its disk, after which the logs of the voters may have diverged.
+    pub(crate) has_lost_voter_disk: bool,
     replication: usize,
     voters: String,
     pub(crate) nodes: BTreeMap<String, Child>,
@@ -60,14 +63,14 @@ impl<'a> RealCluster<'a> {
             return Err("elr= and truncate= exist in the simulator only".to_string());
         }
         let zk = asked.profile.is_zookeeper();
-        let controllers = if zk { 0 } else { asked.controllers };
         let names: Vec<String> = asked.broker_ids().iter().map(i32::to_string).collect();
         let mut cluster = RealCluster {
             folder: folder.to_path_buf(),
             network: NamespaceNetwork::new()?,
             zk,
-            controllers: (1..=controllers).map(|i| (3000 + i).to_string()).collect(),
-            configs: asked.configs.clone(),
+            controllers: asked.controller_ids().map(|id| asked.combined_broker(id).unwrap_or(id).to_string()).collect(),
+            asked: asked.clone(),
+            has_lost_voter_disk: false,
             replication: names.len(),
             voters: String::new(),
             nodes: BTreeMap::new(),
@@ -87,7 +90,7 @@ impl<'a> RealCluster<'a> {
             cluster.launch("zk")?;
             sleep(Duration::from_secs(3));
         }
-        for controller in cluster.controllers.clone() {
+        for controller in cluster.controllers.clone().into_iter().filter(|controller| !names.contains(controller)) {
             cluster.prepare_node(&controller, None)?;
             cluster.launch(&controller)?;
         }
@@ -110,6 +113,16 @@ impl<'a> RealCluster<'a> {
         let config = json!({"bootstrap.servers": cluster.bootstrap, "request.timeout.ms": "15000", "default.api.timeout.ms": "30000"});
         cluster.admin = Some(JavaClient::start(cluster.client_process("admin")?, &json!({"role": "admin", "config": config}))?);
         Ok(cluster)
+    }
+
+    /// The id of the real node that runs a simulated broker or controller.
+    pub(crate) fn real_id(&self, id: i32) -> i32 {
+        self.asked.combined_broker(id).unwrap_or(id)
+    }
+
+    /// Whether a node is a controller and not a broker.
+    pub(crate) fn is_dedicated_controller(&self, node: &str) -> bool {
+        node.parse().is_ok_and(|id| self.asked.controller_ids().contains(&id))
     }
 
     pub(crate) fn data_dir(&self, node: &str) -> PathBuf {
@@ -141,7 +154,14 @@ impl<'a> RealCluster<'a> {
     /// Writes a node's configuration file and formats the node's disk. In the file, later lines override earlier ones.
     pub(crate) fn prepare_node(&mut self, node: &str, rack: Option<&str>) -> Result<(), String> {
         let address = self.network.ensure_host(node)?;
-        let controller = self.controllers.iter().any(|c| c == node);
+        let (broker, controller) = (format!("PLAINTEXT://{address}:9092"), format!("CONTROLLER://{address}:9093"));
+        let (roles, listeners) = if self.is_dedicated_controller(node) {
+            ("controller", controller)
+        } else if self.controllers.iter().any(|voter| voter == node) {
+            ("broker,controller", format!("{broker},{controller}"))
+        } else {
+            ("broker", broker)
+        };
         let mut properties: Vec<(String, String)> =
             SMALL_MACHINE_SETTINGS.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect();
         let mut set = |key: &str, value: String| properties.push((key.to_string(), value));
@@ -150,13 +170,13 @@ impl<'a> RealCluster<'a> {
         set("offsets.topic.replication.factor", copies(3));
         set("transaction.state.log.replication.factor", copies(3));
         set("transaction.state.log.min.isr", copies(2));
-        set("listeners", if controller { format!("CONTROLLER://{address}:9093") } else { format!("PLAINTEXT://{address}:9092") });
+        set("listeners", listeners);
         if self.zk {
             set("broker.id", node.to_string());
             set("zookeeper.connect", format!("{}:2181", self.network.ensure_host("zk")?));
         } else {
             set("node.id", node.to_string());
-            set("process.roles", if controller { "controller" } else { "broker" }.to_string());
+            set("process.roles", roles.to_string());
             set("controller.quorum.voters", self.voters.clone());
             set("controller.listener.names", "CONTROLLER".to_string());
             set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT".to_string());
@@ -164,7 +184,7 @@ impl<'a> RealCluster<'a> {
         if let Some(rack) = rack {
             set("broker.rack", rack.to_string());
         }
-        properties.extend(self.configs.iter().map(|(key, value)| (key.to_string(), value.to_string())));
+        properties.extend(self.asked.configs.iter().map(|(key, value)| (key.to_string(), value.to_string())));
         self.write(node, &properties)?;
         if self.zk { Ok(()) } else { self.format(node) }
     }
@@ -189,7 +209,8 @@ impl<'a> RealCluster<'a> {
     }
 
     /// Replaces a node's disk with an empty, formatted one.
-    pub(crate) fn wipe_disk(&self, node: &str) -> Result<(), String> {
+    pub(crate) fn wipe_disk(&mut self, node: &str) -> Result<(), String> {
+        self.has_lost_voter_disk |= self.controllers.iter().any(|voter| voter == node);
         let data = self.data_dir(node);
         fs::remove_dir_all(&data).and_then(|()| fs::create_dir_all(&data)).map_err(|e| format!("{}: {e}", data.display()))?;
         if self.zk { Ok(()) } else { self.format(node) }
@@ -244,7 +265,7 @@ impl<'a> RealCluster<'a> {
     pub(crate) fn launch(&mut self, node: &str) -> Result<(), String> {
         let (kind, main) = if node == "zk" {
             ("zk", "org.apache.zookeeper.server.quorum.QuorumPeerMain")
-        } else if self.controllers.iter().any(|c| c == node) {
+        } else if self.is_dedicated_controller(node) {
             ("controller", "kafka.Kafka")
         } else {
             (if self.zk { "zk-broker" } else { "broker" }, "kafka.Kafka")

@@ -148,11 +148,16 @@ impl RealCluster<'_> {
         Ok(String::from_utf8_lossy(&found.stdout).into_owned())
     }
 
-    /// The records of the longest metadata log among the controllers, in offset order.
+    /// The records of the longest metadata log among the controllers, in offset order. After a voter has lost its disk, the longest log may
+    /// be a stale one, so the one that was written last counts.
     fn metadata(&self) -> Result<Vec<Value>, String> {
+        let mut logs: Vec<Vec<PathBuf>> =
+            self.controllers.iter().map(|controller| segment_files(&self.data_dir(controller).join("__cluster_metadata-0"))).collect();
+        if self.has_lost_voter_disk {
+            logs = logs.into_iter().max_by_key(|log| log.last()?.metadata().ok()?.modified().ok()).into_iter().collect();
+        }
         let mut longest = String::new();
-        for controller in &self.controllers {
-            let log = segment_files(&self.data_dir(controller).join("__cluster_metadata-0"));
+        for log in logs {
             let text = self.dump(&["--cluster-metadata-decoder"], &log)?;
             if text.len() > longest.len() {
                 longest = text;

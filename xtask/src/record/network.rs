@@ -1,5 +1,6 @@
 //! A virtual network: each host is a network namespace on one bridge, and the links between hosts can be cut.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 const NET: &str = "10.77.0.";
@@ -21,6 +22,10 @@ fn ip(arguments: &str) -> Result<String, String> {
 /// A virtual network that holds the name and IP address of each host. A host's network namespace is named `kn-NAME`.
 pub(crate) struct NamespaceNetwork {
     hosts: Vec<(String, String)>,
+    /// The directions in which packets are dropped, each as (sender, receiver).
+    cuts: BTreeSet<(String, String)>,
+    /// The hosts that are cut off from all others, including those that are created later.
+    isolated: BTreeSet<String>,
 }
 
 impl NamespaceNetwork {
@@ -28,7 +33,7 @@ impl NamespaceNetwork {
         ip("link add kbr type bridge")?;
         ip(&format!("addr add {NET}254/24 dev kbr"))?;
         ip("link set kbr up")?;
-        Ok(NamespaceNetwork { hosts: Vec::new() })
+        Ok(NamespaceNetwork { hosts: Vec::new(), cuts: BTreeSet::new(), isolated: BTreeSet::new() })
     }
 
     /// Returns a host's IP address. Creates the host if it does not exist.
@@ -45,6 +50,10 @@ impl NamespaceNetwork {
         ip(&format!("-n {space} link set eth0 up"))?;
         ip(&format!("-n {space} link set lo up"))?;
         self.hosts.push((name.to_string(), address.clone()));
+        for other in self.isolated.clone() {
+            self.cut(name, &other, false)?;
+            self.cut(&other, name, false)?;
+        }
         Ok(address)
     }
 
@@ -57,13 +66,37 @@ impl NamespaceNetwork {
     pub(crate) fn cut(&mut self, a: &str, b: &str, undo: bool) -> Result<(), String> {
         let from = self.ensure_host(a)?;
         self.ensure_host(b)?;
-        let change = if undo { "-D" } else { "-A" };
-        let done = ip(&format!("netns exec kn-{b} iptables {change} INPUT -s {from} -j DROP"));
-        if undo { Ok(()) } else { done.map(|_| ()) } // healing a link that was never cut is not an error
+        let link = (a.to_string(), b.to_string());
+        let (is_change, option) = if undo { (self.cuts.remove(&link), "-D") } else { (self.cuts.insert(link), "-A") };
+        if is_change {
+            ip(&format!("netns exec kn-{b} iptables {option} INPUT -s {from} -j DROP"))?;
+        }
+        Ok(())
     }
 
-    pub(crate) fn heal(&self) -> Result<(), String> {
-        self.hosts.iter().try_for_each(|(name, _)| ip(&format!("netns exec kn-{name} iptables -F INPUT")).map(|_| ()))
+    /// Drops all packets between these hosts and the others.
+    pub(crate) fn isolate(&mut self, inside: &[String]) -> Result<(), String> {
+        inside.iter().try_for_each(|name| self.ensure_host(name).map(|_| ()))?;
+        for (other, _) in self.hosts.clone().iter().filter(|(other, _)| !inside.contains(other)) {
+            inside.iter().try_for_each(|name| self.cut(name, other, false).and_then(|()| self.cut(other, name, false)))?;
+        }
+        self.isolated.extend(inside.iter().cloned());
+        Ok(())
+    }
+
+    /// Heals all links of these hosts, except those to other isolated hosts.
+    pub(crate) fn heal_hosts(&mut self, names: &[String]) -> Result<(), String> {
+        self.isolated.retain(|name| !names.contains(name));
+        for (a, b) in self.cuts.clone() {
+            if (names.contains(&a) || names.contains(&b)) && !self.isolated.contains(&a) && !self.isolated.contains(&b) {
+                self.cut(&a, &b, true)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn heal(&mut self) -> Result<(), String> {
+        self.heal_hosts(&self.hosts.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>())
     }
 
     /// Closes all connections of a dead process, so that packets delayed by a cut network link don't arrive later.

@@ -91,7 +91,14 @@ impl<'a> RealClusterRunner<'a> {
             return Ok(Vec::new());
         }
         let cluster = self.cluster.as_mut().ok_or("expected cluster first")?;
-        let done = match command {
+        let mut command = command.clone();
+        for node in command.nodes_mut() {
+            if let NodeName::Node(id) = node {
+                *id = cluster.real_id(*id);
+            }
+        }
+        let names = |nodes: &[NodeName]| nodes.iter().map(NodeName::to_string).collect::<Vec<_>>();
+        let done = match &command {
             Command::Topic { topic, placement, configs } => return create_topic(cluster, topic, placement, configs),
             Command::Partitions { topic, count } => return admin(cluster, json!({"do": "partitions", "topic": **topic, "count": count})),
             Command::Delete { topic } => return admin(cluster, json!({"do": "delete", "topic": **topic})),
@@ -146,6 +153,8 @@ impl<'a> RealClusterRunner<'a> {
             Command::Thaw { client } => cluster.process(client).and_then(|process| send_signal(process, "CONT")),
             Command::Cut { from, to, one_way } => cut(cluster, from, to, *one_way, false),
             Command::Heal { between: Some((one, other)) } => cut(cluster, one, other, false, true),
+            Command::Isolate { nodes } => cluster.network.isolate(&names(nodes)),
+            Command::HealNodes { nodes } => cluster.network.heal_hosts(&names(nodes)),
             Command::Heal { between: None } => cluster.network.heal(),
             Command::Wait { duration } => {
                 sleep(Duration::from_micros(duration.unsigned_abs()));
@@ -253,7 +262,7 @@ fn start(cluster: &mut RealCluster<'_>, node: &NodeName, changes: &Configs) -> R
         cluster.reconfigure(&name, changes)?;
     }
     match node {
-        NodeName::Node(broker) if !cluster.controllers.contains(&name) => start_broker(cluster, *broker),
+        NodeName::Node(broker) if !cluster.is_dedicated_controller(&name) => start_broker(cluster, *broker),
         _ => {
             cluster.launch(&name)?;
             sleep(Duration::from_secs(5));

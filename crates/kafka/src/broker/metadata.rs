@@ -28,15 +28,17 @@ impl IsrEligibility for MetadataImage {
 }
 
 impl Broker {
-    /// Fetches metadata from the quorum leader. While the leader is unknown or unresponsive, tries each controller in turn.
+    /// Fetches metadata from the controller in this process, or else from the quorum leader. While the leader is unknown or unresponsive,
+    /// tries each controller in turn.
     pub(super) fn fetch_metadata(&mut self, out: &mut Effects) {
         let any = || self.controllers.get(self.bootstrap_index % self.controllers.len().max(1)).copied();
-        let Some(to) = self.controller().filter(|_| !self.leader_is_unresponsive).or_else(any) else { return };
+        let leader = self.controller().filter(|_| !self.leader_is_unresponsive);
+        let Some(to) = self.combined_controller.or(leader).or_else(any) else { return };
         let request = FetchMetadataRequest {
             replica: self.id,
             epoch: self.quorum.epoch,
             offset: self.image.end_offset,
-            last_fetched_epoch: -1,
+            last_fetched_epoch: self.metadata_epoch,
             high_watermark: self.image.end_offset,
             max_wait: METADATA_MAX_WAIT,
         };
@@ -51,10 +53,16 @@ impl Broker {
         };
         let news = fetched.is_some_and(|f| self.update_quorum_leader(f.quorum));
         match fetched {
+            // A broker has only committed records, and refuses to truncate those (`KafkaRaftClient.handleFetchResponse`).
+            Some(fetched) if fetched.diverging.is_some() => {
+                out.fact(Fact::MetadataDiverged);
+                out.exit();
+            }
             Some(fetched) if fetched.error.is_none() => {
                 self.leader_is_unresponsive = false;
                 if asked.offset == self.image.end_offset {
                     for batch in &fetched.batches {
+                        self.metadata_epoch = batch.epoch;
                         self.apply_metadata(now, &batch.records, out);
                     }
                 }

@@ -76,6 +76,8 @@ pub struct Broker {
     pub epoch: i64,
     /// The cluster metadata, as far as this broker has read the metadata log.
     pub image: Rc<MetadataImage>,
+    /// The quorum epoch of the last record in `image`.
+    metadata_epoch: i32,
     pub disk: Disk,
     /// The replicas that this broker hosts. While the process is down, the map is empty and the logs are in `disk`.
     pub replicas: SortedMap<TopicPartition, Replica>,
@@ -91,6 +93,8 @@ pub struct Broker {
     pub quorum: QuorumLeader,
     /// The node ids of all controllers. While the quorum leader is unknown or unresponsive, the broker fetches metadata from each in turn.
     controllers: Vec<NodeId>,
+    /// The controller in the same process. The broker reads its metadata log, and learns of a new leader from it.
+    pub combined_controller: Option<NodeId>,
     bootstrap_index: usize,
     leader_is_unresponsive: bool,
     lifecycle_timer_id: u32,
@@ -148,6 +152,7 @@ impl Broker {
             incarnation: 0,
             epoch: -1,
             image: Rc::default(),
+            metadata_epoch: 0,
             disk,
             replicas: SortedMap::new(),
             groups,
@@ -157,6 +162,7 @@ impl Broker {
             zk,
             quorum: QuorumLeader { epoch: -1, leader },
             controllers,
+            combined_controller: None,
             bootstrap_index: 0,
             leader_is_unresponsive: false,
             lifecycle_timer_id: 0,
@@ -220,6 +226,7 @@ impl Broker {
         let mut cold = Broker::new(self.id, self.rack.clone(), self.settings.clone(), std::mem::take(&mut self.controllers));
         cold.disk = std::mem::take(&mut self.disk);
         cold.incarnation = self.incarnation;
+        cold.combined_controller = self.combined_controller;
         *self = cold;
     }
 

@@ -32,6 +32,11 @@ impl MetadataLog {
         self.batches.get(first..last).unwrap_or(&[])
     }
 
+    /// Whether the log has this batch. If so, it also has the same batches before it.
+    pub fn contains(&self, batch: &MetadataBatch) -> bool {
+        self.batches(batch.base_offset, batch.next_offset()).first() == Some(batch)
+    }
+
     /// Returns the largest epoch in the log that is at most `epoch`, together with its end offset (ReplicatedLog.endOffsetForEpoch).
     pub(crate) fn end_of_epoch(&self, epoch: i32) -> (i32, i64) {
         let behind = self.batches.partition_point(|b| b.epoch <= epoch);

@@ -81,6 +81,8 @@ enum DeferredOutput {
 pub struct Controller {
     pub id: i32,
     pub settings: ControllerSettings,
+    /// The broker in the same process, which reads this voter's log instead of keeping its own (`SharedServer`).
+    pub combined_broker: Option<i32>,
     pub(crate) running: bool,
     /// The cluster metadata. The active controller has applied records up to its log end, and standby controllers up to their high
     /// watermark.
@@ -107,6 +109,7 @@ impl Controller {
         let mut controller = Controller {
             id,
             settings,
+            combined_broker: None,
             running: false,
             image: Rc::default(),
             contacts: SortedMap::new(),
@@ -204,7 +207,8 @@ impl Controller {
 
     /// Replaces the disk of a stopped controller with a newly formatted one. The voter forgets its log, its epoch and its vote.
     pub fn replace_disk(&mut self) {
-        *self = Controller::new(self.id, self.quorum.voters.clone(), self.settings.clone());
+        let empty = Controller::new(self.id, self.quorum.voters.clone(), self.settings.clone());
+        *self = Controller { combined_broker: self.combined_broker, ..empty };
     }
 
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
@@ -296,7 +300,7 @@ impl Controller {
         if self.quorum.role == QuorumRole::Leader
             && let Some(offset) = self.quorum.next_high_watermark(&self.log)
         {
-            self.quorum.high_watermark = offset;
+            (self.quorum.high_watermark, self.quorum.knows_high_watermark) = (offset, true);
             self.apply_committed();
             if !self.is_active {
                 self.activate(now, out);

@@ -73,6 +73,9 @@ pub struct Quorum {
     pub role: QuorumRole,
     /// The offset below which this voter knows all records to be committed.
     pub high_watermark: i64,
+    /// Whether this process has learned the high watermark. Kafka does not store it, so a restarted voter truncates whatever its leader
+    /// lacks.
+    pub(super) knows_high_watermark: bool,
     /// The progress of the other voters, while this voter is the leader.
     pub others: Vec<VoterProgress>,
     /// The time at which the current role times out. Depending on the role, this is the election timeout, the follower's fetch timeout, or
@@ -99,6 +102,7 @@ impl Quorum {
             leader: None,
             role: QuorumRole::Unattached,
             high_watermark: 0,
+            knows_high_watermark: false,
             others: Vec::new(),
             deadline: 0,
             timer_at: None,
@@ -164,7 +168,8 @@ impl Quorum {
     /// counting again.
     pub(super) fn record_fetch(&mut self, now: Micros, voter: i32, offset: i64) -> bool {
         let Some(other) = self.others.iter_mut().find(|o| o.id == voter) else { return false };
-        other.end_offset = other.end_offset.max(offset);
+        // The offset goes back if the voter has lost its disk.
+        other.end_offset = offset;
         other.last_fetch_at = now;
         other.counted = true;
         let counted = 1 + self.others.iter().filter(|o| o.counted).count();

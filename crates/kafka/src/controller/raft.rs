@@ -304,6 +304,7 @@ impl Controller {
 
     fn on_fetch(&mut self, now: Micros, ticket: Ticket, fetch: &FetchMetadataRequest, out: &mut Effects) {
         let error = match fetch.epoch {
+            _ if self.combined_broker == Some(fetch.replica) && self.quorum.knows_high_watermark => ErrorCode::None,
             epoch if epoch >= 0 && epoch < self.quorum.epoch => ErrorCode::FencedLeaderEpoch,
             epoch if epoch > self.quorum.epoch => ErrorCode::UnknownLeaderEpoch,
             _ if self.quorum.role != QuorumRole::Leader => ErrorCode::NotLeaderOrFollower,
@@ -313,17 +314,13 @@ impl Controller {
             self.refuse_fetch(ticket, error, out);
             return;
         }
-        let mut diverging = None;
-        if self.quorum.voters.contains(&fetch.replica) {
-            let (epoch, end) = self.log.end_of_epoch(fetch.last_fetched_epoch);
-            if epoch != fetch.last_fetched_epoch || end < fetch.offset {
-                diverging = Some((epoch, end));
-            } else {
-                if self.quorum.record_fetch(now, fetch.replica, fetch.offset) {
-                    self.reset_deadline(now, self.settings.quorum.fetch_timeout * 3 / 2, out);
-                }
-                self.advance_high_watermark(now, out);
+        let (epoch, end) = self.log.end_of_epoch(fetch.last_fetched_epoch);
+        let diverging = (epoch != fetch.last_fetched_epoch || end < fetch.offset).then_some((epoch, end));
+        if diverging.is_none() && self.quorum.voters.contains(&fetch.replica) {
+            if self.quorum.record_fetch(now, fetch.replica, fetch.offset) {
+                self.reset_deadline(now, self.settings.quorum.fetch_timeout * 3 / 2, out);
             }
+            self.advance_high_watermark(now, out);
         }
         let delayed = DelayedMetadataFetch { fetch: *fetch, ticket };
         if diverging.is_some() || self.can_complete_fetch(fetch) {
@@ -480,9 +477,17 @@ impl Controller {
             return;
         }
         if let Some((epoch, end)) = fetched.diverging {
-            let (_, own_end) = self.log.end_of_epoch(epoch);
-            let (from, to) = (self.log.end_offset(), end.min(own_end).max(self.image.end_offset));
-            self.log.truncate_to(to);
+            // "The leader requested truncation to offset …, which is below the current high watermark" (`handleFetchResponse`).
+            if self.quorum.knows_high_watermark && end < self.quorum.high_watermark {
+                out.fact(Fact::MetadataDiverged);
+                return out.exit();
+            }
+            let (from, (_, own_end)) = (self.log.end_offset(), self.log.end_of_epoch(epoch));
+            self.log.truncate_to(end.min(own_end));
+            if self.log.end_offset() < self.quorum.high_watermark {
+                (self.quorum.high_watermark, self.image) = (self.log.end_offset(), Rc::default());
+                self.apply_committed();
+            }
             out.fact(Fact::MetadataTruncated { from, to: self.log.end_offset() });
         }
         for batch in &fetched.batches {
@@ -491,9 +496,11 @@ impl Controller {
         self.quorum.has_fetched = true;
         self.reset_deadline(now, self.settings.quorum.fetch_timeout, out);
         let known = fetched.high_watermark.min(self.log.end_offset());
-        if known > self.quorum.high_watermark {
+        self.quorum.knows_high_watermark |= fetched.diverging.is_none() && known >= self.quorum.high_watermark;
+        if fetched.diverging.is_none() && known > self.quorum.high_watermark {
             self.quorum.high_watermark = known;
             self.apply_committed();
+            self.complete_delayed_fetches(out);
         }
         self.fetch(out);
     }

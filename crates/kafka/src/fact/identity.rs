@@ -103,6 +103,8 @@ impl Fact {
             | Fact::BrokerRunning { broker: _ }
             | Fact::RegistrationTimedOut { broker: _ }
             | Fact::MetadataTruncated { from: _, to: _ }
+            | Fact::MetadataLost { topics: _ }
+            | Fact::MetadataDiverged
             | Fact::RegistrationRefused { broker: _, error: _ }
             | Fact::DirectoriesOffline { broker: _, directories: _ }
             | Fact::BrokerUnfenced { broker: _ }

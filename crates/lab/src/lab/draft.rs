@@ -22,9 +22,11 @@ pub struct DraftTopic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterDraft {
     pub brokers: i32,
-    /// The number of racks over which the brokers are spread.
+    /// The number of racks over which the brokers and the controllers are spread.
     pub racks: i32,
     pub controllers: i32,
+    /// Whether the first brokers are also the controllers. Controllers beyond the number of brokers are dedicated.
+    pub is_combined: bool,
     pub topics: Vec<DraftTopic>,
     pub producers: i32,
     pub consumers: i32,
@@ -33,7 +35,7 @@ pub struct ClusterDraft {
 impl Default for ClusterDraft {
     fn default() -> ClusterDraft {
         let topics = vec![DraftTopic { name: "orders".into(), partitions: 4, replication: 3 }];
-        ClusterDraft { brokers: 3, racks: 3, controllers: 3, topics, producers: 1, consumers: 2 }
+        ClusterDraft { brokers: 3, racks: 3, controllers: 3, is_combined: false, topics, producers: 1, consumers: 2 }
     }
 }
 
@@ -43,12 +45,11 @@ impl ClusterDraft {
         let brokers = self.brokers.clamp(1, MAX_BROKERS);
         let racks = (b'a'..=b'z').take(self.racks.clamp(0, brokers) as usize).map(|letter| Rc::from(char::from(letter).to_string()));
         let racks: Vec<Rc<str>> = racks.collect();
-        let cluster = NewCluster {
-            brokers,
-            controllers: self.controllers.clamp(1, 9),
-            racks: if racks.len() > 1 { racks } else { Vec::new() },
-            ..NewCluster::default()
-        };
+        let racks = if racks.len() > 1 { racks } else { Vec::new() };
+        let controllers = self.controllers.clamp(1, grammar::MAX_CONTROLLERS);
+        let combined: Vec<i32> = (1..=brokers.min(controllers)).filter(|_| self.is_combined).collect();
+        let controller_racks = racks.iter().cycle().take(controllers as usize).skip(combined.len()).cloned().collect();
+        let cluster = NewCluster { brokers, controllers, combined, racks, controller_racks, ..NewCluster::default() };
         let mut commands = vec![Command::Cluster(cluster)];
         let topics: Vec<&DraftTopic> = self.topics.iter().filter(|topic| !topic.name.is_empty()).collect();
         for topic in &topics {

@@ -542,7 +542,9 @@ impl<'a> CauseSearch<'a> {
         let is_same_topic = |(_, e): &NumberedFact| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
         let earlier =
             self.before(appended).take_while(is_same_topic).find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(&e.fact));
-        earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
+        let loses_topic = |e: &TraceEntry| matches!(&e.fact, Fact::MetadataLost { topics } if topics.contains(&partition.topic));
+        let later = earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)));
+        later.or_else(|| self.latest(self.facts.next_number(), loses_topic))
     }
 
     /// The history of a record. For a lost record, the history includes the election that caused the loss and the removal of the last copy.
@@ -575,6 +577,10 @@ impl<'a> CauseSearch<'a> {
                 .filter(|(_, e)| is_destroyed(e)),
         );
         let Some((lost, elected)) = loss else { return asked };
+        if let Fact::MetadataLost { .. } = elected.fact {
+            asked.push((lost, elected));
+            return asked;
+        }
         asked.extend(self.election(lost, partition));
         // The record was in flight to the new leader.
         let is_too_late = |e: &TraceEntry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
@@ -742,6 +748,10 @@ impl<'a> CauseSearch<'a> {
                 client.or_else(|| world.share_member(member)).and_then(|client| self.unreachable_cause(number, client, node))
             }
             Fact::ControllerResigned { .. } => latest(&|f| matches!(f, Fact::ControllerElected { broker, .. } if *broker != node.0)),
+            Fact::MetadataLost { .. } | Fact::MetadataDiverged => {
+                let voters = self.lab.world().controllers.keys();
+                return voters.filter_map(|id| self.latest(number, |e| e.node.0 == *id && e.fact == Fact::DiskLost)).collect();
+            }
             Fact::MetadataTruncated { .. } => self.latest(number, |e| matches!(e.fact, Fact::ControllerActivated { .. }) && e.node != node),
             Fact::QuorumElectionStarted { .. } | Fact::ControllerRenounced { .. } => {
                 let voters = self.lab.world().controllers.keys().map(|id| NodeId(*id)).filter(|other| *other != node);

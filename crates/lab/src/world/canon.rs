@@ -206,6 +206,8 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::QuorumElectionStarted { epoch } => write!(f, "QuorumElectionStarted epoch={epoch}"),
         Fact::ControllerActivated { epoch } => write!(f, "ControllerActivated epoch={epoch}"),
         Fact::ControllerRenounced { epoch } => write!(f, "ControllerRenounced epoch={epoch}"),
+        Fact::MetadataLost { topics } => write!(f, "MetadataLost topics={}", topics.join(",")),
+        Fact::MetadataDiverged => f.write_str("MetadataDiverged"),
         Fact::MetadataTruncated { from, to } => write!(f, "MetadataTruncated from={from} to={to}"),
         Fact::BrokerRegistered { broker, epoch } => write!(f, "BrokerRegistered broker={broker} brokerEpoch={epoch}"),
         Fact::RegistrationRefused { broker, error } => write!(f, "RegistrationRefused broker={broker} error={error}"),

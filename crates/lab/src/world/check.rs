@@ -109,6 +109,8 @@ pub struct Checker {
     shares: ShareCheckState,
     /// Deleted topics. If such a topic is recreated, members may still commit offsets from the deleted topic.
     deleted: BTreeSet<Topic>,
+    /// Whether committed metadata was lost. Epochs and ids are then used a second time, and Kafka guarantees nothing.
+    has_lost_metadata: bool,
 }
 
 type CheckResult = Result<(), (Invariant, String)>;
@@ -127,10 +129,19 @@ impl Checker {
             let partition = TopicPartition::new(&"__cluster_metadata".into(), 0);
             Violation { invariant, partition, found, step: cluster.step, event }
         };
-        self.quorum.check(cluster).map_err(|e| metadata(e, String::new()))?;
+        if cluster.has_lost_controller_disk() {
+            self.has_lost_metadata |= facts.iter().any(|entry| matches!(entry.fact, Fact::MetadataLost { .. }));
+        } else {
+            self.quorum.check(cluster).map_err(|e| metadata(e, String::new()))?;
+            for entry in facts {
+                let controller = cluster.controllers.get(&entry.node.0);
+                self.quorum.check_fact(cluster, controller, &entry.fact).map_err(|e| metadata(e, canon::format_entry(cluster, entry)))?;
+            }
+        }
+        if self.has_lost_metadata {
+            return Ok(());
+        }
         for entry in facts {
-            let controller = cluster.controllers.get(&entry.node.0);
-            self.quorum.check_fact(cluster, controller, &entry.fact).map_err(|e| metadata(e, canon::format_entry(cluster, entry)))?;
             if let Fact::TopicDeleted { topic } = &entry.fact {
                 self.deleted.insert(topic.clone());
             }
@@ -282,7 +293,7 @@ impl Checker {
     /// # Errors
     /// Returns the first violation found.
     pub(crate) fn check_settled(&self, cluster: &Cluster) -> Result<(), Violation> {
-        let Some(image) = cluster.metadata() else { return Ok(()) };
+        let Some(image) = cluster.metadata().filter(|_| !self.has_lost_metadata) else { return Ok(()) };
         for (topic, t) in &image.topics {
             for (index, registration) in (0..).zip(&t.partitions) {
                 let partition = TopicPartition::new(topic, index);

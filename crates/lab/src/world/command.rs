@@ -318,12 +318,30 @@ pub(super) const PARTITION_LISTS: [(&str, PartitionListAccessor); 6] = [
 impl Command {
     /// Whether the command injects a fault, now or later.
     pub fn is_fault(&self) -> bool {
-        use Command::{Cut, Disk, Fail, Fault, Freeze, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
+        use Command::{Cut, Disk, Fail, Fault, Freeze, Isolate, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
         match self {
             Command::After { command, .. } | Command::On { command, .. } => command.is_fault(),
             Kill { .. } | Stop { .. } | PowerLoss { .. } | LoseDisk { .. } | LoseDir { .. } | Pause { .. } | Freeze { .. } => true,
-            Cut { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } => true,
+            Cut { .. } | Isolate { .. } | Slow { .. } | Disk { .. } | Fault { .. } | Fail { .. } => true,
             _ => false,
+        }
+    }
+
+    /// The nodes whose process, disk or links the command changes.
+    pub fn nodes_mut(&mut self) -> Vec<&mut NodeName> {
+        match self {
+            Command::Kill { node }
+            | Command::Stop { node }
+            | Command::Start { node, .. }
+            | Command::Pause { node }
+            | Command::Resume { node }
+            | Command::PowerLoss { node, .. }
+            | Command::LoseDisk { node }
+            | Command::LoseDir { node, .. }
+            | Command::Disk { node, .. } => vec![node],
+            Command::Cut { from, to, .. } | Command::Slow { from, to, .. } | Command::Heal { between: Some((from, to)) } => vec![from, to],
+            Command::Isolate { nodes } | Command::HealNodes { nodes } => nodes.iter_mut().collect(),
+            _ => Vec::new(),
         }
     }
 

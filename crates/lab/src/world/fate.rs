@@ -2,6 +2,8 @@
 //!
 //! This is the single source for whether a record is safe, so that all parts of the page agree. Only offsets are kept, not records.
 
+mod metadata_loss;
+
 use super::Cluster;
 pub use super::record_set::OffsetAndEpoch;
 use super::record_set::{RecordSet, log_has};
@@ -318,6 +320,8 @@ impl RecordLedger {
                     }
                 }
             }
+            Fact::MetadataLost { topics } => self.on_metadata_lost(cluster, topics),
+            Fact::TopicCreated { topic, .. } => self.on_topic_created(topic),
             Fact::TopicDeleted { topic } => {
                 // The brokers still have their logs, because they learn of the deletion later.
                 let deleted = self.partitions.keys().filter(|partition| partition.topic == *topic);

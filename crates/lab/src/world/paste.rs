@@ -5,12 +5,14 @@
 //! older formats.
 
 mod build;
+mod quorum;
 
 use super::command::Configs;
 use super::grammar::{MAX_BROKER_ID, MAX_BROKERS};
 use crate::kafka::config::nearest::{edit_distance, nearest_word};
 use crate::kafka::config::{self, ConfigError, ConfigRequirement, Scope, ValidValues};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
+use quorum::NodeProperties;
 use std::borrow::Cow;
 use std::rc::Rc;
 
@@ -144,8 +146,10 @@ pub enum ImportNote {
     Differs { name: String },
     /// The topic has no partitions, so it is left out.
     NoPartitions { topic: Rc<str> },
-    /// The quorum's voters get different ids in the simulation.
+    /// These dedicated controllers get different ids in the simulation.
     Voters { ids: Vec<i32> },
+    /// These brokers are also controllers.
+    Combined { brokers: Vec<i32> },
 }
 
 /// The cluster description parsed from pasted tool output.
@@ -158,6 +162,12 @@ pub struct PastedCluster {
     pub topics: Vec<PastedTopic>,
     /// The voters of the quorum, ordered by id.
     pub voters: Vec<i32>,
+    /// The voters that are also brokers.
+    pub(crate) combined: Vec<i32>,
+    /// The rack of each of the other voters. It is empty if the text does not say.
+    pub(crate) controller_racks: Vec<Rc<str>>,
+    /// What the configurations say about single nodes.
+    pub(crate) properties: Vec<NodeProperties>,
     /// Configurations of the brokers.
     pub configs: Configs,
     /// Whether the cluster has eligible leader replicas (ELR), as inferred from the pasted partitions.
@@ -456,6 +466,11 @@ impl PastedCluster {
         if trimmed.contains(" sensitive=") {
             return self.config(line, section);
         }
+        if let Some((name, value)) = trimmed.split_once('=')
+            && self.node_property(None, name.trim(), Part { at: first.at + name.len() + 1, text: value })?
+        {
+            return Ok(LineStatus::Understood);
+        }
         match section {
             Section::Replication => self.replication(&words).map(|()| LineStatus::Understood),
             Section::Other => Ok(LineStatus::LeftOut),
@@ -695,12 +710,8 @@ impl PastedCluster {
                 let topic = self.topic(topic);
                 self.topic_config(topic, piece, name, value)?;
             }
-            Section::Broker(Some(id)) if name == "broker.rack" => {
-                let at = self.broker(*id, piece)?;
-                if is_set && !value.is_empty() {
-                    self.brokers[at].rack = Some(value.into());
-                }
-            }
+            Section::Broker(Some(id))
+                if is_set && self.node_property(Some(*id), name, Part { at: begin + name.len() + 1, text: value })? => {}
             Section::Broker(_) if is_set => self.broker_config(piece, name, value)?,
             Section::Broker(_) | Section::Topic(_) => {}
             Section::Other => return Ok(LineStatus::LeftOut),
@@ -724,62 +735,6 @@ impl PastedCluster {
         Ok(())
     }
 
-    // ---- kafka-metadata-quorum.sh
-
-    /// Parses a line of `describe --status`, and returns the section of the following lines.
-    fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> PasteResult<Section> {
-        let behind = first.at + first.text.len();
-        let rest = line.get(behind..).unwrap_or("");
-        let value = Part { at: behind + rest.len() - rest.trim_start().len(), text: rest.trim() };
-        let are_voters = name == "CurrentVoters";
-        if !are_voters && name != "CurrentObservers" {
-            if name != "ClusterId" && value.text.parse::<i64>().is_err() {
-                return Err(value.error(PasteExpected::Number, None));
-            }
-            return Ok(Section::None);
-        }
-        if !value.text.starts_with('[') || !value.text.ends_with([']', ',']) {
-            return Err(value.error(PasteExpected::Nodes, None));
-        }
-        self.nodes(value, are_voters)?;
-        Ok(Section::Nodes { are_voters })
-    }
-
-    /// Parses a list of nodes, or a part of one: `[{"id": 1, "directoryId": …}, …]` since 3.9, `[1,2,3]` before.
-    fn nodes(&mut self, list: Part<'_>, are_voters: bool) -> PasteResult<()> {
-        let ids: Vec<&str> = if list.text.contains('{') {
-            let nodes = list.text.split("\"id\":").skip(1);
-            nodes.map(|node| node.trim_start().split(|c: char| !c.is_ascii_digit()).next().unwrap_or("")).collect()
-        } else {
-            list.text.trim_matches(['[', ']']).split(',').map(str::trim).filter(|id| !id.is_empty()).collect()
-        };
-        ids.into_iter().try_for_each(|id| self.node(Part { at: list.at, text: id }, are_voters))
-    }
-
-    /// Parses a row of `describe --replication`, which begins with the id and ends with the status.
-    fn replication(&mut self, words: &[Part<'_>]) -> PasteResult<()> {
-        let (Some(id), Some(status)) = (words.first(), words.last()) else { return Ok(()) };
-        id.number()?;
-        let is_voter = match status.text {
-            "Leader" | "Follower" => true,
-            "Observer" => false,
-            other => {
-                return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
-            }
-        };
-        self.node(*id, is_voter)
-    }
-
-    fn node(&mut self, part: Part<'_>, is_voter: bool) -> PasteResult<()> {
-        let id = part.broker()?;
-        let nodes = if is_voter { &mut self.voters } else { &mut self.observers };
-        let at = nodes.iter().position(|node| *node >= id).unwrap_or(nodes.len());
-        if nodes.get(at) != Some(&id) {
-            nodes.insert(at, id);
-        }
-        Ok(())
-    }
-
     // ---- the whole text
 
     fn remark(&mut self, remark: ImportNote) {
@@ -788,17 +743,9 @@ impl PastedCluster {
         }
     }
 
-    /// Completes the result after the last line: decides which observers are brokers, and adds the remaining remarks.
+    /// Completes the result after the last line: decides which nodes are brokers and controllers, and adds the remaining remarks.
     fn finish(&mut self) {
-        // Voters may all have higher ids than brokers. In that case, treat an observer with an id in the voters' range as a controller.
-        let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
-        let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
-            && (!self.brokers.is_empty() || self.observers.iter().any(|id| *id < first_voter));
-        for id in std::mem::take(&mut self.observers) {
-            if !are_above || id < first_voter {
-                let _ = self.broker(id, Part { at: 0, text: "" });
-            }
-        }
+        self.place_controllers();
         for topic in &self.topics {
             let described = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
             let remark = match topic.partition_count().saturating_sub(described) {
@@ -812,9 +759,6 @@ impl PastedCluster {
             self.remark(ImportNote::Renumbered { ids: self.brokers.iter().map(|broker| broker.id).collect() });
         }
         self.add_partition_remarks();
-        if self.voters.iter().enumerate().any(|(at, id)| *id != super::FIRST_CONTROLLER + at as i32) {
-            let ids = self.voters.clone();
-            self.remark(ImportNote::Voters { ids });
-        }
+        self.add_quorum_remarks();
     }
 }

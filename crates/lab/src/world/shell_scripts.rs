@@ -7,6 +7,7 @@ use super::command::{
     Command, ConfigResource, Configs, DescribeTarget, ElectionType, NewCluster, NodeName, Placement, SendSpec, SubscriptionSpec,
     TopicPartition,
 };
+use super::print::joined;
 use crate::sim::{MILLISECOND, Micros};
 use std::rc::Rc;
 
@@ -58,6 +59,9 @@ pub struct ShellScripts {
     producers: Vec<(Rc<str>, Configs)>,
     consumers: Vec<(Rc<str>, Option<Rc<str>>)>,
     cuts: Vec<(NodeName, NodeName)>,
+    /// Each isolated node, with the nodes that it still reaches.
+    isolated: Vec<(NodeName, Vec<NodeName>)>,
+    cluster: NewCluster,
     text: Vec<BlockFragment>,
 }
 
@@ -68,7 +72,14 @@ const MAX_LINE_CHARS: usize = 64;
 impl ShellScripts {
     /// Exports a command as a block of shell commands. Returns `None` for a command that needs no action, such as `wait`.
     pub fn export(&mut self, at: Micros, command: &Command) -> Option<ShellBlock> {
-        let note = self.write(command)?;
+        let mut command = command.clone();
+        // On a real cluster, the controller of a combined node has the id of its broker.
+        for node in command.nodes_mut() {
+            if let NodeName::Node(id) = node {
+                *id = self.cluster.combined_broker(*id).unwrap_or(*id);
+            }
+        }
+        let note = self.write(&command)?;
         Some(ShellBlock { at, note, text: std::mem::take(&mut self.text) })
     }
 
@@ -258,6 +269,9 @@ impl ShellScripts {
                 self.kill("-9");
                 self.plain("\nrm -rf ");
                 self.placeholder("LOG_DIRS");
+                if !self.cluster.profile.is_zookeeper() {
+                    self.format(&format!("node-{node}.properties"));
+                }
                 ExportNote::OnHost(node.to_string())
             }
             Command::LoseDir { node, .. } => {
@@ -275,7 +289,21 @@ impl ShellScripts {
                 }
                 ExportNote::OnHost(if *one_way { to.to_string() } else { format!("{to}, {from}") })
             }
-            Command::Heal { between } => return self.heal(between.as_ref()),
+            Command::Isolate { nodes } => {
+                for node in nodes {
+                    let others: Vec<NodeName> = nodes.iter().filter(|other| *other != node).cloned().collect();
+                    self.drop_kafka_packets("-A", node, &others);
+                    self.isolated.push((node.clone(), others));
+                }
+                ExportNote::OnHost(joined(nodes, ", "))
+            }
+            Command::Heal { between: None } => return self.heal(|_, _| true, |_| true),
+            Command::Heal { between: Some((a, b)) } => {
+                return self.heal(|from, to| (from, to) == (a, b) || (from, to) == (b, a), |_| false);
+            }
+            Command::HealNodes { nodes } => {
+                return self.heal(|from, to| nodes.contains(from) || nodes.contains(to), |node| nodes.contains(node));
+            }
             Command::Slow { from, to, latency, jitter, loss } => {
                 let mut netem = format!("delay {}ms", latency / MILLISECOND);
                 if *jitter > 0 {
@@ -332,16 +360,21 @@ impl ShellScripts {
     // ---- nodes
 
     fn cluster(&mut self, cluster: &NewCluster) -> ExportNote {
-        let voters = cluster.controllers.max(1);
+        self.cluster = cluster.clone();
         let mut all = String::new();
-        for number in 0..voters {
-            self.node(super::FIRST_CONTROLLER + number, "controller", None, &cluster.configs);
+        for id in cluster.controller_ids().filter(|id| cluster.combined_broker(*id).is_none()) {
+            // A controller has no `broker.rack`: its rack only says where to run it.
+            if let Some(rack) = cluster.controller_rack(id) {
+                self.plain(&format!("# on a host in rack {rack}\n"));
+            }
+            self.node(id, "controller", None, &cluster.configs);
             self.end_line();
-            all.push_str(&format!("{}, ", super::FIRST_CONTROLLER + number));
+            all.push_str(&format!("{id}, "));
         }
         let ids = cluster.broker_ids();
         for (at, id) in ids.iter().enumerate() {
-            self.node(*id, "broker", cluster.rack(at).as_deref(), &cluster.configs);
+            let roles = if cluster.combined_controller(*id).is_some() { "broker,controller" } else { "broker" };
+            self.node(*id, roles, cluster.rack(at).as_deref(), &cluster.configs);
             if at + 1 < ids.len() {
                 self.end_line();
             }
@@ -360,13 +393,18 @@ impl ShellScripts {
         for (name, value) in configs {
             said.push_str(&format!(" {name}={value}"));
         }
-        said.push_str("\nbin/kafka-storage.sh format --cluster-id ");
         self.plain(&said);
-        self.placeholder("CLUSTER_ID");
-        self.plain(" --config ");
-        self.placeholder(&file);
+        self.format(&file);
         self.plain("\nbin/kafka-server-start.sh -daemon ");
         self.placeholder(&file);
+    }
+
+    /// Formats the directories of the node with this properties file, on a new line.
+    fn format(&mut self, file: &str) {
+        self.plain("\nbin/kafka-storage.sh format --cluster-id ");
+        self.placeholder("CLUSTER_ID");
+        self.plain(" --config ");
+        self.placeholder(file);
     }
 
     fn kill(&mut self, signal: &str) {
@@ -388,23 +426,33 @@ impl ShellScripts {
         self.plain(&format!("  # on the host of {to}"));
     }
 
-    fn heal(&mut self, between: Option<&(NodeName, NodeName)>) -> Option<ExportNote> {
-        let mut healed = Vec::new();
-        self.cuts.retain(|(from, to)| {
-            let is_meant = between.is_none_or(|(a, b)| (from, to) == (a, b) || (from, to) == (b, a));
-            if is_meant {
-                healed.push((from.clone(), to.clone()));
+    /// Writes the `iptables` commands that keep Kafka's packets from entering and leaving a host, unless the peer is one of `except`.
+    fn drop_kafka_packets(&mut self, action: &str, node: &NodeName, except: &[NodeName]) {
+        self.end_line();
+        self.plain(&format!("# on the host of {node}"));
+        for (chain, peer, interface) in [("INPUT", "-s", "-i"), ("OUTPUT", "-d", "-o")] {
+            for other in except {
+                self.plain(&format!("\nsudo iptables {action} {chain} -j ACCEPT {peer} "));
+                self.placeholder(&format!("HOST_OF_{other}"));
             }
-            !is_meant
-        });
-        let mut hosts = String::new();
-        for (from, to) in &healed {
-            self.end_line();
-            self.drop_packets("-D", from, to);
-            hosts.push_str(if hosts.is_empty() { "" } else { ", " });
-            hosts.push_str(&to.to_string());
+            self.plain(&format!("\nsudo iptables {action} {chain} -j DROP ! {interface} lo -p tcp \\\n  -m multiport --ports "));
+            self.placeholder("9092,9093");
         }
-        if healed.is_empty() { None } else { Some(ExportNote::OnHost(hosts)) }
+    }
+
+    /// Undoes the cuts and the isolations that the two predicates select.
+    fn heal(&mut self, is_link: impl Fn(&NodeName, &NodeName) -> bool, is_node: impl Fn(&NodeName) -> bool) -> Option<ExportNote> {
+        let mut hosts = Vec::new();
+        for (from, to) in self.cuts.extract_if(.., |(from, to)| is_link(from, to)).collect::<Vec<_>>() {
+            self.end_line();
+            self.drop_packets("-D", &from, &to);
+            hosts.push(to);
+        }
+        for (node, others) in self.isolated.extract_if(.., |(node, _)| is_node(node)).collect::<Vec<_>>() {
+            self.drop_kafka_packets("-D", &node, &others);
+            hosts.push(node);
+        }
+        (!hosts.is_empty()).then(|| ExportNote::OnHost(joined(&hosts, ", ")))
     }
 
     /// Writes the `tc` commands that delay packets from `from` to `to`. A filter keeps netem from affecting other destinations.
@@ -539,10 +587,6 @@ impl ShellScripts {
 fn separator(send: &SendSpec) -> char {
     let key = send.key.as_deref().unwrap_or("");
     ['=', ':', '|', '~', '\t'].into_iter().find(|c| !key.contains(*c)).unwrap_or('=')
-}
-
-fn joined(ids: &[i32], separator: &str) -> String {
-    ids.iter().map(i32::to_string).collect::<Vec<_>>().join(separator)
 }
 
 /// Quotes a word for the shell, if necessary.

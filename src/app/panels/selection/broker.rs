@@ -1,6 +1,6 @@
 //! A broker's panel: its state, its session with the controller, its partitions, and its network links.
 
-use super::faults::{CROSS_ICON, FaultButton, FaultParameter, process_faults};
+use super::faults::{CROSS_ICON, FaultButton, FaultParameter, NO_DISK_ICON, process_faults};
 use super::link::{self, LinkStatus};
 use super::pieces::{labelled_value, partition_buttons};
 use crate::app::act::{Act, OddsAct};
@@ -19,7 +19,6 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 const DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0";
-const NO_DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0M6.200 8.5l3.6 3.6m0-3.6l-3.6 3.6";
 
 const RESTART_ICON: &str = "M13 8a5 5 0 1 1-1.500-3.500M13 2v3h-3";
 
@@ -56,7 +55,7 @@ pub(super) fn read_panel(lang: Lang, world: &World, cluster: &ClusterView, id: i
     let broker = world.brokers.get(&id)?;
     let node = NodeId(id);
     let follows = broker.replicas.values().filter(|r| r.leader_state().is_none() && !is_internal(&r.partition.topic));
-    let nodes = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
+    let nodes = world.brokers.keys().map(|id| NodeId(*id)).chain(world.dedicated_controllers());
     let zookeeper = world.zookeeper.is_some().then_some(ZOOKEEPER);
     let clients = cluster.clients().map(|(node, _)| node);
     let others = nodes.chain(zookeeper).filter(|other| *other != node).chain(clients);
@@ -93,6 +92,9 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
             <dl class="pairs">
                 { description_entry(ui.translate(Word::Leads), partition_buttons(ui, &view.leads)) }
                 { description_entry(ui.translate(Word::Follows), partition_buttons(ui, &panel.follows)) }
+                if let Some(controller) = view.combined_with {
+                    { description_entry(ui.translate(Word::SameProcessAs), html! { <code>{ format!("controller-{controller}") }</code> }) }
+                }
                 if let Some(rack) = &view.rack {
                     { description_entry("broker.rack", html! { <code>{ &**rack }</code> }) }
                 }

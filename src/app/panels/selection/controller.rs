@@ -1,7 +1,7 @@
 //! A controller's panel. It shows each node's position in the metadata log, the broker sessions, the broker that would be fenced next, and
 //! recent decisions.
 
-use super::faults::process_faults;
+use super::faults::{FaultButton, NO_DISK_ICON, process_faults};
 use super::pieces::{labelled_value, select_button};
 use crate::app::act::Selected;
 use crate::app::panels::facts::{self, FactRow};
@@ -16,7 +16,7 @@ use kafka_playground::text::{
     Lang, Rich, Term, Word, controller_state_label, describe_fencing_window, format_clock, format_duration_us, session_time_left_label,
     zookeeper_vs_kraft_rows,
 };
-use kafka_playground::world::command::NodeName;
+use kafka_playground::world::command::{Command, NodeName};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -60,6 +60,16 @@ pub(super) fn panel(ui: &Ui, panel: &ControllerPanel) -> Html {
             { ui.selection_header(kind, &name, false) }
             <p><b class={(!view.up).then_some("bad")}>{ controller_state_label(ui.lang, view) }</b></p>
             <dl class="figures">{ leadership(ui, control, is_zookeeper) }</dl>
+            if view.rack.is_some() || view.combined_with.is_some() {
+                <dl class="pairs">
+                    if let Some(broker) = view.combined_with {
+                        { description_entry(ui.translate(Word::SameProcessAs), html! { <code>{ format!("broker-{broker}") }</code> }) }
+                    }
+                    if let Some(rack) = &view.rack {
+                        { description_entry(ui.translate(Word::Rack), html! { <code>{ &**rack }</code> }) }
+                    }
+                </dl>
+            }
             if !is_zookeeper {
                 { metadata_log(ui, control) }
             }
@@ -81,7 +91,12 @@ pub(super) fn panel(ui: &Ui, panel: &ControllerPanel) -> Html {
             }
             { zookeeper_comparison(ui) }
             <h3>{ ui.translate(Word::WhatCanHappen) }</h3>
-            <ul class="actions">{ process_faults(ui, &node, view.up, view.paused) }</ul>
+            <ul class="actions">
+                { process_faults(ui, &node, view.up, view.paused) }
+                if !is_zookeeper {
+                    { FaultButton::new(NO_DISK_ICON, Word::LoseDisk, Word::LoseDiskWhy, "", Command::LoseDisk { node: node.clone() }).row(ui) }
+                }
+            </ul>
         </>
     }
 }

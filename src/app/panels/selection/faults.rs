@@ -6,6 +6,7 @@ use kafka_playground::text::Word;
 use kafka_playground::world::command::{Command, NodeName};
 use yew::prelude::*;
 
+pub(super) const NO_DISK_ICON: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 2.5 10 0M6.200 8.5l3.6 3.6m0-3.6l-3.6 3.6";
 pub(super) const CROSS_ICON: &str = "M4 4l8 8M12 4l-8 8";
 pub(super) const DOWN_ARROW_ICON: &str = "M8 2.5v10M4.5 9L8 12.5 11.5 9";
 pub(super) const PAUSE_ICON: &str = "M5.5 3.5v9M10.5 3.5v9";

@@ -138,7 +138,7 @@ impl WhatIfState {
         }
         let rack_of = |id: &i32| cluster.broker(*id).and_then(|b| b.rack.as_deref()).unwrap_or_default();
         let note = |row: &WhatIfRow| match row.rack {
-            Some(_) => text::format_list(&row.brokers),
+            Some(_) => text::format_list(row.nodes()),
             None => row.brokers.iter().map(rack_of).collect(),
         };
         let senders =

@@ -4,11 +4,11 @@
 use crate::app::act::{self, Act};
 use crate::app::panels::summary::client_impacts;
 use crate::app::ui::{Ui, ViewProps, aria_bool, icon, rich};
-use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, WhatIfRow};
+use kafka_playground::lab::what_if::{BrokerFailure, FailureImpact, FailureMode, QuorumImpact, WhatIfRow};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{
-    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_measured_duration, failing_brokers_label, failure_duration_label, format_duration_us,
-    inject_failure_label, rows_measured_label, table_time_label,
+    MIN_REPORTED_WAIT_DURATION, Rich, Word, describe_controllers_elsewhere, describe_measured_duration, failing_brokers_label,
+    failure_duration_label, format_duration_us, inject_failure_label, rows_measured_label, table_time_label,
 };
 use kafka_playground::world::account::{ClientStats, ClientWait, Finding};
 use std::ops::Range;
@@ -25,7 +25,7 @@ pub(crate) struct WhatIfView {
     pub(crate) failure: BrokerFailure,
     /// The table's rows: single brokers first, then whole racks, then pairs of brokers.
     pub(crate) rows: Vec<WhatIfRow>,
-    /// A note for each row. For failing brokers, the note lists their racks. For a failing rack, it lists the rack's brokers.
+    /// A note for each row. For failing brokers, the note lists their racks. For a failing rack, it lists the rack's nodes.
     pub(crate) notes: Vec<AttrValue>,
     /// The expanded row.
     pub(crate) selected: Option<usize>,
@@ -89,6 +89,9 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
                     { group(ui, view, Word::TwoBrokers, pairs..view.rows.len()) }
                 }
             </table>
+            if view.rows.iter().any(|row| row.quorum == QuorumImpact::AssumedElsewhere) {
+                <p class="note">{ rich(&describe_controllers_elsewhere(ui.lang)) }</p>
+            }
             if pairs < view.rows.len() && !view.has_pairs {
                 <button type="button" onclick={ui.callback(Act::WhatIf(act::WhatIfAct::Pairs(true)))}>{ ui.translate(Word::ShowPairs) }</button>
             }

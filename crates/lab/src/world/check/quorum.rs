@@ -48,6 +48,7 @@ impl QuorumCheckState {
     pub(super) fn check_fact(&self, cluster: &Cluster, controller: Option<&Controller>, fact: &Fact) -> CheckResult {
         match (fact, controller) {
             (Fact::MetadataTruncated { .. }, _) => self.check_majority(cluster, 0),
+            (Fact::MetadataDiverged, _) => Err((Invariant::MetadataCommitted, "the leader lacks committed metadata".to_owned())),
             (Fact::ControllerActivated { epoch }, Some(c)) if !self.holds(c, 0) => {
                 Err((Invariant::MetadataCommitted, format!("{} is active in epoch {epoch} but lacks committed metadata", c.id)))
             }

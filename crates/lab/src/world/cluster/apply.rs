@@ -430,7 +430,8 @@ impl Cluster {
             let voters: Vec<i32> = cluster.controller_ids().collect();
             nodes = voters.iter().map(|id| NodeId(*id)).collect();
             for id in &voters {
-                let controller = Controller::new(*id, voters.clone(), settings::controller_settings(&self.config, cluster));
+                let mut controller = Controller::new(*id, voters.clone(), settings::controller_settings(&self.config, cluster));
+                controller.combined_broker = cluster.combined_broker(*id);
                 self.controllers.insert(*id, controller);
             }
         }
@@ -454,6 +455,7 @@ impl Cluster {
         let controllers = self.controllers.keys().map(|id| NodeId(*id)).collect();
         let Some(cluster) = &self.created else { return };
         let mut broker = Broker::new(id, rack, settings::broker_settings(&self.config, cluster), controllers);
+        broker.combined_controller = self.combined_controller(NodeId(id));
         if let Some(zk) = &mut broker.zk {
             zk.first_start_delay = delay + 1;
         }

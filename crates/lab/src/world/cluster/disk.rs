@@ -66,9 +66,7 @@ impl Cluster {
         for role in self.roles(node) {
             self.add_fact(role, Fact::DiskLost);
             self.take_down(role);
-            if let Some(controller) = self.controllers.get_mut(&role.0) {
-                controller.replace_disk();
-            }
+            self.lose_metadata_log(role);
         }
         let lost = self.brokers.get_mut(&node.0).map(|b| b.disk.replace(node.0)).unwrap_or_default();
         self.emit_data_lost(node, lost);

@@ -8,6 +8,7 @@ mod disk;
 mod fault;
 mod health;
 mod links;
+mod metadata_loss;
 mod node;
 mod outside;
 mod process;
@@ -39,6 +40,7 @@ use crate::sim::{EPOCH, Micros, NodeId, Origin, SortedMap};
 pub(crate) use client::RateStream;
 pub use client::{ClientNode, ConsumerNode, ProducerNode, ShareNode};
 pub use fault::MessageFaultCommands;
+use metadata_loss::CommittedMetadata;
 use node::NodeKind;
 pub use outside::{OutsideFailure, OutsideNode, OutsideReply, OutsideWrite, OutsideWriteResult};
 use serde::{Deserialize, Serialize};
@@ -111,6 +113,8 @@ pub struct Cluster {
     /// The command that created the cluster.
     pub created: Option<NewCluster>,
     pub controllers: SortedMap<i32, Controller>,
+    /// Set once a controller has lost its disk.
+    committed_metadata: Option<CommittedMetadata>,
     pub zookeeper: Option<ZooKeeper>,
     pub brokers: SortedMap<i32, Broker>,
     pub clients: SortedMap<NodeId, ClientNode>,
@@ -156,6 +160,7 @@ impl Default for Cluster {
             seed: 0,
             created: None,
             controllers: SortedMap::new(),
+            committed_metadata: None,
             zookeeper: None,
             brokers: SortedMap::new(),
             clients: SortedMap::new(),
@@ -264,7 +269,10 @@ impl Cluster {
     /// The committed KRaft metadata, or the metadata in ZooKeeper. It is authoritative for leaders and ISRs, even if no broker has read it
     /// yet.
     pub fn metadata(&self) -> Option<&Rc<MetadataImage>> {
-        let committed = || self.controllers.values().map(Controller::committed_image).max_by_key(|image| image.end_offset);
+        let committed = || match &self.committed_metadata {
+            Some(committed) => Some(&committed.image),
+            None => self.best_informed_controller().map(Controller::committed_image),
+        };
         self.zookeeper.as_ref().map(|zookeeper| &zookeeper.image).or_else(committed)
     }
 

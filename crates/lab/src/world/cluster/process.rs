@@ -180,6 +180,9 @@ impl Cluster {
         self.take_down(node);
         if let Some(controller) = self.combined_controller(node) {
             self.with_node(controller, |node, now, out| node.stop(now, out));
+        } else if self.is_up(self.process_of(node)) {
+            // A fatal error of the controller halts the whole process.
+            self.process_ended(self.process_of(node));
         }
     }
 

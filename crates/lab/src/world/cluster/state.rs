@@ -50,6 +50,7 @@ impl Hash for Cluster {
             seed,
             created,
             controllers,
+            committed_metadata,
             zookeeper,
             brokers,
             clients,
@@ -77,7 +78,7 @@ impl Hash for Cluster {
             origin: _,
             buffer: _,
         } = self;
-        (now, seed, created, controllers, zookeeper, brokers, clients, network).hash(state);
+        (now, seed, created, controllers, committed_metadata, zookeeper, brokers, clients, network).hash(state);
         (admin, config, node_configs, processes, paused, names, next_records).hash(state);
         (connections, network_rng, next_call, next_client, next_process).hash(state);
         // Alarms only wake the observers, so they are not part of the state.

@@ -127,6 +127,7 @@ impl Cluster {
         let deferred = self.processes.get_mut(&node).map(|p| std::mem::take(&mut p.deferred)).unwrap_or_default();
         for what in deferred {
             match what {
+                _ if !self.is_up(node) => break,
                 DeferredInput::Delivery(_, NetworkDelivery::Request { ticket, .. }) if !self.network.is_serving(ticket) => {}
                 DeferredInput::Delivery(origin, delivery) => self.deliver(origin, delivery),
                 DeferredInput::Timer(origin, timer) => self.on_timer(node, timer, origin),
@@ -203,6 +204,7 @@ impl Cluster {
             process.rng = rng;
         }
         self.apply_effects(node, process, effects);
+        self.watch_metadata(node);
         self.network.on_client_wake(self.now, &mut self.network_rng, node);
         result
     }

@@ -5,7 +5,7 @@ use crate::kafka::config::{Config, Scope};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::sim::SECOND;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
-use crate::world::grammar::MAX_BROKER_ID;
+use crate::world::grammar::{MAX_BROKER_ID, MAX_CONTROLLERS};
 
 /// Kafka's internal topics, each with the broker configuration that sets its partition count.
 const INTERNAL_TOPICS: [(&str, &str); 3] = [
@@ -61,7 +61,7 @@ impl PastedCluster {
         let ids: Vec<i32> = self.brokers.iter().map(|broker| broker.id).collect();
         let number = |id: &mut i32| *id = ids.iter().position(|other| other == id).map_or(*id, |at| at as i32 + 1);
         self.brokers.iter_mut().for_each(|broker| number(&mut broker.id));
-        self.running.iter_mut().for_each(number);
+        self.running.iter_mut().chain(&mut self.combined).for_each(number);
         for state in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions).filter_map(|partition| partition.state.as_mut()) {
             number(&mut state.leader);
             PARTITION_LISTS.iter().for_each(|(_, ids)| ids(state).iter_mut().for_each(number));
@@ -123,12 +123,21 @@ impl PastedCluster {
     }
 
     fn commands(&self) -> Vec<Command> {
-        let mut commands = vec![Command::Cluster(self.cluster())];
-        let down = self.down_brokers();
+        let cluster = self.cluster();
+        // The topics can only be created while a majority of the voters runs. Combined nodes beyond that stop afterwards.
+        let (voters, mut down): (Vec<i32>, Vec<i32>) = self.down_brokers().into_iter().partition(|id| cluster.combined.contains(id));
+        let (spare_voters, needed_voters) = voters.split_at(voters.len().min((cluster.controllers as usize - 1) / 2));
+        down.extend(spare_voters);
+        let stop = |broker: &i32| Command::Stop { node: NodeName::Node(*broker) };
+        let mut commands = vec![Command::Cluster(cluster)];
         if !down.is_empty() {
             // Wait first, because a broker that has only just started would stop without a controlled shutdown.
             commands.push(Command::Wait { duration: SECOND });
-            commands.extend(down.into_iter().map(|broker| Command::Stop { node: NodeName::Node(broker) }));
+            commands.extend(down.iter().map(stop));
+        }
+        if !spare_voters.is_empty() {
+            // The active controller may have stopped.
+            commands.push(Command::Wait { duration: 5 * SECOND });
         }
         for topic in &self.topics {
             let partitions: Vec<PartitionRegistration> = topic.partitions.iter().filter_map(|partition| partition.state.clone()).collect();
@@ -137,6 +146,7 @@ impl PastedCluster {
                 commands.push(Command::Topic { topic: topic.name.clone(), placement, configs: topic.configs.clone() });
             }
         }
+        commands.extend(needed_voters.iter().map(stop));
         commands
     }
 
@@ -164,10 +174,15 @@ impl PastedCluster {
                 configs.push((count.into(), size.to_string().into()));
             }
         }
+        let controllers = (self.voters.len() as i32).clamp(1, MAX_CONTROLLERS);
+        let combined: Vec<i32> = self.combined.iter().copied().take(controllers as usize).collect();
+        let has_controller_racks = combined.len() < controllers as usize && self.controller_racks.iter().any(|rack| !rack.is_empty());
         NewCluster {
             brokers: ids.len() as i32,
             ids: if is_counted { Vec::new() } else { ids },
-            controllers: self.voters.len().clamp(1, 9) as i32,
+            controllers,
+            combined,
+            controller_racks: if has_controller_racks { self.controller_racks.clone() } else { Vec::new() },
             racks,
             elr: if self.has_no_elr() { Some(false) } else { None },
             configs,

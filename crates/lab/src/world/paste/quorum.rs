@@ -1,0 +1,157 @@
+//! Finds the controllers of a pasted cluster, in the output of `kafka-metadata-quorum.sh describe` and in the configurations of its nodes.
+
+use super::{ImportNote, Part, PasteExpected, PasteResult, PastedCluster, Section};
+use crate::kafka::config::nearest::nearest_word;
+use crate::world::FIRST_CONTROLLER;
+use std::rc::Rc;
+
+/// The lines of a node's configuration that say what the node is and where it runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NodeProperties {
+    id: Option<i32>,
+    /// `process.roles`.
+    roles: Option<Rc<str>>,
+    rack: Option<Rc<str>>,
+}
+
+impl NodeProperties {
+    fn has_role(&self, role: &str) -> bool {
+        self.roles.as_ref().is_some_and(|roles| roles.split(',').any(|one| one.trim() == role))
+    }
+}
+
+impl PastedCluster {
+    /// Parses a line of `describe --status`, and returns the section of the following lines.
+    pub(super) fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> PasteResult<Section> {
+        let behind = first.at + first.text.len();
+        let rest = line.get(behind..).unwrap_or("");
+        let value = Part { at: behind + rest.len() - rest.trim_start().len(), text: rest.trim() };
+        let are_voters = name == "CurrentVoters";
+        if !are_voters && name != "CurrentObservers" {
+            if name != "ClusterId" && value.text.parse::<i64>().is_err() {
+                return Err(value.error(PasteExpected::Number, None));
+            }
+            return Ok(Section::None);
+        }
+        if !value.text.starts_with('[') || !value.text.ends_with([']', ',']) {
+            return Err(value.error(PasteExpected::Nodes, None));
+        }
+        self.nodes(value, are_voters)?;
+        Ok(Section::Nodes { are_voters })
+    }
+
+    /// Parses a list of nodes, or a part of one: `[{"id": 1, "directoryId": …}, …]` since 3.9, `[1,2,3]` before.
+    pub(super) fn nodes(&mut self, list: Part<'_>, are_voters: bool) -> PasteResult<()> {
+        let ids: Vec<&str> = if list.text.contains('{') {
+            let nodes = list.text.split("\"id\":").skip(1);
+            nodes.map(|node| node.trim_start().split(|c: char| !c.is_ascii_digit()).next().unwrap_or("")).collect()
+        } else {
+            list.text.trim_matches(['[', ']']).split(',').map(str::trim).filter(|id| !id.is_empty()).collect()
+        };
+        ids.into_iter().try_for_each(|id| self.node(Part { at: list.at, text: id }, are_voters))
+    }
+
+    /// Parses a row of `describe --replication`, which begins with the id and ends with the status.
+    pub(super) fn replication(&mut self, words: &[Part<'_>]) -> PasteResult<()> {
+        let (Some(id), Some(status)) = (words.first(), words.last()) else { return Ok(()) };
+        id.number()?;
+        let is_voter = match status.text {
+            "Leader" | "Follower" => true,
+            "Observer" => false,
+            other => {
+                return Err(status.error(PasteExpected::Status, nearest_word(other, ["Leader", "Follower", "Observer"]).map(str::to_owned)));
+            }
+        };
+        self.node(*id, is_voter)
+    }
+
+    fn node(&mut self, part: Part<'_>, is_voter: bool) -> PasteResult<()> {
+        let id = part.broker()?;
+        insert_sorted(if is_voter { &mut self.voters } else { &mut self.observers }, id);
+        Ok(())
+    }
+
+    /// Reads a configuration that describes a node or the quorum, and returns false for any other. `of` is the node whose configuration
+    /// `kafka-configs.sh` printed, or `None` for a line of a `server.properties` file.
+    pub(super) fn node_property(&mut self, of: Option<i32>, name: &str, value: Part<'_>) -> PasteResult<bool> {
+        let text = value.text.trim();
+        let mut new = NodeProperties { id: of, ..NodeProperties::default() };
+        match name {
+            "controller.quorum.voters" => {
+                let mut ids =
+                    text.split(',').filter(|voter| !voter.is_empty()).map(|voter| voter.split('@').next().unwrap_or_default().trim());
+                return ids.try_for_each(|text| self.node(Part { text, ..value }, true)).map(|()| true);
+            }
+            "node.id" => new.id = Some(Part { text, ..value }.broker()?),
+            "process.roles" => new.roles = Some(text.into()),
+            "broker.rack" => new.rack = Some(text.into()).filter(|_| !text.is_empty()),
+            _ => return Ok(false),
+        }
+        // The lines of a file come in any order, so the next file begins where a name is repeated.
+        let continues = |last: &&mut NodeProperties| {
+            let is_same_node = if of.is_some() { last.id == of } else { last.id.is_none() || new.id.is_none() };
+            is_same_node && (last.roles.is_none() || new.roles.is_none()) && (last.rack.is_none() || new.rack.is_none())
+        };
+        match self.properties.last_mut().filter(continues) {
+            Some(last) => {
+                *last =
+                    NodeProperties { id: last.id.or(new.id), roles: last.roles.take().or(new.roles), rack: last.rack.take().or(new.rack) }
+            }
+            None => self.properties.push(new),
+        }
+        Ok(true)
+    }
+
+    /// Decides which nodes are brokers, which are controllers and which are both, and gives them their racks.
+    pub(super) fn place_controllers(&mut self) {
+        let properties = std::mem::take(&mut self.properties);
+        let are_voters_listed = !self.voters.is_empty();
+        for (id, node) in properties.iter().filter_map(|node| Some((node.id?, node))) {
+            if node.has_role("controller") && !are_voters_listed {
+                insert_sorted(&mut self.voters, id);
+            }
+            if node.has_role("broker") {
+                let _ = self.broker(id, Part { at: 0, text: "" });
+            } else if node.has_role("controller") && !self.partition_states().any(|state| state.replicas.contains(&id)) {
+                // `kafka-configs.sh` calls a controller a broker, too.
+                self.brokers.retain(|broker| broker.id != id);
+                self.observers.retain(|observer| *observer != id);
+            }
+        }
+        // Voters may all have higher ids than brokers. In that case, treat an observer with an id in the voters' range as a controller.
+        let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
+        let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
+            && (!self.brokers.is_empty() || self.observers.iter().any(|id| *id < first_voter));
+        for id in std::mem::take(&mut self.observers) {
+            if !are_above || id < first_voter {
+                let _ = self.broker(id, Part { at: 0, text: "" });
+            }
+        }
+        let rack_of = |id: i32| properties.iter().filter(|node| node.id == Some(id)).find_map(|node| node.rack.clone());
+        for broker in &mut self.brokers {
+            broker.rack = rack_of(broker.id);
+        }
+        self.combined = self.voters.iter().copied().filter(|id| self.brokers.iter().any(|broker| broker.id == *id)).collect();
+        self.controller_racks = self.dedicated_voters().map(|id| rack_of(id).unwrap_or_default()).collect();
+    }
+
+    fn dedicated_voters(&self) -> impl Iterator<Item = i32> {
+        self.voters.iter().copied().filter(|id| !self.combined.contains(id))
+    }
+
+    pub(super) fn add_quorum_remarks(&mut self) {
+        if !self.combined.is_empty() {
+            self.remark(ImportNote::Combined { brokers: self.combined.clone() });
+        }
+        let ids: Vec<i32> = self.dedicated_voters().collect();
+        if ids.iter().zip(FIRST_CONTROLLER + self.combined.len() as i32..).any(|(id, simulated)| *id != simulated) {
+            self.remark(ImportNote::Voters { ids });
+        }
+    }
+}
+
+fn insert_sorted(ids: &mut Vec<i32>, id: i32) {
+    if let Err(at) = ids.binary_search(&id) {
+        ids.insert(at, id);
+    }
+}
